@@ -17,7 +17,7 @@ from typing import Any, Final
 
 from textual import events
 
-from lockwarden.cli.shared.process_tuning import collect_rarely
+from lockwarden.cli.shared.process_tuning import tune_gc
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited
@@ -27,19 +27,19 @@ from lockwarden.core.evidence.source_answers import (
     Audit,
     HashList,
     Outcome,
-    SourceAnswer,
     SourceKind,
     SourceRef,
+    SourceResult,
 )
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.system.environment import clock
+from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import NotThereError, Stage
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.workspace.context_finder import StandardsFinder
-from lockwarden.core.workspace.files.lock_file_reading import read
-from lockwarden.core.workspace.files.lock_file_saving import save
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_path
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import AuditGroup, GroupReport, ReviewSetup
 
@@ -105,7 +105,7 @@ def _audited(entry: LockedProvider) -> Audit:
         authenticated=False,
         signers=frozenset(),
     )
-    answer = SourceAnswer(
+    answer = SourceResult(
         source=_ORIGIN,
         outcome=Outcome.ANSWERED,
         observations=tuple((hash_, seen) for hash_ in sorted(entry.hash_set)),
@@ -135,21 +135,21 @@ async def _no_list(source: SourceSpec) -> tuple[Any, ...]:
 def main() -> None:
     """Run the app until it is left."""
     file, keys = (Path(each) for each in sys.argv[1:])
-    collect_rarely(on_screen=True)
+    tune_gc(interactive=True)
     spec = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
     second_reader = SecondReader()
     setup = ReviewSetup(
         paths=(file,),
-        load=lambda path: read(path, second_reader),
-        save=save,
+        load=lambda path: read_lock_file_path(path, second_reader),
+        save=save_lock_file,
         audit=_audit,
         sources=(spec,),
-        platforms=PlatformChoice(wanted=frozenset({Platform("linux", "amd64")}), explain=True),
+        platforms=PlatformChoice(requested=frozenset({Platform("linux", "amd64")}), explain=True),
         settings_for=lambda _: ClientSettings(),
         parse_source=lambda _: spec,
         list_repositories=_no_list,
-        store=StandardsFinder(environ=os.environ, directory=file.parent, now=clock, second_reader=second_reader),
-        now=clock,
+        store=ContextFinder(environ=os.environ, directory=file.parent, now=get_utc_now, second_reader=second_reader),
+        now=get_utc_now,
         current_platform=Platform("linux", "amd64"),
         second_reader=second_reader,
     )

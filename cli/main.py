@@ -17,8 +17,8 @@ from lockwarden.cli.definitions import audit, check, config, modules, packages, 
 from lockwarden.cli.definitions.base import write_examples, write_options
 from lockwarden.cli.definitions.suggestions import ALIASES, suggest_command
 from lockwarden.cli.shared.exit_handling import run_command
-from lockwarden.cli.shared.options import color_option
-from lockwarden.cli.shared.process_tuning import collect_rarely, do_without_absent_modules
+from lockwarden.cli.shared.options import add_color_option
+from lockwarden.cli.shared.process_tuning import block_unneeded_imports, tune_gc
 from lockwarden.core import __version__
 
 if TYPE_CHECKING:
@@ -101,12 +101,12 @@ def lockwarden() -> None:
     """
 
 
-color_option(lockwarden.commands.values())
+add_color_option(lockwarden.commands.values())
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command line (default: `sys.argv`) and return the exit code."""
     if arguments is None:
-        collect_rarely()
-        do_without_absent_modules()
+        tune_gc()
+        block_unneeded_imports()
     return run_command(lambda: lockwarden.main(arguments, prog_name="lockwarden", standalone_mode=False))

@@ -15,19 +15,19 @@ def main() -> int:
     if sys.platform == "win32":
         sys.stderr.write("error: Lockwarden does not run natively on Windows. Install and run it in WSL.\n")
         return 2
-    sys.path[:] = [entry for entry in sys.path if not _is_here(entry)]
-    from lockwarden.cli.shared.process_tuning import collect_no_more, collect_rarely
+    sys.path[:] = [entry for entry in sys.path if not _depends_on_cwd(entry)]
+    from lockwarden.cli.shared.process_tuning import disable_gc, tune_gc
 
-    collect_rarely()  # Imported modules live until exit, so collecting during import is wasted work.
+    tune_gc()  # Imported modules live until exit, so collecting during import is wasted work.
     from lockwarden.cli.main import main as run
 
     try:
         return run()
     finally:
-        collect_no_more()
+        disable_gc()
 
 
-def _is_here(entry: str) -> bool:
+def _depends_on_cwd(entry: str) -> bool:
     """Return whether an entry is relative, or is the current directory without containing Lockwarden."""
     if not os.path.isabs(entry):  # noqa: PTH117 - pathlib is not imported yet
         return not entry or os.path.exists(entry)  # noqa: PTH110 - import hooks add entries that are not paths
@@ -35,9 +35,9 @@ def _is_here(entry: str) -> bool:
         cwd = os.getcwd()  # noqa: PTH109
     except OSError:
         return False
-    return os.path.realpath(entry) == os.path.realpath(cwd) and not _holds_us(entry)
+    return os.path.realpath(entry) == os.path.realpath(cwd) and not _contains_lockwarden(entry)
 
 
-def _holds_us(entry: str) -> bool:
+def _contains_lockwarden(entry: str) -> bool:
     this_file, directory = os.path.realpath(__file__), os.path.realpath(entry)
     return this_file.startswith(os.path.join(directory, ""))  # noqa: PTH118

@@ -12,10 +12,10 @@ from lockwarden.demo import lock_scenarios as lock_stories
 from lockwarden.demo import signing_scenarios as signing_stories
 from lockwarden.demo import source_scenarios as source_stories
 from lockwarden.demo.keys import KeyMaker
-from lockwarden.demo.lockfile import NAME, lock_text
-from lockwarden.demo.mirrors import network_mirror_site, write_packed, write_unpacked
-from lockwarden.demo.releases import registry_sites
-from lockwarden.demo.scenario import Story
+from lockwarden.demo.lockfile import NAME, render_demo_lock_file
+from lockwarden.demo.mirrors import build_mirror_site, write_packed, write_unpacked
+from lockwarden.demo.releases import build_registry_sites
+from lockwarden.demo.scenario import DemoScenario
 from lockwarden.demo.signers import GpgNotary, Notary, Record
 from lockwarden.demo.world import World
 
@@ -28,7 +28,7 @@ RECORD: Final = "signatures.json"
 class DemoWorld:
     """The servers, files and scenarios of the demo."""
 
-    folder: Path
+    directory: Path
     lock_file: Path
     mirror_url: str
     """Base URL of the network mirror, which `world` serves."""
@@ -37,63 +37,63 @@ class DemoWorld:
     unpacked_mirror: Path
     """The same packages in the unpacked layout."""
     world: World
-    stories: tuple[Story, ...]
+    scenarios: tuple[DemoScenario, ...]
 
 
-def build(folder: Path, *, now: datetime) -> DemoWorld:
+def build_demo(directory: Path, *, now: datetime) -> DemoWorld:
     """Build the demo in `directory`, creating it if needed. Takes a second or two.
 
     Reuses saved signatures, or generates keys and signatures dated before `now`. Always rewrites the lock file. Raises
     ToolError if gpg is missing or fails.
     """
-    folder.mkdir(parents=True, exist_ok=True)
-    scenarios = _recorded_stories(folder / RECORD) or _new_stories(folder / RECORD, now=now)
-    packed, unpacked = folder / "mirror", folder / "mirror-unpacked"
-    mirrored = [scenario.in_folders for scenario in scenarios if scenario.in_folders is not None]
+    directory.mkdir(parents=True, exist_ok=True)
+    scenarios = _load_scenarios(directory / RECORD) or _generate_scenarios(directory / RECORD, now=now)
+    packed, unpacked = directory / "mirror", directory / "mirror-unpacked"
+    mirrored = [scenario.on_disk for scenario in scenarios if scenario.on_disk is not None]
     write_packed(packed, mirrored)
     write_unpacked(unpacked, mirrored)
-    lock_file = folder / "infra" / NAME
+    lock_file = directory / "infra" / NAME
     lock_file.parent.mkdir(exist_ok=True)
-    lock_file.write_text(lock_text(scenario.lock for scenario in scenarios), encoding="utf-8", newline="\n")
+    lock_file.write_text(render_demo_lock_file(scenario.lock for scenario in scenarios), encoding="utf-8", newline="\n")
     return DemoWorld(
-        folder=folder,
+        directory=directory,
         lock_file=lock_file,
         mirror_url=MIRROR_URL,
         filesystem_mirror=packed,
         unpacked_mirror=unpacked,
-        world=world_of(scenarios),
-        stories=scenarios,
+        world=build_servers(scenarios),
+        scenarios=scenarios,
     )
 
 
-def world_of(stories: Iterable[Story]) -> World:
+def build_servers(scenarios: Iterable[DemoScenario]) -> World:
     """Build the registries and network mirror for the scenarios."""
-    stories = tuple(stories)
-    mirrored = [scenario.mirrored for scenario in stories if scenario.mirrored is not None]
-    overrides = ((scenario.release.host, scenario.answers) for scenario in stories)
-    releases = tuple(scenario.release for scenario in stories)
-    return World.of([*registry_sites(releases), network_mirror_site(MIRROR_URL, mirrored), *overrides])
+    scenarios = tuple(scenarios)
+    mirrored = [scenario.mirrored for scenario in scenarios if scenario.mirrored is not None]
+    overrides = ((scenario.release.host, scenario.overrides) for scenario in scenarios)
+    releases = tuple(scenario.release for scenario in scenarios)
+    return World.from_sites([*build_registry_sites(releases), build_mirror_site(MIRROR_URL, mirrored), *overrides])
 
 
-def _recorded_stories(record_file: Path) -> tuple[Story, ...] | None:
+def _load_scenarios(record_file: Path) -> tuple[DemoScenario, ...] | None:
     try:
-        return _told_by(Record.from_json(record_file.read_text(encoding="utf-8")))
+        return _build_scenarios(Record.from_json(record_file.read_text(encoding="utf-8")))
     except (OSError, ValueError, KeyError):
         # Missing, or saved by another version of the demo.
         return None
 
 
-def _new_stories(record_file: Path, *, now: datetime) -> tuple[Story, ...]:
+def _generate_scenarios(record_file: Path, *, now: datetime) -> tuple[DemoScenario, ...]:
     with KeyMaker() as maker:
         notary = GpgNotary(maker, now)
-        scenarios = _told_by(notary)
+        scenarios = _build_scenarios(notary)
     temporary = record_file.with_suffix(".new")
     temporary.write_text(notary.record.to_json(), encoding="utf-8")
     temporary.replace(record_file)
     return scenarios
 
 
-def _told_by(notary: Notary) -> tuple[Story, ...]:
+def _build_scenarios(notary: Notary) -> tuple[DemoScenario, ...]:
     """Build all scenarios. The result is byte-identical for the same signatures."""
-    makers = (*signing_stories.STORIES, *source_stories.STORIES, *lock_stories.STORIES)
+    makers = (*signing_stories.SCENARIOS, *source_stories.SCENARIOS, *lock_stories.SCENARIOS)
     return tuple(make(notary) for make in makers)

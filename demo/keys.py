@@ -18,7 +18,7 @@ from lockwarden.core.values.errors import ToolError
 
 _TIMEOUT: Final = 60.0
 _NEVER: Final = "never"
-_LONGEST_FOLDER: Final = 60
+_MAX_TEMP_PATH_LENGTH: Final = 60
 """Socket paths are limited to about 100 characters, and the home and socket names use 40."""
 
 
@@ -54,7 +54,7 @@ class KeyMaker:
     """
 
     def __init__(self) -> None:
-        self._home = Path(tempfile.mkdtemp(prefix="lw-keys-", dir=_short_folder()))
+        self._home = Path(tempfile.mkdtemp(prefix="lw-keys-", dir=_choose_temp_directory()))
 
     def __enter__(self) -> Self:
         return self
@@ -77,27 +77,27 @@ class KeyMaker:
         """Generate a key. Algorithms use gpg's names (`ed25519`, `rsa3072`). Raises ToolError."""
         until = _NEVER if expires is None else f"seconds={int((expires - created).total_seconds())}"
         usage = "cert" if use is SigningPart.SUBKEY else "cert,sign"
-        status = self._gpg(["--quick-generate-key", user_id, algorithm, usage, until], at=created, frozen=True)
-        fingerprint = _created_fingerprint(status)
+        status = self._run_gpg(["--quick-generate-key", user_id, algorithm, usage, until], at=created, frozen=True)
+        fingerprint = _parse_created_fingerprint(status)
         signing = fingerprint
         if use is SigningPart.SUBKEY:
-            self._gpg(["--quick-add-key", fingerprint, subkey_algorithm, "sign", until], at=created, frozen=True)
-            signing = self._fingerprints(fingerprint)[-1]
+            self._run_gpg(["--quick-add-key", fingerprint, subkey_algorithm, "sign", until], at=created, frozen=True)
+            signing = self._list_fingerprints(fingerprint)[-1]
         return SigningKey(
             fingerprint=fingerprint,
             signing_fingerprint=signing,
             user_id=user_id,
-            armor=self._gpg(["--armor", "--export", fingerprint]).decode("ascii"),
+            armor=self._run_gpg(["--armor", "--export", fingerprint]).decode("ascii"),
         )
 
     def sign(self, key: SigningKey, document: bytes, *, at: datetime, options: Sequence[str] = ()) -> bytes:
         """Return a detached binary signature dated `at`."""
         signer = ["--local-user", f"{key.signing_fingerprint}!"]
-        return self._gpg([*options, *signer, "--detach-sign", "--output", "-"], at=at, given=document)
+        return self._run_gpg([*options, *signer, "--detach-sign", "--output", "-"], at=at, stdin=document)
 
-    def run(self, arguments: Sequence[str], *, at: datetime | None = None, given: bytes = b"") -> bytes:
+    def run(self, arguments: Sequence[str], *, at: datetime | None = None, stdin: bytes = b"") -> bytes:
         """Run an arbitrary gpg command on this keyring and return its output. Used by tests."""
-        return self._gpg(arguments, at=at, given=given)
+        return self._run_gpg(arguments, at=at, stdin=stdin)
 
     def close(self) -> None:
         """Stop the agent and delete the home with all private keys."""
@@ -109,12 +109,12 @@ class KeyMaker:
                 subprocess.run(command, check=False, capture_output=True, timeout=_TIMEOUT)
         shutil.rmtree(self._home, ignore_errors=True)
 
-    def _fingerprints(self, fingerprint: str) -> list[str]:
-        listing = self._gpg(["--with-colons", "--list-keys", fingerprint]).decode("utf-8", "replace")
+    def _list_fingerprints(self, fingerprint: str) -> list[str]:
+        listing = self._run_gpg(["--with-colons", "--list-keys", fingerprint]).decode("utf-8", "replace")
         return [line.split(":")[9] for line in listing.splitlines() if line.startswith("fpr:")]
 
-    def _gpg(
-        self, arguments: Sequence[str], *, at: datetime | None = None, frozen: bool = False, given: bytes = b""
+    def _run_gpg(
+        self, arguments: Sequence[str], *, at: datetime | None = None, frozen: bool = False, stdin: bytes = b""
     ) -> bytes:
         command = ["gpg", "--homedir", str(self._home), "--no-options", "--batch", "--yes", "--no-tty", "--quiet"]
         command += ["--status-fd", "1"] if "--quick-generate-key" in arguments else []
@@ -126,7 +126,7 @@ class KeyMaker:
             command += ["--faked-system-time", f"{int(at.timestamp())}{'!' if frozen else ''}"]
         try:
             process = subprocess.run(
-                [*command, *arguments], input=given, capture_output=True, timeout=_TIMEOUT, check=False
+                [*command, *arguments], input=stdin, capture_output=True, timeout=_TIMEOUT, check=False
             )
         except (OSError, subprocess.TimeoutExpired) as error:
             raise ToolError(
@@ -141,13 +141,13 @@ class KeyMaker:
         return process.stdout
 
 
-def _short_folder() -> str:
+def _choose_temp_directory() -> str:
     """Return the system temporary directory, or /tmp if that path is too long for a socket."""
     default = tempfile.gettempdir()
-    return default if len(default) <= _LONGEST_FOLDER else "/tmp"  # noqa: S108 - mkdtemp is private
+    return default if len(default) <= _MAX_TEMP_PATH_LENGTH else "/tmp"  # noqa: S108 - mkdtemp is private
 
 
-def _created_fingerprint(status: bytes) -> str:
+def _parse_created_fingerprint(status: bytes) -> str:
     for line in status.decode("ascii", "replace").splitlines():
         fields = line.split()
         if fields[:2] == ["[GNUPG:]", "KEY_CREATED"]:

@@ -25,13 +25,13 @@ class LockEntry:
     """In canonical form, or empty for none."""
 
 
-def lock_text(entries: Iterable[LockEntry], *, command: str = "tofu") -> str:
+def render_demo_lock_file(entries: Iterable[LockEntry], *, command: str = "tofu") -> str:
     """Render the entries sorted by address. Values are not escaped."""
-    blocks = [_block(entry) for entry in sorted(entries, key=lambda entry: entry.address.split("/"))]
+    blocks = [_render_block(entry) for entry in sorted(entries, key=lambda entry: entry.address.split("/"))]
     return _HEADER.format(command=command) + "".join(blocks)
 
 
-def _block(entry: LockEntry) -> str:
+def _render_block(entry: LockEntry) -> str:
     lines = ["", f'provider "{entry.address}" {{']
     if entry.constraints:
         lines += [f'  version     = "{entry.version}"', f'  constraints = "{entry.constraints}"']

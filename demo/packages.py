@@ -51,7 +51,7 @@ class DemoPackage:
         return self.zh.removeprefix("zh:")
 
 
-def zipped(files: Mapping[str, bytes], *, modified: datetime, compressed: bool = False) -> DemoPackage:
+def zip_package(files: Mapping[str, bytes], *, modified: datetime, compressed: bool = False) -> DemoPackage:
     """Build an archive that depends only on `files` and `modified`.
 
     Entries are uncompressed by default, so the bytes do not depend on the zlib version.
@@ -68,7 +68,7 @@ def zipped(files: Mapping[str, bytes], *, modified: datetime, compressed: bool =
     return DemoPackage(files=dict(files), archive=buffer.getvalue())
 
 
-def provider_package(
+def build_provider_package(
     name: str, version: str, platform: str, *, size: int, modified: datetime, build: str = "", compressed: bool = False
 ) -> DemoPackage:
     """Build a package with a deterministic fake executable of `size` bytes. Vary `build` to get different contents."""
@@ -79,8 +79,8 @@ def provider_package(
         "LICENSE": _LICENSE,
         f"terraform-provider-{name}_v{version}{suffix}": hashlib.shake_256(seed).digest(size),
     }
-    return zipped(files, modified=modified, compressed=compressed)
+    return zip_package(files, modified=modified, compressed=compressed)
 
 
-def archive_name(name: str, version: str, platform: str) -> str:
+def format_archive_name(name: str, version: str, platform: str) -> str:
     return f"terraform-provider-{name}_{version}_{platform}.zip"

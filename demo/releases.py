@@ -13,7 +13,7 @@ from enum import StrEnum
 from typing import Any, Final
 
 from lockwarden.demo.keys import KeyMaker, SigningKey
-from lockwarden.demo.packages import DemoPackage, archive_name
+from lockwarden.demo.packages import DemoPackage, format_archive_name
 from lockwarden.demo.world import Response, Site
 
 DISCOVERY: Final = "/.well-known/terraform.json"
@@ -82,7 +82,7 @@ class Release:
         return f"/releases/{self.namespace}/{self.name}/{self.version}/{file_name}"
 
     def package_path(self, platform: str) -> str:
-        return self.file_path(archive_name(self.name, self.version, platform))
+        return self.file_path(format_archive_name(self.name, self.version, platform))
 
     @property
     def sums_path(self) -> str:
@@ -95,16 +95,19 @@ class Release:
     @property
     def sums(self) -> bytes:
         """The signed contents of SHA256SUMS."""
-        return sums_of(self.name, self.version, self.packages, self.other_files)
+        return render_sha256sums(self.name, self.version, self.packages, self.other_files)
 
-    def sites(self) -> tuple[tuple[str, Site], ...]:
+    def build_sites(self) -> tuple[tuple[str, Site], ...]:
         """Return the responses of the registry and the download host."""
         metadata = {
-            self.metadata_path(platform): Response.of_json(self.metadata(platform)) for platform in self.packages
+            self.metadata_path(platform): Response.from_json(self.metadata(platform)) for platform in self.packages
         }
-        files = {self.file_path(name): Response.of_bytes(content) for name, content in self.other_files.items()}
-        files |= {self.package_path(platform): Response.of_bytes(p.archive) for platform, p in self.packages.items()}
-        files |= {self.sums_path: Response.of_bytes(self.sums), self.signature_path: Response.of_bytes(self.signature)}
+        files = {self.file_path(name): Response.from_bytes(content) for name, content in self.other_files.items()}
+        files |= {self.package_path(platform): Response.from_bytes(p.archive) for platform, p in self.packages.items()}
+        files |= {
+            self.sums_path: Response.from_bytes(self.sums),
+            self.signature_path: Response.from_bytes(self.signature),
+        }
         return ((self.host, metadata), (self.files_host, files))
 
     def metadata(self, platform: str) -> dict[str, Any]:
@@ -113,18 +116,18 @@ class Release:
             "protocols": ["5.0"],
             "os": system,
             "arch": architecture,
-            "filename": archive_name(self.name, self.version, platform),
-            "download_url": self._url(self.package_path(platform)),
+            "filename": format_archive_name(self.name, self.version, platform),
+            "download_url": self._build_url(self.package_path(platform)),
             "shasum": self.packages[platform].digest,
-            "shasums_url": self._url(self.sums_path),
-            "shasums_signature_url": self._url(self.signature_path),
+            "shasums_url": self._build_url(self.sums_path),
+            "shasums_signature_url": self._build_url(self.signature_path),
             "signing_keys": {
                 "gpg_public_keys": [{"key_id": key.key_id, "ascii_armor": key.armor} for key in self.offered]
             },
-            **self._extra(),
+            **self._build_extra_hashes(),
         }
 
-    def version_entry(self) -> dict[str, Any]:
+    def build_version_entry(self) -> dict[str, Any]:
         platforms = [platform.split("_") for platform in (*self.packages, *self.also_announced)]
         return {
             "version": self.version,
@@ -135,10 +138,10 @@ class Release:
     def reported_hashes(self, platform: str) -> tuple[str, ...]:
         return self.reported.get(platform, self.packages[platform].hashes)
 
-    def _url(self, path: str) -> str:
+    def _build_url(self, path: str) -> str:
         return f"https://{self.download_host}{path}" if self.download_host else path
 
-    def _extra(self) -> dict[str, Any]:
+    def _build_extra_hashes(self) -> dict[str, Any]:
         listed = {platform: list(self.reported_hashes(platform)) for platform in self.packages}
         match self.extra_hashes:
             case HashesShape.NONE:
@@ -156,24 +159,26 @@ class Release:
                 return {"hashes": pairs}
 
 
-def signed(release: Release, *, maker: KeyMaker, key: SigningKey, at: datetime) -> Release:
+def sign_release(release: Release, *, maker: KeyMaker, key: SigningKey, at: datetime) -> Release:
     """Return a copy whose SHA256SUMS is signed by `key` at time `at`."""
     return replace(release, signature=maker.sign(key, release.sums, at=at))
 
 
-def sums_of(name: str, version: str, packages: Mapping[str, DemoPackage], other_files: Mapping[str, bytes]) -> bytes:
+def render_sha256sums(
+    name: str, version: str, packages: Mapping[str, DemoPackage], other_files: Mapping[str, bytes]
+) -> bytes:
     """Render SHA256SUMS sorted by file name, as release tools do."""
-    digests = {archive_name(name, version, platform): package.digest for platform, package in packages.items()}
+    digests = {format_archive_name(name, version, platform): package.digest for platform, package in packages.items()}
     digests |= {file_name: hashlib.sha256(content).hexdigest() for file_name, content in other_files.items()}
     return "".join(f"{digests[file_name]}  {file_name}\n" for file_name in sorted(digests)).encode()
 
 
-def registry_sites(releases: tuple[Release, ...]) -> tuple[tuple[str, Site], ...]:
+def build_registry_sites(releases: tuple[Release, ...]) -> tuple[tuple[str, Site], ...]:
     """Return the responses for the releases, including service discovery and version lists."""
     versions: dict[tuple[str, str], list[dict[str, Any]]] = {}
     for release in releases:
-        versions.setdefault((release.host, release.versions_path), []).append(release.version_entry())
-    lists = [(host, {path: Response.of_json({"versions": entries})}) for (host, path), entries in versions.items()]
+        versions.setdefault((release.host, release.versions_path), []).append(release.build_version_entry())
+    lists = [(host, {path: Response.from_json({"versions": entries})}) for (host, path), entries in versions.items()]
     hosts = sorted({release.host for release in releases})
-    discovery = [(host, {DISCOVERY: Response.of_json({"providers.v1": SERVICE})}) for host in hosts]
-    return (*discovery, *lists, *(site for release in releases for site in release.sites()))
+    discovery = [(host, {DISCOVERY: Response.from_json({"providers.v1": SERVICE})}) for host in hosts]
+    return (*discovery, *lists, *(site for release in releases for site in release.build_sites()))

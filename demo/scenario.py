@@ -9,8 +9,8 @@ from types import MappingProxyType
 from typing import Final
 
 from lockwarden.demo.lockfile import LockEntry
-from lockwarden.demo.mirrors import Mirrored
-from lockwarden.demo.packages import DemoPackage, provider_package
+from lockwarden.demo.mirrors import MirroredRelease
+from lockwarden.demo.packages import DemoPackage, build_provider_package
 from lockwarden.demo.releases import HashesShape, Release
 from lockwarden.demo.signers import Notary, Role
 from lockwarden.demo.world import Response
@@ -20,25 +20,25 @@ OTHER: Final = "registry.example.test"
 BUILT: Final = datetime(2026, 2, 3, 9, 30, tzinfo=UTC)
 """A fixed modification time, which keeps the archives reproducible."""
 BUILT_AGAIN: Final = datetime(2026, 5, 20, 16, 0, tzinfo=UTC)
-FOUR: Final = ("linux_amd64", "linux_arm64", "darwin_arm64", "windows_amd64")
-FIVE: Final = (*FOUR, "darwin_amd64")
+FOUR_PLATFORMS: Final = ("linux_amd64", "linux_arm64", "darwin_arm64", "windows_amd64")
+FIVE_PLATFORMS: Final = (*FOUR_PLATFORMS, "darwin_amd64")
 WITHOUT_WINDOWS: Final = ("linux_amd64", "linux_arm64", "darwin_arm64", "darwin_amd64")
 _MANIFEST: Final = b'{"version":1,"metadata":{"protocol_versions":["5.0"]}}\n'
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Story:
+class DemoScenario:
     """A lock file entry and what each source serves for it."""
 
     title: str
-    tells: str
+    description: str
     release: Release
     lock: LockEntry
-    mirrored: Mirrored | None = None
+    mirrored: MirroredRelease | None = None
     """The release on the network mirror, if any."""
-    in_folders: Mirrored | None = None
+    on_disk: MirroredRelease | None = None
     """The release in the filesystem mirrors, if any."""
-    answers: Mapping[str, Response] = field(default_factory=dict)
+    overrides: Mapping[str, Response] = field(default_factory=dict)
     """Replacement registry responses, by path."""
     verdicts: Mapping[str, str] = field(default_factory=dict)
     """Expected verdicts by hash, using the origin, the network mirror and automatic platforms.
@@ -51,18 +51,20 @@ class Story:
         return self.release.address
 
 
-def packages_of(
+def build_demo_packages(
     address: str, version: str, platforms: Iterable[str], *, size: int, build: str = "", modified: datetime = BUILT
 ) -> dict[str, DemoPackage]:
     """Build one package per platform, each of about `size` bytes."""
     name = address.split("/")[2]
     return {
-        platform: provider_package(name, version, platform, size=size + 1531 * index, modified=modified, build=build)
+        platform: build_provider_package(
+            name, version, platform, size=size + 1531 * index, modified=modified, build=build
+        )
         for index, platform in enumerate(platforms)
     }
 
 
-def published(
+def publish_release(
     notary: Notary,
     address: str,
     version: str,
@@ -92,9 +94,9 @@ def signed_hashes(release: Release) -> tuple[str, ...]:
     return tuple(f"zh:{line.split()[0]}" for line in release.sums.decode().splitlines())
 
 
-def contents(packages: Mapping[str, DemoPackage], *platforms: str) -> tuple[str, ...]:
+def get_h1_hashes(packages: Mapping[str, DemoPackage], *platforms: str) -> tuple[str, ...]:
     return tuple(packages[platform].h1 for platform in platforms)
 
 
-def all_are(verdict: str, hashes: Iterable[str]) -> dict[str, str]:
+def expect_verdict(verdict: str, hashes: Iterable[str]) -> dict[str, str]:
     return dict.fromkeys(hashes, verdict)

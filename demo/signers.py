@@ -55,7 +55,7 @@ class Record:
 
     def sign(self, role: Role, document: bytes, *, days_ago: int) -> bytes:
         """Return the saved signature. Raises KeyError if there is none."""
-        return self.signatures[_label(role, document, days_ago)]
+        return self.signatures[_build_signature_id(role, document, days_ago)]
 
     def to_json(self) -> str:
         keys = {role.value: asdict(key) for role, key in self.keys.items()}
@@ -86,13 +86,13 @@ class GpgNotary:
     def key(self, role: Role) -> SigningKey:
         """Return the role's key, generating it on first use."""
         if role not in self._keys:
-            self._keys[role] = self._make(_PARTS[role])
+            self._keys[role] = self._make(_KEY_SPECS[role])
         return self._keys[role]
 
     def sign(self, role: Role, document: bytes, *, days_ago: int) -> bytes:
         """Sign the document with gpg's clock set back by `days_ago`."""
-        signature = self.maker.sign(self.key(role), document, at=self._before(days_ago))
-        self._signatures[_label(role, document, days_ago)] = signature
+        signature = self.maker.sign(self.key(role), document, at=self._backdate(days_ago))
+        self._signatures[_build_signature_id(role, document, days_ago)] = signature
         return signature
 
     @property
@@ -100,21 +100,21 @@ class GpgNotary:
         """The keys and signatures generated so far."""
         return Record(dict(self._keys), dict(self._signatures))
 
-    def _make(self, part: _Part) -> SigningKey:
+    def _make(self, spec: _KeySpec) -> SigningKey:
         return self.maker.make(
-            part.user_id,
-            algorithm=part.algorithm,
-            created=self._before(part.created_days_ago),
-            expires=None if part.expires_in_days is None else self._before(-part.expires_in_days),
-            use=part.use,
+            spec.user_id,
+            algorithm=spec.algorithm,
+            created=self._backdate(spec.created_days_ago),
+            expires=None if spec.expires_in_days is None else self._backdate(-spec.expires_in_days),
+            use=spec.use,
         )
 
-    def _before(self, days: int) -> datetime:
+    def _backdate(self, days: int) -> datetime:
         return self.now - timedelta(days=days)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Part:
+class _KeySpec:
     user_id: str
     created_days_ago: int
     algorithm: str = "ed25519"
@@ -123,21 +123,21 @@ class _Part:
     use: SigningPart = SigningPart.PRIMARY
 
 
-_PARTS: Final[Mapping[Role, _Part]] = {
-    Role.RELEASES: _Part(user_id="Acme Releases <releases@acme.example>", created_days_ago=700),
-    Role.RETIRED: _Part(
+_KEY_SPECS: Final[Mapping[Role, _KeySpec]] = {
+    Role.RELEASES: _KeySpec(user_id="Acme Releases <releases@acme.example>", created_days_ago=700),
+    Role.RETIRED: _KeySpec(
         user_id="Acme Releases, first key <releases@acme.example>", created_days_ago=1500, expires_in_days=-60
     ),
-    Role.OFFLINE: _Part(
+    Role.OFFLINE: _KeySpec(
         user_id="Example Engineering <engineering@example.test>",
         created_days_ago=1200,
         algorithm="nistp384",  # Generating an RSA key takes about 1.5 s.
         use=SigningPart.SUBKEY,
     ),
-    Role.BUILDS: _Part(user_id="Example Builds <builds@example.test>", created_days_ago=400, expires_in_days=330),
-    Role.UNPUBLISHED: _Part(user_id="A Hobbyist <hobbyist@acme.example>", created_days_ago=300),
+    Role.BUILDS: _KeySpec(user_id="Example Builds <builds@example.test>", created_days_ago=400, expires_in_days=330),
+    Role.UNPUBLISHED: _KeySpec(user_id="A Hobbyist <hobbyist@acme.example>", created_days_ago=300),
 }
 
 
-def _label(role: Role, document: bytes, days_ago: int) -> str:
+def _build_signature_id(role: Role, document: bytes, days_ago: int) -> str:
     return f"{role.value} {days_ago} {hashlib.sha256(document).hexdigest()}"

@@ -3,28 +3,28 @@
 from __future__ import annotations
 
 from lockwarden.demo.lockfile import LockEntry
-from lockwarden.demo.mirrors import Mirrored
+from lockwarden.demo.mirrors import MirroredRelease
 from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.scenario import (
-    FIVE,
-    FOUR,
+    FIVE_PLATFORMS,
+    FOUR_PLATFORMS,
     OPENTOFU,
     OTHER,
     WITHOUT_WINDOWS,
-    Story,
-    all_are,
-    contents,
-    packages_of,
-    published,
+    DemoScenario,
+    build_demo_packages,
+    expect_verdict,
+    get_h1_hashes,
+    publish_release,
 )
 from lockwarden.demo.scenario import signed_hashes as signed
 from lockwarden.demo.signers import Notary, Role
 
 
-def plain(notary: Notary) -> Story:
+def build_healthy_release(notary: Notary) -> DemoScenario:
     address, version = f"{OPENTOFU}/acme/widget", "3.2.1"
-    packages = packages_of(address, version, FIVE, size=180_000)
-    release = published(
+    packages = build_demo_packages(address, version, FIVE_PLATFORMS, size=180_000)
+    release = publish_release(
         notary,
         address,
         version,
@@ -34,23 +34,23 @@ def plain(notary: Notary) -> Story:
         days_ago=30,
         extra_hashes=HashesShape.PACKAGES,
     )
-    locked = (*signed(release), *contents(packages, *FIVE))
-    mirrored = Mirrored(address=address, version=version, packages=packages)
-    return Story(
+    locked = (*signed(release), *get_h1_hashes(packages, *FIVE_PLATFORMS))
+    mirrored = MirroredRelease(address=address, version=version, packages=packages)
+    return DemoScenario(
         title="Healthy release",
-        tells="The release is signed and the origin registry confirms every locked hash.",
+        description="The release is signed and the origin registry confirms every locked hash.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 3.2", hashes=locked),
         mirrored=mirrored,
-        in_folders=mirrored,
-        verdicts=all_are("confirmed", locked),
+        on_disk=mirrored,
+        verdicts=expect_verdict("confirmed", locked),
     )
 
 
-def two_keys(notary: Notary) -> Story:
+def build_rotated_key(notary: Notary) -> DemoScenario:
     address, version = f"{OPENTOFU}/acme/relay", "1.8.0"
-    packages = packages_of(address, version, FOUR, size=60_000)
-    release = published(
+    packages = build_demo_packages(address, version, FOUR_PLATFORMS, size=60_000)
+    release = publish_release(
         notary,
         address,
         version,
@@ -59,23 +59,23 @@ def two_keys(notary: Notary) -> Story:
         offered=(Role.RETIRED, Role.RELEASES),
         days_ago=12,
     )
-    locked = (*signed(release), *contents(packages, "linux_amd64", "darwin_arm64"))
-    mirrored = Mirrored(address=address, version=version, packages=packages)
-    return Story(
+    locked = (*signed(release), *get_h1_hashes(packages, "linux_amd64", "darwin_arm64"))
+    mirrored = MirroredRelease(address=address, version=version, packages=packages)
+    return DemoScenario(
         title="Rotated signing key",
-        tells="The registry still lists an expired key, but the current key signed this release.",
+        description="The registry still lists an expired key, but the current key signed this release.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints=">= 1.6.0", hashes=locked),
         mirrored=mirrored,
-        in_folders=mirrored,
-        verdicts=all_are("confirmed", locked),
+        on_disk=mirrored,
+        verdicts=expect_verdict("confirmed", locked),
     )
 
 
-def signing_subkey(notary: Notary) -> Story:
+def build_signing_subkey(notary: Notary) -> DemoScenario:
     address, version = f"{OTHER}/acme/beacon", "0.9.4"
-    packages = packages_of(address, version, FIVE, size=90_000)
-    release = published(
+    packages = build_demo_packages(address, version, FIVE_PLATFORMS, size=90_000)
+    release = publish_release(
         notary,
         address,
         version,
@@ -87,29 +87,29 @@ def signing_subkey(notary: Notary) -> Story:
     )
     locked = (packages["linux_amd64"].zh, packages["linux_arm64"].zh, packages["linux_amd64"].h1)
     missing = [text for text in signed(release) if text not in locked]
-    return Story(
+    return DemoScenario(
         title="Locked for Linux only",
-        tells="A subkey signed this release. The signed hashes of the other platforms can be added.",
+        description="A subkey signed this release. The signed hashes of the other platforms can be added.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 0.9.0", hashes=locked),
-        verdicts=all_are("confirmed", locked)
-        | all_are("new", missing)
-        | all_are("offered", contents(packages, "windows_amd64")),
+        verdicts=expect_verdict("confirmed", locked)
+        | expect_verdict("new", missing)
+        | expect_verdict("offered", get_h1_hashes(packages, "windows_amd64")),
     )
 
 
-def no_keys(notary: Notary) -> Story:
+def build_unsigned_release(notary: Notary) -> DemoScenario:
     address, version = f"{OPENTOFU}/acme/lantern", "2.0.0"
-    packages = packages_of(address, version, WITHOUT_WINDOWS, size=45_000)
-    release = published(notary, address, version, packages, signer=Role.UNPUBLISHED, offered=(), days_ago=200)
-    locked = (*signed(release), *contents(packages, "linux_amd64"))
-    return Story(
+    packages = build_demo_packages(address, version, WITHOUT_WINDOWS, size=45_000)
+    release = publish_release(notary, address, version, packages, signer=Role.UNPUBLISHED, offered=(), days_ago=200)
+    locked = (*signed(release), *get_h1_hashes(packages, "linux_amd64"))
+    return DemoScenario(
         title="Unsigned release",
-        tells="The registry publishes no signing key, so these hashes rely on the registry alone.",
+        description="The registry publishes no signing key, so these hashes rely on the registry alone.",
         release=release,
         lock=LockEntry(address=address, version=version, hashes=locked),
-        verdicts=all_are("confirmed", locked),
+        verdicts=expect_verdict("confirmed", locked),
     )
 
 
-STORIES = (plain, two_keys, signing_subkey, no_keys)
+SCENARIOS = (build_healthy_release, build_rotated_key, build_signing_subkey, build_unsigned_release)

@@ -3,32 +3,32 @@
 from __future__ import annotations
 
 from lockwarden.demo.lockfile import LockEntry
-from lockwarden.demo.mirrors import Mirrored
-from lockwarden.demo.packages import zipped
+from lockwarden.demo.mirrors import MirroredRelease
+from lockwarden.demo.packages import zip_package
 from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.scenario import (
     BUILT_AGAIN,
-    FIVE,
-    FOUR,
+    FIVE_PLATFORMS,
+    FOUR_PLATFORMS,
     OPENTOFU,
     OTHER,
-    Story,
-    all_are,
-    contents,
-    packages_of,
-    published,
+    DemoScenario,
+    build_demo_packages,
+    expect_verdict,
+    get_h1_hashes,
+    publish_release,
 )
 from lockwarden.demo.scenario import signed_hashes as signed
 from lockwarden.demo.signers import Notary, Role
 from lockwarden.demo.world import Response
 
 
-def lying_registry(notary: Notary) -> Story:
+def build_wrong_h1(notary: Notary) -> DemoScenario:
     address, version = f"{OPENTOFU}/acme/compass", "5.1.0"
-    packages = packages_of(address, version, FIVE, size=70_000)
-    other = packages_of(address, version, FIVE, size=70_000, build="never released")["darwin_arm64"]
+    packages = build_demo_packages(address, version, FIVE_PLATFORMS, size=70_000)
+    other = build_demo_packages(address, version, FIVE_PLATFORMS, size=70_000, build="never released")["darwin_arm64"]
     wrong_h1 = other.h1
-    release = published(
+    release = publish_release(
         notary,
         address,
         version,
@@ -39,83 +39,98 @@ def lying_registry(notary: Notary) -> Story:
         extra_hashes=HashesShape.PACKAGES,
         reported={"darwin_arm64": (packages["darwin_arm64"].zh, wrong_h1)},
     )
-    genuine = (*signed(release), *contents(packages, *(name for name in FIVE if name != "darwin_arm64")))
-    return Story(
+    genuine = (*signed(release), *get_h1_hashes(packages, *(name for name in FIVE_PLATFORMS if name != "darwin_arm64")))
+    return DemoScenario(
         title="Registry reports a wrong h1",
-        tells="The darwin_arm64 h1 does not match the signed package. `tofu init` records it without checking.",
+        description="The darwin_arm64 h1 does not match the signed package. `tofu init` records it without checking.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints=">= 5.0.0, < 6.0.0", hashes=(*genuine, wrong_h1)),
-        verdicts=all_are("confirmed", genuine),
+        verdicts=expect_verdict("confirmed", genuine),
     )
 
 
-def other_bytes(notary: Notary) -> Story:
+def build_mirror_mismatch(notary: Notary) -> DemoScenario:
     address, version = f"{OPENTOFU}/acme/ferry", "1.4.2"
-    packages = packages_of(address, version, FOUR, size=110_000)
-    mirror_package = packages_of(address, version, FOUR, size=110_000, build="by the mirror")["linux_amd64"]
-    release = published(notary, address, version, packages, signer=Role.RELEASES, offered=(Role.RELEASES,), days_ago=48)
-    locked = (*signed(release), *contents(packages, "linux_amd64"))
-    return Story(
+    packages = build_demo_packages(address, version, FOUR_PLATFORMS, size=110_000)
+    mirror_package = build_demo_packages(address, version, FOUR_PLATFORMS, size=110_000, build="by the mirror")[
+        "linux_amd64"
+    ]
+    release = publish_release(
+        notary, address, version, packages, signer=Role.RELEASES, offered=(Role.RELEASES,), days_ago=48
+    )
+    locked = (*signed(release), *get_h1_hashes(packages, "linux_amd64"))
+    return DemoScenario(
         title="Mirror package mismatch",
-        tells="The mirror's linux_amd64 package contains different files from the signed original.",
+        description="The mirror's linux_amd64 package contains different files from the signed original.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 1.4", hashes=locked),
-        mirrored=Mirrored(address=address, version=version, packages=packages | {"linux_amd64": mirror_package}),
-        verdicts=all_are("confirmed", locked) | all_are("offered", mirror_package.hashes),
+        mirrored=MirroredRelease(address=address, version=version, packages=packages | {"linux_amd64": mirror_package}),
+        verdicts=expect_verdict("confirmed", locked) | expect_verdict("offered", mirror_package.hashes),
     )
 
 
-def repacked(notary: Notary) -> Story:
+def build_repacked_archive(notary: Notary) -> DemoScenario:
     address, version = f"{OPENTOFU}/acme/kiln", "2.2.0"
-    packages = packages_of(address, version, FOUR, size=55_000)
-    rezipped = zipped(packages["linux_amd64"].files, modified=BUILT_AGAIN)
-    release = published(
+    packages = build_demo_packages(address, version, FOUR_PLATFORMS, size=55_000)
+    rezipped = zip_package(packages["linux_amd64"].files, modified=BUILT_AGAIN)
+    release = publish_release(
         notary, address, version, packages, signer=Role.RELEASES, offered=(Role.RELEASES,), days_ago=100
     )
-    genuine = (*signed(release), *contents(packages, "linux_amd64"))
-    return Story(
+    genuine = (*signed(release), *get_h1_hashes(packages, "linux_amd64"))
+    return DemoScenario(
         title="Repackaged by a mirror",
-        tells="The mirror zipped the same files again. The h1 matches, but the publisher never signed the locked zh.",
+        description="The mirror zipped the same files again. The h1 matches, but the "
+        "publisher never signed the locked zh.",
         release=release,
         lock=LockEntry(address=address, version=version, hashes=(*genuine, rezipped.zh)),
-        mirrored=Mirrored(address=address, version=version, packages=packages | {"linux_amd64": rezipped}),
-        verdicts=all_are("confirmed", genuine) | {rezipped.zh: "disowned"},
+        mirrored=MirroredRelease(address=address, version=version, packages=packages | {"linux_amd64": rezipped}),
+        verdicts=expect_verdict("confirmed", genuine) | {rezipped.zh: "disowned"},
     )
 
 
-def withdrawn_platform(notary: Notary) -> Story:
+def build_withdrawn_platform(notary: Notary) -> DemoScenario:
     address, version = f"{OTHER}/acme/anvil", "4.0.0"
-    packages = packages_of(address, version, FOUR, size=35_000)
-    release = published(notary, address, version, packages, signer=Role.BUILDS, offered=(Role.BUILDS,), days_ago=20)
-    gone = Response.of_status(404, text="not found\n")
-    locked = (*signed(release), *contents(packages, "linux_amd64"))
+    packages = build_demo_packages(address, version, FOUR_PLATFORMS, size=35_000)
+    release = publish_release(
+        notary, address, version, packages, signer=Role.BUILDS, offered=(Role.BUILDS,), days_ago=20
+    )
+    gone = Response.from_status(404, text="not found\n")
+    locked = (*signed(release), *get_h1_hashes(packages, "linux_amd64"))
     unverifiable = packages["darwin_arm64"].h1
-    return Story(
+    return DemoScenario(
         title="Withdrawn platform",
-        tells="The registry no longer serves the darwin_arm64 package, so its h1 cannot be verified.",
+        description="The registry no longer serves the darwin_arm64 package, so its h1 cannot be verified.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="4.0.0", hashes=(*locked, unverifiable)),
-        answers={release.metadata_path("darwin_arm64"): gone, release.package_path("darwin_arm64"): gone},
-        verdicts=all_are("confirmed", locked) | {unverifiable: "unchecked"},
+        overrides={release.metadata_path("darwin_arm64"): gone, release.package_path("darwin_arm64"): gone},
+        verdicts=expect_verdict("confirmed", locked) | {unverifiable: "unchecked"},
     )
 
 
-def no_answer(notary: Notary) -> Story:
+def build_failed_download(notary: Notary) -> DemoScenario:
     address, version = f"{OTHER}/acme/signal", "0.3.0"
-    packages = packages_of(address, version, FOUR, size=65_000)
-    release = published(notary, address, version, packages, signer=Role.BUILDS, offered=(Role.BUILDS,), days_ago=5)
+    packages = build_demo_packages(address, version, FOUR_PLATFORMS, size=65_000)
+    release = publish_release(
+        notary, address, version, packages, signer=Role.BUILDS, offered=(Role.BUILDS,), days_ago=5
+    )
     # Allow immediate retries to keep the demo fast.
-    busy = Response.of_status(503, text="try again later\n", headers=(("Retry-After", "0"),))
-    locked = (*signed(release), *contents(packages, "linux_amd64"))
+    busy = Response.from_status(503, text="try again later\n", headers=(("Retry-After", "0"),))
+    locked = (*signed(release), *get_h1_hashes(packages, "linux_amd64"))
     unverifiable = packages["darwin_arm64"].h1
-    return Story(
+    return DemoScenario(
         title="Failed download",
-        tells="The server returns HTTP 503 for darwin_arm64, so that h1 remains unchecked.",
+        description="The server returns HTTP 503 for darwin_arm64, so that h1 remains unchecked.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 0.3.0", hashes=(*locked, unverifiable)),
-        answers={release.package_path("darwin_arm64"): busy},
-        verdicts=all_are("confirmed", locked) | {unverifiable: "unchecked"},
+        overrides={release.package_path("darwin_arm64"): busy},
+        verdicts=expect_verdict("confirmed", locked) | {unverifiable: "unchecked"},
     )
 
 
-STORIES = (lying_registry, other_bytes, repacked, withdrawn_platform, no_answer)
+SCENARIOS = (
+    build_wrong_h1,
+    build_mirror_mismatch,
+    build_repacked_archive,
+    build_withdrawn_platform,
+    build_failed_download,
+)

@@ -24,16 +24,16 @@ class Response:
     body: bytes = b""
 
     @classmethod
-    def of_json(cls, document: Any, *, status: int = 200) -> Self:
+    def from_json(cls, document: Any, *, status: int = 200) -> Self:
         body = json.dumps(document, indent=1).encode()
         return cls(status=status, headers=(("Content-Type", JSON_TYPE),), body=body)
 
     @classmethod
-    def of_bytes(cls, body: bytes) -> Self:
+    def from_bytes(cls, body: bytes) -> Self:
         return cls(headers=(("Content-Type", BYTES_TYPE),), body=body)
 
     @classmethod
-    def of_status(cls, status: int, *, text: str = "", headers: tuple[tuple[str, str], ...] = ()) -> Self:
+    def from_status(cls, status: int, *, text: str = "", headers: tuple[tuple[str, str], ...] = ()) -> Self:
         return cls(status=status, headers=(("Content-Type", "text/plain; charset=utf-8"), *headers), body=text.encode())
 
     @property
@@ -55,7 +55,7 @@ class World:
     sites: Mapping[str, Site]
 
     @classmethod
-    def of(cls, parts: Iterable[tuple[str, Site]]) -> Self:
+    def from_sites(cls, parts: Iterable[tuple[str, Site]]) -> Self:
         """Merge sites. The last response for a host and path wins."""
         sites: dict[str, dict[str, Response]] = {}
         for host, site in parts:
@@ -73,10 +73,10 @@ class World:
         """
         site = self.sites.get(host.lower())
         if site is None:
-            return Response.of_status(421, text=f"there is no host {host} in this world\n")
+            return Response.from_status(421, text=f"there is no host {host} in this world\n")
         response = site.get(path.partition("?")[0])
-        return Response.of_status(404, text="not found\n") if response is None else response
+        return Response.from_status(404, text="not found\n") if response is None else response
 
-    def with_answers(self, host: str, answers: Mapping[str, Response]) -> Self:
+    def with_responses(self, host: str, responses: Mapping[str, Response]) -> Self:
         """Return a copy with some of one host's responses replaced."""
-        return type(self).of([*self.sites.items(), (host, answers)])
+        return type(self).from_sites([*self.sites.items(), (host, responses)])

@@ -81,7 +81,7 @@ def _package(repository: str, files: Mapping[str, bytes], *tags: str) -> tuple[s
     answer = Response(headers=(("Content-Type", _MANIFEST), ("Docker-Content-Digest", digest)), body=manifest)
     below = f"/v2/{repository}"
     answers = {f"{below}/manifests/{each}": answer for each in (digest, *tags)}
-    return digest, answers | {f"{below}/blobs/{_digest(layer)}": Response.of_bytes(layer)}
+    return digest, answers | {f"{below}/blobs/{_digest(layer)}": Response.from_bytes(layer)}
 
 
 def moved_modules(folder: Path) -> Site:

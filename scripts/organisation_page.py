@@ -17,19 +17,19 @@ from pathlib import Path
 from shutil import which
 from typing import Final
 
-from lockwarden.cli.commands.organisation import in_form
+from lockwarden.cli.commands.organisation import render_organisation_report
 from lockwarden.cli.interactive import demo
 from lockwarden.core.audit.batch import audit_files
-from lockwarden.core.evidence.events import ignore
+from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.organisation.committed_context import OrganisationPolicy
 from lockwarden.core.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import OrganisationTables
-from lockwarden.core.organisation.repositories import places_of
-from lockwarden.core.organisation.run import put_together, read_all, ready, to_audit
-from lockwarden.core.system.environment import clock
-from lockwarden.demo.builder import DemoWorld, build
-from lockwarden.demo.lockfile import NAME, LockEntry, lock_text
+from lockwarden.core.organisation.repositories import find_repositories
+from lockwarden.core.organisation.run import assemble_result, list_loaded_files, prepare_states, read_repositories
+from lockwarden.core.system.environment import get_utc_now
+from lockwarden.demo.builder import DemoWorld, build_demo
+from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
 
 _TEAMS: Final = ("checkout", "identity", "ledger", "mobile", "platform", "search")
 _ODD: Final = frozenset(("compass", "gauge", "kiln", "ledger"))
@@ -40,8 +40,8 @@ _WHO: Final = ("-c", "user.name=Ada Example", "-c", "user.email=ada@example.test
 
 def clones(folder: Path, world: DemoWorld) -> None:
     """Repositories of some teams, most of which lock what is right, half a clone, and a link."""
-    right = [story.lock for story in world.stories if story.address.rpartition("/")[2] not in _ODD]
-    odd = [story.lock for story in world.stories if story.lock not in right]
+    right = [story.lock for story in world.scenarios if story.address.rpartition("/")[2] not in _ODD]
+    odd = [story.lock for story in world.scenarios if story.lock not in right]
     first, alone = right[0], right.pop()
     for place, team in enumerate(_TEAMS):
         for number in range(4):
@@ -59,14 +59,14 @@ def clones(folder: Path, world: DemoWorld) -> None:
 
 def result_of(folder: Path, world: DemoWorld) -> OrganisationResult:
     """What the run over a folder of clones finds in the demo's world."""
-    place, options = demo.demo_runtime(world, latency=0.0), demo.options_for(world)
+    place, options = demo.build_demo_runtime(world, latency=0.0), demo.build_demo_options(world)
     policy = OrganisationPolicy(None)
     files = LockFileReader(place.second_reader, None)
     reader = StateReader(environ=place.environ, files=files, policy=policy, now=place.now())
-    places = places_of((folder.name,), directory=folder.parent)
-    states = ready(read_all(places, reader), today=place.now().astimezone(UTC).date(), seen=None)
-    run = asyncio.run(audit_files(to_audit(states), options, place, ignore))
-    return put_together(states, run, policy_files=policy.files, standards_at=HEAD)
+    places = find_repositories((folder.name,), directory=folder.parent)
+    states = prepare_states(read_repositories(places, reader), today=place.now().astimezone(UTC).date(), seen=None)
+    run = asyncio.run(audit_files(list_loaded_files(states), options, place, ignore_event))
+    return assemble_result(states, run, policy_files=policy.files, standards_at=HEAD)
 
 
 def _repository(folder: Path, entries: Iterable[LockEntry]) -> None:
@@ -76,7 +76,7 @@ def _repository(folder: Path, entries: Iterable[LockEntry]) -> None:
     (folder / "README").write_text("made for a picture\n", encoding="ascii")
     if listed:
         (folder / "infra").mkdir()
-        (folder / "infra" / NAME).write_text(lock_text(listed), encoding="utf-8")
+        (folder / "infra" / NAME).write_text(render_demo_lock_file(listed), encoding="utf-8")
     _git(folder, "add", "--all")
     _git(folder, *_WHO, "commit", "--quiet", "--message", "as it is")
 
@@ -102,12 +102,15 @@ def main() -> None:
     target = Path(sys.argv[1]).resolve()
     with tempfile.TemporaryDirectory(prefix="lockwarden-page-") as name:
         top = Path(name)
-        world = build(top / "demo", now=clock())
+        world = build_demo(top / "demo", now=get_utc_now())
         folder = top / "clones"
         clones(folder, world)
         page = top / "organisation.html"
         page.write_text(
-            in_form(OrganisationTables(result=result_of(folder, world)), "html", made=clock()), encoding="utf-8"
+            render_organisation_report(
+                OrganisationTables(result=result_of(folder, world)), "html", generated_at=get_utc_now()
+            ),
+            encoding="utf-8",
         )
         if "--keep" in sys.argv:
             (target / page.name).write_bytes(page.read_bytes())

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from lockwarden.core.reports.catalog.lookup import SUBJECTS
+from lockwarden.core.reports.catalog.lookup import PROBLEM_CATEGORIES
 
 _HEAD = """# Problem codes
 
@@ -27,14 +27,14 @@ def page() -> str:
 
 def _lines() -> Iterator[str]:
     yield _HEAD
-    for title, table in SUBJECTS.items():
+    for title, table in PROBLEM_CATEGORIES.items():
         yield f"## {title}\n"
         yield "| code | in words | what it means | what to do | severity |"
         yield "| --- | --- | --- | --- | --- |"
         for code in sorted(table):
             meaning = table[code]
-            severity = str(meaning.severity) + (f". {meaning.otherwise}" if meaning.otherwise else "")
-            yield f"| `{code}` | {meaning.name} | {meaning.sense} | {meaning.advice} | {severity} |"
+            severity = str(meaning.severity) + (f". {meaning.severity_note}" if meaning.severity_note else "")
+            yield f"| `{code}` | {meaning.title} | {meaning.description} | {meaning.action} | {severity} |"
         yield ""
 
 

@@ -14,10 +14,17 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.demo.keys import KeyMaker, SigningKey
-from lockwarden.demo.lockfile import NAME, LockEntry, lock_text
+from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
 from lockwarden.demo.packages import DemoPackage
-from lockwarden.demo.releases import Release, registry_sites
-from lockwarden.demo.scenario import FOUR, OPENTOFU, OTHER, WITHOUT_WINDOWS, packages_of, signed_hashes
+from lockwarden.demo.releases import Release, build_registry_sites
+from lockwarden.demo.scenario import (
+    FOUR_PLATFORMS,
+    OPENTOFU,
+    OTHER,
+    WITHOUT_WINDOWS,
+    build_demo_packages,
+    signed_hashes,
+)
 from lockwarden.demo.world import Response, World
 
 RECORD: Final = ".lockwarden/approvals.hcl"
@@ -76,16 +83,16 @@ def pull_request(folder: Path, *, now: datetime) -> PullRequest:
         former = made.key("Example Builds, first key <builds@example.test>", days_ago=900)
         builds = made.key("Example Builds <builds@example.test>", days_ago=200)
 
-        kiln = packages_of(f"{OPENTOFU}/acme/kiln", "2.2.0", FOUR, size=20_000)
-        kiln_up = packages_of(f"{OPENTOFU}/acme/kiln", "2.3.0", FOUR, size=20_000)
-        gauge = packages_of(f"{OPENTOFU}/acme/gauge", "0.3.7", FOUR, size=20_000)
-        nobodys = packages_of(f"{OPENTOFU}/acme/gauge", "0.3.7", FOUR, size=20_000, build="by nobody")
-        signal = packages_of(f"{OTHER}/tools/signal", "1.3.2", FOUR, size=20_000)
-        signal_up = packages_of(f"{OTHER}/tools/signal", "1.4.0", FOUR, size=20_000)
-        ledger = packages_of(f"{OPENTOFU}/acme/ledger", "1.0.3", WITHOUT_WINDOWS, size=20_000)
-        lens = packages_of(f"{OTHER}/too1s/lens", "0.1.0", FOUR, size=20_000)
-        anvil = packages_of(f"{OTHER}/tools/anvil", "4.0.0", FOUR, size=20_000)
-        compass = packages_of(f"{OPENTOFU}/acme/compass", "5.1.0", FOUR, size=20_000)
+        kiln = build_demo_packages(f"{OPENTOFU}/acme/kiln", "2.2.0", FOUR_PLATFORMS, size=20_000)
+        kiln_up = build_demo_packages(f"{OPENTOFU}/acme/kiln", "2.3.0", FOUR_PLATFORMS, size=20_000)
+        gauge = build_demo_packages(f"{OPENTOFU}/acme/gauge", "0.3.7", FOUR_PLATFORMS, size=20_000)
+        nobodys = build_demo_packages(f"{OPENTOFU}/acme/gauge", "0.3.7", FOUR_PLATFORMS, size=20_000, build="by nobody")
+        signal = build_demo_packages(f"{OTHER}/tools/signal", "1.3.2", FOUR_PLATFORMS, size=20_000)
+        signal_up = build_demo_packages(f"{OTHER}/tools/signal", "1.4.0", FOUR_PLATFORMS, size=20_000)
+        ledger = build_demo_packages(f"{OPENTOFU}/acme/ledger", "1.0.3", WITHOUT_WINDOWS, size=20_000)
+        lens = build_demo_packages(f"{OTHER}/too1s/lens", "0.1.0", FOUR_PLATFORMS, size=20_000)
+        anvil = build_demo_packages(f"{OTHER}/tools/anvil", "4.0.0", FOUR_PLATFORMS, size=20_000)
+        compass = build_demo_packages(f"{OPENTOFU}/acme/compass", "5.1.0", FOUR_PLATFORMS, size=20_000)
 
         releases = {
             "kiln": made.release(f"{OPENTOFU}/acme/kiln", "2.2.0", kiln, acme, days_ago=80),
@@ -116,12 +123,12 @@ def pull_request(folder: Path, *, now: datetime) -> PullRequest:
         _entry(releases["anvil"], h1=("linux_amd64",), more=(anvil["darwin_arm64"].h1,)),
         _entry(releases["compass"]),
     )
-    gone = Response.of_status(404, text="not found\n")
+    gone = Response.from_status(404, text="not found\n")
     answers = {
         releases["anvil"].metadata_path("darwin_arm64"): gone,
         releases["anvil"].package_path("darwin_arm64"): gone,
     }
-    world = World.of([*registry_sites(tuple(releases.values())), (OTHER, answers)])
+    world = World.from_sites([*build_registry_sites(tuple(releases.values())), (OTHER, answers)])
     lock_file = folder / "infra" / NAME
     lock_file.parent.mkdir(parents=True)
     (folder / ".lockwarden.hcl").write_text(_POLICY.format(acme=acme.fingerprint), encoding="utf-8")
@@ -153,7 +160,7 @@ def _swapped(entry: LockEntry, old: str, new: str) -> LockEntry:
 
 
 def _write(lock_file: Path, entries: Iterable[LockEntry]) -> None:
-    lock_file.write_text(lock_text(entries), encoding="utf-8", newline="\n")
+    lock_file.write_text(render_demo_lock_file(entries), encoding="utf-8", newline="\n")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

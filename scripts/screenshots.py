@@ -22,17 +22,17 @@ from signed_index import TEMPLATE, SignedIndex, signed_index
 from textual.pilot import Pilot
 
 from lockwarden.cli.interactive import demo
-from lockwarden.cli.interactive.launch import ReviewOnScreen, app_for
+from lockwarden.cli.interactive.launch import LaunchOptions, build_app
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
-from lockwarden.core.system.environment import clock
+from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.terminals import Signs
-from lockwarden.demo.builder import DemoWorld, build
-from lockwarden.demo.scenario import FOUR, packages_of
+from lockwarden.core.values.terminals import GlyphSet
+from lockwarden.demo.builder import DemoWorld, build_demo
+from lockwarden.demo.scenario import FOUR_PLATFORMS, build_demo_packages
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Site
 from lockwarden.tui.app import LockwardenApp
@@ -81,18 +81,18 @@ _PULL_REQUEST: Final[_Shots] = (
 _LOOKS: Final = (
     ("theme-light", Appearance(theme=LIGHT.name)),
     ("theme-sixteen-colours", Appearance(theme=ANSI_DARK.name)),
-    ("theme-ascii", Appearance(theme=ANSI_DARK.name, signs=Signs.ASCII)),
+    ("theme-ascii", Appearance(theme=ANSI_DARK.name, glyphs=GlyphSet.ASCII)),
 )
 
 
 async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tuple[str, ...]) -> None:
     """Open the review, wait until its audit has ended, press the keys, and keep a picture of the screen."""
     app.animation_level = "none"
-    app.theme = app.setup.look.theme or DARK.name
-    app.reaction = 0.0  # nobody has to see what they decide about
+    app.theme = app.setup.appearance.theme or DARK.name
+    app.reaction_seconds = 0.0  # nobody has to see what they decide about
     async with app.run_test(size=size) as pilot:
         # The line that tells of the audit looks by itself whether it has ended.
-        while app.session.progress.phase is not Phase.FINISHED or app.screen.query("PulseLine.-shown"):
+        while app.session.progress.phase is not Phase.FINISHED or app.screen.query("ActivityLine.-shown"):
             await pilot.pause()
         await _handled(app, pilot)
         for key in keys:
@@ -129,18 +129,18 @@ def _moved(text: re.Match[str]) -> str:
 
 def of_demo(world: DemoWorld) -> LockwardenApp:
     """The app on the demo's lock file."""
-    runtime = demo.demo_runtime(world, latency=0.0)
-    return app_for(
-        ReviewOnScreen(paths=(world.lock_file,), options=demo.options_for(world), runtime=runtime, title=_TITLE)
+    runtime = demo.build_demo_runtime(world, latency=0.0)
+    return build_app(
+        LaunchOptions(paths=(world.lock_file,), options=demo.build_demo_options(world), runtime=runtime, title=_TITLE)
     )
 
 
 def of_modules(world: DemoWorld, site: Site) -> LockwardenApp:
     """The app on the demo's lock file, beside which a configuration lies."""
-    runtime = demo.demo_runtime(replace(world, world=world.world.with_answers(HOST, site)), latency=0.0)
-    return app_for(
-        ReviewOnScreen(
-            paths=(Path(world.lock_file.name),), options=demo.options_for(world), runtime=runtime, title=_TITLE
+    runtime = demo.build_demo_runtime(replace(world, world=world.world.with_responses(HOST, site)), latency=0.0)
+    return build_app(
+        LaunchOptions(
+            paths=(Path(world.lock_file.name),), options=demo.build_demo_options(world), runtime=runtime, title=_TITLE
         )
     )
 
@@ -149,39 +149,39 @@ def of_change(change: PullRequest) -> LockwardenApp:
     """The app on the lock file of the pull request, against the branch that it is to be merged into."""
     options = AuditOptions(
         sources=(SourceSpec(kind=SourceKind.DIRECT, location=DIRECT),),
-        platforms=PlatformChoice(wanted=frozenset({LINUX}), explain=True),
-        keep_cache=False,
+        platforms=PlatformChoice(requested=frozenset({LINUX}), explain=True),
+        use_cache=False,
         base="main",
     )
     runtime = Runtime(
         environ={"PATH": os.environ.get("PATH", os.defpath), "HOME": str(change.folder)},
-        now=clock,
-        cache_folder=change.folder.parent / "cache",
+        now=get_utc_now,
+        cache_dir=change.folder.parent / "cache",
         transport=WorldTransport(change.world, latency=0.0),
     )
-    return app_for(ReviewOnScreen(paths=(change.lock_file,), options=options, runtime=runtime, title=_TITLE))
+    return build_app(LaunchOptions(paths=(change.lock_file,), options=options, runtime=runtime, title=_TITLE))
 
 
 def of_signed(signed: SignedIndex) -> LockwardenApp:
     """The app on a lock file whose one provider comes from a signed index in an OCI registry."""
     options = AuditOptions(
         sources=(SourceSpec(kind=SourceKind.OCI_MIRROR, location=TEMPLATE),),
-        platforms=PlatformChoice(wanted=frozenset({LINUX})),
-        keep_cache=False,
+        platforms=PlatformChoice(requested=frozenset({LINUX})),
+        use_cache=False,
     )
     folder = signed.lock_file.parent
     runtime = Runtime(
         environ={"PATH": os.environ.get("PATH", os.defpath), "HOME": str(folder)},
-        now=clock,
-        cache_folder=folder.parent / "cache",
+        now=get_utc_now,
+        cache_dir=folder.parent / "cache",
         transport=WorldTransport(signed.world, latency=0.0),
     )
-    return app_for(ReviewOnScreen(paths=(signed.lock_file,), options=options, runtime=runtime, title=_TITLE))
+    return build_app(LaunchOptions(paths=(signed.lock_file,), options=options, runtime=runtime, title=_TITLE))
 
 
 def looking(app: LockwardenApp, look: Appearance) -> LockwardenApp:
     """The same app on another terminal."""
-    return LockwardenApp(msgspec.structs.replace(app.setup, look=look))
+    return LockwardenApp(msgspec.structs.replace(app.setup, appearance=look))
 
 
 def draw_all(shots: _Shots, folder: Path, make: Callable[[], LockwardenApp]) -> None:
@@ -194,9 +194,9 @@ def main() -> None:
     """Draw every screenshot into the folder that is named on the command line."""
     folder = Path(sys.argv[1]).resolve()
     folder.mkdir(parents=True, exist_ok=True)
-    now = clock()
+    now = get_utc_now()
     with tempfile.TemporaryDirectory(prefix="lockwarden-screenshots-") as place:
-        world = build(Path(place) / "demo", now=now)
+        world = build_demo(Path(place) / "demo", now=now)
         draw_all(_DEMO, folder, lambda: of_demo(world))
         for name, look in _LOOKS:
             asyncio.run(draw(looking(of_demo(world), look), folder / f"{name}.svg", (100, 26), ("j", "x", "j")))
@@ -205,7 +205,7 @@ def main() -> None:
         draw_all(_MODULES, folder, lambda: of_modules(world, site))
         signed = signed_index(
             Path(place) / "signed" / "infra",
-            packages_of("registry.opentofu.org/acme/widget", "1.4.0", FOUR, size=9_000),
+            build_demo_packages("registry.opentofu.org/acme/widget", "1.4.0", FOUR_PLATFORMS, size=9_000),
         )
         draw_all(_SIGNED, folder, lambda: of_signed(signed))
         change = pull_request(Path(place) / "repository", now=now)

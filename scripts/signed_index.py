@@ -69,7 +69,7 @@ class _Registry:
 
     def blob(self, body: bytes, media_type: str) -> dict[str, Any]:
         digest = _digest(body)
-        self.answers[f"{_REPOSITORY}/blobs/{digest}"] = Response.of_bytes(body)
+        self.answers[f"{_REPOSITORY}/blobs/{digest}"] = Response.from_bytes(body)
         return {"mediaType": media_type, "digest": digest, "size": len(body)}
 
     def manifest(self, document: Mapping[str, Any], media_type: str, *tags: str) -> dict[str, Any]:
@@ -95,7 +95,7 @@ def signed_index(folder: Path, packages: Mapping[str, DemoPackage]) -> SignedInd
     index = registry.manifest(provider, _INDEX, _VERSION)
     _sign_in_the_old_layout(registry, index["digest"])
     _sign_in_the_new_layout(registry, index, empty)
-    registry.answers[f"{_REPOSITORY}/tags/list"] = Response.of_json({"tags": [_VERSION]})
+    registry.answers[f"{_REPOSITORY}/tags/list"] = Response.from_json({"tags": [_VERSION]})
     linux = packages["linux_amd64"]
     folder.mkdir(parents=True)
     lock_file = folder / ".terraform.lock.hcl"
@@ -104,7 +104,7 @@ def signed_index(folder: Path, packages: Mapping[str, DemoPackage]) -> SignedInd
     (folder / "acme.pub").write_bytes(pem)
     policy = _POLICY.format(fingerprint=_digest(_spki(_OWN)))
     (folder / ".lockwarden.hcl").write_text(policy, encoding="utf-8")
-    return SignedIndex(lock_file=lock_file, world=World.of([(HOST, registry.answers)]))
+    return SignedIndex(lock_file=lock_file, world=World.from_sites([(HOST, registry.answers)]))
 
 
 def _sign_in_the_old_layout(registry: _Registry, digest: str) -> None:

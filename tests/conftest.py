@@ -22,8 +22,8 @@ from servers.packed import begin_session
 from servers.proxy import Proxy, proxying
 from servers.shared import shared
 
-from lockwarden.cli.shared.process_tuning import do_without_absent_modules
-from lockwarden.demo.builder import RECORD, DemoWorld, build
+from lockwarden.cli.shared.process_tuning import block_unneeded_imports
+from lockwarden.demo.builder import RECORD, DemoWorld, build_demo
 from lockwarden.demo.keys import KeyMaker
 
 _UNWANTED = ("TF_", "TOFU_", "OPENTOFU_", "LOCKWARDEN_", "SSL_CERT_", "GNUPG", "XDG_")
@@ -52,7 +52,7 @@ def pytest_configure() -> None:
     _STDERR.append(os.dup(2))  # while tests run, pytest keeps what comes there
     gc.set_threshold(*_ALLOCATIONS)
     gc.disable()  # until the tests are collected, of which nothing goes
-    do_without_absent_modules()
+    block_unneeded_imports()
 
 
 @pytest.hookimpl(wrapper=True)
@@ -151,11 +151,11 @@ def demo_world(tmp_path_factory: pytest.TempPathFactory) -> DemoWorld:
     folder = tmp_path_factory.mktemp("demo")
 
     def record() -> bytes:
-        build(folder, now=datetime.now(UTC))
+        build_demo(folder, now=datetime.now(UTC))
         return (folder / RECORD).read_bytes()
 
     (folder / RECORD).write_bytes(shared(tmp_path_factory, "demo-record", record))
-    return build(folder, now=datetime.now(UTC))
+    return build_demo(folder, now=datetime.now(UTC))
 
 
 @pytest.fixture

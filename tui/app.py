@@ -25,39 +25,39 @@ from textual.worker import Worker, WorkerState
 
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.review.decisions import Decisions
-from lockwarden.core.values.amounts import counted
-from lockwarden.core.values.terminals import Signs
-from lockwarden.tui.ascii_glyphs import AsciiSigns
-from lockwarden.tui.audit_controller import AuditControl
-from lockwarden.tui.file_watcher import Watching
-from lockwarden.tui.render.crash_report import fault_in_words
-from lockwarden.tui.render.hints import use_keys
+from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.terminals import GlyphSet
+from lockwarden.tui.ascii_glyphs import AsciiFilter
+from lockwarden.tui.audit_controller import AuditController
+from lockwarden.tui.file_watcher import FileWatcher
+from lockwarden.tui.render.crash_report import summarize_traceback
+from lockwarden.tui.render.hints import set_hint_keymap
 from lockwarden.tui.review.screen import ReviewScreen
-from lockwarden.tui.screens.base_screen import SpeakingScreen
-from lockwarden.tui.screens.choice import LEAVE, WRITE, LeaveScreen
+from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.screens.choice import QUIT, WRITE, QuitScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.help import HelpScreen
-from lockwarden.tui.screens.palette import HelpfulPalette, KeyCommands
+from lockwarden.tui.screens.palette import KeyCommands, ReviewPalette
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.modules import ModulesState
-from lockwarden.tui.state.placeholders import internal_fault
+from lockwarden.tui.state.placeholders import build_crash_placeholder
 from lockwarden.tui.state.ports import ReviewSetup
-from lockwarden.tui.state.resolving import ResolvingState
-from lockwarden.tui.state.session import Session, decisions_of
+from lockwarden.tui.state.resolving import ConflictState
+from lockwarden.tui.state.session import Session, count_unsaved_decisions
 from lockwarden.tui.stylesheet import AppStylesheet
-from lockwarden.tui.theme import THEMES, fitting_theme
+from lockwarden.tui.theme import THEMES, resolve_theme
 from lockwarden.tui.widgets.line_input import LineInput
 from lockwarden.tui.write_controller import LockFileWriter
 
 if TYPE_CHECKING:
-    from lockwarden.tui.conflicts.controller import ResolvingControl
-    from lockwarden.tui.launchers import Outside
-    from lockwarden.tui.modules.controller import ModulesControl, SourceAnswered
-    from lockwarden.tui.policy_controller import StandardsControl
+    from lockwarden.tui.conflicts.controller import ConflictController
+    from lockwarden.tui.launchers import Launcher
+    from lockwarden.tui.modules.controller import ModulesController, SourceAnswered
+    from lockwarden.tui.policy_controller import PolicyController
 
-_UNCUT: Final = 10_000
+_UNWRAPPED_WIDTH: Final = 10_000
 
 
 class LockwardenApp(App[int]):
@@ -74,65 +74,67 @@ class LockwardenApp(App[int]):
     HORIZONTAL_BREAKPOINTS = [(0, "-narrow"), (70, "-stacked"), (100, "-wide")]  # noqa: RUF012
 
     files: var[Files] = var(Files())
-    session: var[Session] = var(Session(sources=(), platforms=PlatformChoice(wanted=frozenset())))
+    session: var[Session] = var(Session(sources=(), platforms=PlatformChoice(requested=frozenset())))
     """The selected file's session. Only `show` may set it."""
 
     modules: var[ModulesState] = var(ModulesState(), always_update=True)
 
-    resolving: var[ResolvingState] = var(ResolvingState(), always_update=True)
+    resolving: var[ConflictState] = var(ConflictState(), always_update=True)
 
     _current_theme: Theme | None = None
 
     def __init__(self, setup: ReviewSetup) -> None:
         super().__init__()
         self.setup = setup
-        use_keys(setup.look.keymap)
-        self.reaction = setup.reaction
+        set_hint_keymap(setup.appearance.keymap)
+        self.reaction_seconds = setup.reaction_seconds
         initial_session = Session(sources=setup.sources, platforms=setup.platforms, base=setup.base)
-        initial_files = transitions.begun(setup.paths, initial_session)
+        initial_files = transitions.create_files(setup.paths, initial_session)
         self.set_reactive(LockwardenApp.files, initial_files)
         self.set_reactive(LockwardenApp.session, initial_files.session)
         app: ReviewApp = self
-        self.audits = AuditControl(self, app)
-        self.writing = LockFileWriter(self, app, self.audits.read)
-        self.watching = Watching(self, app)
-        self._printed_faults = io.StringIO()
+        self.audits = AuditController(self, app)
+        self.writer = LockFileWriter(self, app, self.audits.read)
+        self.file_watcher = FileWatcher(self, app)
+        self._error_output = io.StringIO()
         # Capture Textual's traceback: it includes local variables, which may contain server responses and tokens.
-        self.error_console = Console(file=self._printed_faults, width=_UNCUT, markup=False, highlight=False)
+        self.error_console = Console(file=self._error_output, width=_UNWRAPPED_WIDTH, markup=False, highlight=False)
         for theme in THEMES:
             self.register_theme(theme)
         # Bypass the watcher. Textual applies the theme on startup and would otherwise parse all styles twice.
         ansi_only = self.console.color_system == "standard"
-        self.set_reactive(App.theme, fitting_theme(setup.look.theme, light=setup.look.light, sixteen=ansi_only))
+        self.set_reactive(
+            App.theme, resolve_theme(setup.appearance.theme, light=setup.appearance.light, ansi_only=ansi_only)
+        )
         self._theme_in_use = self.theme
-        self._in_ascii = AsciiSigns(enabled=setup.look.signs is Signs.ASCII)
+        self._ascii_filter = AsciiFilter(enabled=setup.appearance.glyphs is GlyphSet.ASCII)
         self.stylesheet = AppStylesheet(self.get_css_variables())
 
     # Optional controllers are imported on first use.
 
     @cached_property
-    def standards(self) -> StandardsControl:
-        from lockwarden.tui.policy_controller import StandardsControl
+    def policy_controller(self) -> PolicyController:
+        from lockwarden.tui.policy_controller import PolicyController
 
-        return StandardsControl(self, self)
-
-    @cached_property
-    def module_work(self) -> ModulesControl:
-        from lockwarden.tui.modules.controller import ModulesControl
-
-        return ModulesControl(self, self)
+        return PolicyController(self, self)
 
     @cached_property
-    def resolving_work(self) -> ResolvingControl:
-        from lockwarden.tui.conflicts.controller import ResolvingControl
+    def modules_controller(self) -> ModulesController:
+        from lockwarden.tui.modules.controller import ModulesController
 
-        return ResolvingControl(self, self)
+        return ModulesController(self, self)
 
     @cached_property
-    def outside(self) -> Outside:
-        from lockwarden.tui.launchers import Outside
+    def conflict_controller(self) -> ConflictController:
+        from lockwarden.tui.conflicts.controller import ConflictController
 
-        return Outside(self, self)
+        return ConflictController(self, self)
+
+    @cached_property
+    def launcher(self) -> Launcher:
+        from lockwarden.tui.launchers import Launcher
+
+        return Launcher(self, self)
 
     def get_driver_class(self) -> type[Driver]:
         """Replace Textual's Linux driver with `TerminalDriver`."""
@@ -150,7 +152,7 @@ class LockwardenApp(App[int]):
 
         Textual picks its filters before our theme is set, which would send unsupported colours to a 16-colour terminal.
         """
-        filters = [*super().get_line_filters(), *([self._in_ascii] if self._in_ascii.enabled else [])]
+        filters = [*super().get_line_filters(), *([self._ascii_filter] if self._ascii_filter.enabled else [])]
         if not self.native_ansi_color:
             return filters
         ansi_filters = [NoColor() if isinstance(line_filter, Monochrome) else line_filter for line_filter in filters]
@@ -164,9 +166,9 @@ class LockwardenApp(App[int]):
         return self._current_theme
 
     @property
-    def fault(self) -> str:
+    def crash_reason(self) -> str:
         """The unexpected error that ended the app, or an empty string."""
-        return fault_in_words(self._printed_faults.getvalue())
+        return summarize_traceback(self._error_output.getvalue())
 
     def get_system_commands(self, screen: Screen[object]) -> Iterable[SystemCommand]:  # noqa: ARG002
         """Yield the palette commands that are available on every screen."""
@@ -183,23 +185,23 @@ class LockwardenApp(App[int]):
 
     def decide(self, decisions: Decisions) -> int:
         """Apply decisions and return how many other files with the same entry they affected."""
-        files, other_file_count = transitions.decided(self.files, self.files.current, decisions)
+        files, other_file_count = transitions.apply_decisions(self.files, self.files.current, decisions)
         self.show(files)
         return other_file_count
 
     def on_events_arrived(self) -> None:
-        self.audits.take_soon()
+        self.audits.schedule_flush()
 
     def on_source_answered(self, message: SourceAnswered) -> None:
-        self.module_work.answered(message)
+        self.modules_controller.update_progress(message)
 
     def on_mount(self) -> None:
         """Open the review screen, or the file list if there are several lock files."""
-        if self.setup.look.keymap:
-            self.set_keymap(dict(self.setup.look.keymap))
-        self.theme_changed_signal.subscribe(self, self._theme_changed)
-        self.watching.begin()
-        if self.files.several:
+        if self.setup.appearance.keymap:
+            self.set_keymap(dict(self.setup.appearance.keymap))
+        self.theme_changed_signal.subscribe(self, self._save_theme)
+        self.file_watcher.start()
+        if self.files.has_multiple:
             from lockwarden.tui.files.screen import FilesScreen
 
             self.push_screen(FilesScreen())
@@ -208,44 +210,44 @@ class LockwardenApp(App[int]):
             self.push_screen(ReviewScreen())
             self.audits.open_selected()
 
-    def _theme_changed(self, theme: Theme) -> None:
+    def _save_theme(self, theme: Theme) -> None:
         """Save a theme that the user selected, but not the one applied on startup."""
         if theme.name != self._theme_in_use:
             self._theme_in_use = theme.name
-            if self.setup.keep_theme is not None:
-                self.say(f"{theme.name}: {self.setup.keep_theme(theme.name)}")
+            if self.setup.save_theme is not None:
+                self.show_message(f"{theme.name}: {self.setup.save_theme(theme.name)}")
 
     def on_line_input_lines_left_out(self, message: LineInput.LinesLeftOut) -> None:
-        self.say(message.told)
+        self.show_message(message.notice)
 
     async def on_event(self, event: events.Event) -> None:
         """Notify the active screen and the audit controller of user input before it is handled."""
         if isinstance(event, events.Key | events.MouseDown):
-            self.audits.give_way()
-            if isinstance(self.screen, SpeakingScreen):
-                self.screen.notice_a_person()
-        if isinstance(event, events.Key) and event.is_forwarded and self._is_no_key(event):
+            self.audits.prioritize_input()
+            if isinstance(self.screen, BaseScreen):
+                self.screen.note_user_input()
+        if isinstance(event, events.Key) and event.is_forwarded and self._intercept_key(event):
             return
         await super().on_event(event)
 
-    def _is_no_key(self, event: events.Key) -> bool:
+    def _intercept_key(self, event: events.Key) -> bool:
         """Return True if an unhandled key was consumed by an input or the screen, so no binding should run."""
         widget = self.focused
         if isinstance(widget, LineInput) and event.is_printable:
             # Inputs consume all printable keys, so this one was sent to the previously focused widget.
-            widget.take_before(event.character or "")
+            widget.insert_early_text(event.character or "")
             return True
-        return isinstance(self.screen, SpeakingScreen) and self.screen.takes(event)
+        return isinstance(self.screen, BaseScreen) and self.screen.intercept_key(event)
 
-    def say(self, sentence: str) -> None:
+    def show_message(self, message: str) -> None:
         """Show a short message on the topmost screen that supports it."""
-        screens = (candidate for candidate in reversed(self.screen_stack) if isinstance(candidate, SpeakingScreen))
+        screens = (candidate for candidate in reversed(self.screen_stack) if isinstance(candidate, BaseScreen))
         if (screen := next(screens, None)) is not None:
-            screen.say(sentence)
+            screen.show_message(message)
 
     def action_command_palette(self) -> None:
-        if not isinstance(self.screen, HelpfulPalette):
-            self.push_screen(HelpfulPalette())
+        if not isinstance(self.screen, ReviewPalette):
+            self.push_screen(ReviewPalette())
 
     def action_help(self) -> None:
         self.push_screen(HelpScreen(self.screen))
@@ -255,27 +257,27 @@ class LockwardenApp(App[int]):
         from lockwarden.tui.files.screen import FilesScreen
 
         files = self.files
-        if not files.unwritten or isinstance(self.screen, LeaveScreen):
-            self.leave()
+        if not files.unwritten or isinstance(self.screen, QuitScreen):
+            self.stop_and_exit()
             return
-        count = sum(decisions_of(files.sessions[path]) for path in files.unwritten)
-        scope = f" in {counted(len(files.unwritten), 'file')}" if files.several else ""
-        target = "the lock files" if files.several else "the lock file"
+        count = sum(count_unsaved_decisions(files.sessions[path]) for path in files.unwritten)
+        scope = f" in {format_count(len(files.unwritten), 'file')}" if files.has_multiple else ""
+        target = "the lock files" if files.has_multiple else "the lock file"
         owner = next(screen for screen in reversed(self.screen_stack) if isinstance(screen, ReviewScreen | FilesScreen))
 
         def on_dismiss(key: str | None) -> None:
-            if key == LEAVE.key:
-                self.leave()
+            if key == QUIT.key:
+                self.stop_and_exit()
             elif key == WRITE.key:
                 owner.action_write()
 
-        title = f"Quit without saving {counted(count, 'decision')}{scope}?"
+        title = f"Quit without saving {format_count(count, 'decision')}{scope}?"
         self.push_screen(
-            LeaveScreen(title, f"Your decisions have not been written to {target}.", (WRITE, LEAVE)), on_dismiss
+            QuitScreen(title, f"Your decisions have not been written to {target}.", (WRITE, QUIT)), on_dismiss
         )
 
     @work(group="leave", exclusive=True, exit_on_error=False)
-    async def leave(self) -> None:
+    async def stop_and_exit(self) -> None:
         """Stop the audit, wait for cleanup and exit with the review's exit code."""
         try:
             await self.audits.stop()
@@ -283,11 +285,11 @@ class LockwardenApp(App[int]):
             self.exit(int(self.files.exit_code))
 
     def on_terminal_lost(self) -> None:
-        self._printed_faults.write("the terminal was disconnected\n")
-        self._end_unfinished()
+        self._error_output.write("the terminal was disconnected\n")
+        self._exit_without_result()
 
     @work(group="leave", exclusive=True, exit_on_error=False)
-    async def _end_unfinished(self) -> None:
+    async def _exit_without_result(self) -> None:
         """Stop the audit, wait for cleanup and exit without an exit code."""
         try:
             await self.audits.stop()
@@ -296,16 +298,16 @@ class LockwardenApp(App[int]):
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         if event.state is WorkerState.ERROR and event.worker.error is not None:
-            self.show_fault(event.worker.error)
+            self.show_internal_error(event.worker.error)
 
-    def show_fault(self, error: BaseException) -> None:
+    def show_internal_error(self, error: BaseException) -> None:
         """Show an internal error in the review, and in a dialog if another screen is active.
 
         If no screen remains, record it as the crash reason.
         """
-        placeholder = internal_fault(error)
-        self.show(transitions.read(self.files, {self.files.current: placeholder}))
+        placeholder = build_crash_placeholder(error)
+        self.show(transitions.apply_loaded(self.files, {self.files.current: placeholder}))
         if not self.screen_stack:  # The app is shutting down; report the error after exit.
-            self._printed_faults.write(f"{type(error).__name__}: {error}\n")
+            self._error_output.write(f"{type(error).__name__}: {error}\n")
         elif not isinstance(self.screen, ReviewScreen):
             self.push_screen(ConfirmScreen(Confirmation(title=placeholder.title, rows=placeholder.rows, safe="Back")))

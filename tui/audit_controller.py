@@ -21,23 +21,23 @@ from textual.worker import Worker
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent, BytesArrived, RequestEnded, RequestSent
-from lockwarden.core.evidence.pulse import Pulse, Watch
+from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.screens.review_app import ReviewApp
-from lockwarden.tui.screens.workers import end_of, run_in_worker
+from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
 from lockwarden.tui.state import files as transitions
-from lockwarden.tui.state.file_comparison import compared
-from lockwarden.tui.state.files import Read
-from lockwarden.tui.state.placeholders import Placeholder, loading, unreadable
+from lockwarden.tui.state.file_comparison import compare_files
+from lockwarden.tui.state.files import LoadedFile
+from lockwarden.tui.state.placeholders import Placeholder, build_error_placeholder, build_loading_placeholder
 from lockwarden.tui.state.progress import Phase
 
-_BETWEEN: Final = 0.1
-_FOR_A_PERSON: Final = 0.1
+_MIN_REDRAW_SECONDS: Final = 0.1
+_INPUT_PRIORITY_SECONDS: Final = 0.1
 """How long results are delayed after a key or click, so that its effect is drawn first."""
-_LONGEST: Final = 0.5
+_MAX_REDRAW_SECONDS: Final = 0.5
 """The longest that continuous input can delay results."""
-_AT_ONCE: Final = 32
+_READ_BATCH_SIZE: Final = 32
 """Files read between redraws, so that the list fills progressively."""
 
 
@@ -48,7 +48,7 @@ class EventsArrived(Message):
         return isinstance(message, EventsArrived)
 
 
-class AuditControl:
+class AuditController:
     """Runs audits and applies their events to the app's file state."""
 
     def __init__(self, host: App[int], app: ReviewApp) -> None:
@@ -57,19 +57,19 @@ class AuditControl:
         self._run: object = None
         """Token of the current audit. Events from superseded audits are ignored."""
         self._worker: Worker[None] | None = None
-        self.begun_at: datetime | None = None
+        self.started_at: datetime | None = None
         """Start time of the latest audit."""
-        self._watch: Watch | None = None
-        self._taking: Timer | None = None
+        self._tracker: ProgressTracker | None = None
+        self._flush_timer: Timer | None = None
         """Timer for the next flush, or None if no events are pending."""
-        self._taken_at = 0.0
-        self._acted_at = 0.0
+        self._last_flush_at = 0.0
+        self._last_input_at = 0.0
 
-    def moment(self) -> Pulse | None:
+    def get_progress(self) -> ProgressSnapshot | None:
         """Return the running audit's progress, or None if no audit is running."""
-        if self._watch is None or not self._app.files.progress.running:
+        if self._tracker is None or not self._app.files.progress.running:
             return None
-        return self._watch.moment(self._app.setup.clock())
+        return self._tracker.take_snapshot(self._app.setup.clock())
 
     def open_selected(self) -> None:
         """Reload the selected lock file and restart the audit, keeping decisions that still apply."""
@@ -82,48 +82,54 @@ class AuditControl:
 
     async def _open(self, paths: Sequence[Path]) -> None:
         await self.stop()
-        self._app.setup.store.look_anew()
+        self._app.setup.store.clear_base_cache()
         title = self._app.setup.title
-        self._app.show(transitions.read(self._app.files, {path: loading(title or str(path)) for path in paths}))
-        for start in range(0, len(paths), _AT_ONCE):
-            loaded = await asyncio.to_thread(self._read_all, paths[start : start + _AT_ONCE])
-            self._app.show(transitions.read(self._app.files, loaded))  # The state may have changed during the read.
-        self._app.show(compared(self._app.files))
+        self._app.show(
+            transitions.apply_loaded(
+                self._app.files, {path: build_loading_placeholder(title or str(path)) for path in paths}
+            )
+        )
+        for start in range(0, len(paths), _READ_BATCH_SIZE):
+            loaded = await asyncio.to_thread(self._read_all, paths[start : start + _READ_BATCH_SIZE])
+            self._app.show(
+                transitions.apply_loaded(self._app.files, loaded)
+            )  # The state may have changed during the read.
+        self._app.show(compare_files(self._app.files))
         if self._app.files.groups:
             self.start()
 
-    def _read_all(self, paths: Sequence[Path]) -> dict[Path, Read | Placeholder]:
+    def _read_all(self, paths: Sequence[Path]) -> dict[Path, LoadedFile | Placeholder]:
         return {path: self.read(path) for path in paths}
 
-    def read(self, path: Path) -> Read | Placeholder:
+    def read(self, path: Path) -> LoadedFile | Placeholder:
         """Load a lock file and its review context, or return an error placeholder. Blocks."""
         try:
             store, base = self._app.setup.store, self._app.files.sessions[path].base
-            lock_file = store.as_judged(self._app.setup.load(path), base=base)
-            review_context = store.standards(lock_file, base=base)
+            lock_file = store.apply_client_rules(self._app.setup.load(path), base=base)
+            review_context = store.load_context(lock_file, base=base)
         except LockwardenError as error:
-            return unreadable(error)
+            return build_error_placeholder(error)
         return lock_file, self._app.setup.settings_for(lock_file), review_context
 
     def start(self, sources: tuple[SourceSpec, ...] | None = None, platforms: PlatformChoice | None = None) -> None:
         """Cancel any running audit and audit all files, optionally with new sources or platforms."""
         self.cancel()
         self._run = object()
-        self.begun_at = self._app.setup.now()
-        self._watch = Watch(begun=self._app.setup.clock())
-        self._app.show(transitions.restarted(self._app.files, sources, platforms))
+        self.started_at = self._app.setup.now()
+        self._tracker = ProgressTracker(begun=self._app.setup.clock())
+        self._app.show(transitions.restart_audit(self._app.files, sources, platforms))
         audit = partial(self._audit, self._run, self._worker)
         self._worker = run_in_worker(self._host, audit, group="audit", exclusive=False)
 
-    async def _audit(self, run: object, before: Worker[None] | None) -> None:
-        await end_of(before)
+    async def _audit(self, run: object, previous: Worker[None] | None) -> None:
+        await wait_for_worker(previous)
         if run is not self._run:
             return
-        groups, session, tracker = self._app.files.groups, self._app.session, self._watch
+        groups, session, tracker = self._app.files.groups, self._app.session, self._tracker
 
         def report(settings: ClientSettings, event: AuditEvent) -> None:
             if tracker is not None:
-                tracker.hear(event, self._app.setup.clock())
+                tracker.record_event(event, self._app.setup.clock())
             if isinstance(event, RequestSent | BytesArrived | RequestEnded):
                 return  # Transfer events do not trigger a redraw.
             self._events.append((run, settings, event))
@@ -132,7 +138,7 @@ class AuditControl:
         try:
             await self._app.setup.audit(groups, session.sources, session.platforms, report)
         except (LockwardenError, ExceptionGroup) as error:
-            failure = expected(error)
+            failure = find_expected_error(error)
             if failure is None:
                 raise
             self._end(run, Phase.FAILED, failure)
@@ -142,41 +148,43 @@ class AuditControl:
         else:
             self._end(run, Phase.FINISHED)
 
-    def give_way(self) -> None:
+    def prioritize_input(self) -> None:
         """Delay pending results so that the effect of user input is drawn first."""
-        self._acted_at = monotonic()
+        self._last_input_at = monotonic()
 
-    def take_soon(self) -> None:
+    def schedule_flush(self) -> None:
         """Apply pending events now or after a short delay that leaves time to handle input."""
-        if self._taking is None:
-            input_deadline = min(self._acted_at + _FOR_A_PERSON, self._taken_at + _LONGEST)
-            wait = max(self._taken_at + _BETWEEN, input_deadline) - monotonic()
+        if self._flush_timer is None:
+            input_deadline = min(
+                self._last_input_at + _INPUT_PRIORITY_SECONDS, self._last_flush_at + _MAX_REDRAW_SECONDS
+            )
+            wait = max(self._last_flush_at + _MIN_REDRAW_SECONDS, input_deadline) - monotonic()
             if wait > 0:
-                self._taking = self._host.set_timer(wait, self._look_again)
+                self._flush_timer = self._host.set_timer(wait, self._retry_flush)
             else:
-                self._take()
+                self._flush_events()
 
-    def _look_again(self) -> None:
+    def _retry_flush(self) -> None:
         """Recompute the delay, since more input may have arrived."""
-        self._taking = None
-        self.take_soon()
+        self._flush_timer = None
+        self.schedule_flush()
 
-    def _take(self) -> None:
-        if self._taking is not None:
-            self._taking.stop()
-            self._taking = None
+    def _flush_events(self) -> None:
+        if self._flush_timer is not None:
+            self._flush_timer.stop()
+            self._flush_timer = None
         pending = [self._events.popleft() for _ in range(len(self._events))]
         current = [(settings, event) for run, settings, event in pending if run is self._run]
         files = self._app.files
         for settings, batch in groupby(current, key=itemgetter(0)):
-            files = transitions.after_events(files, settings, [event for _, event in batch])
+            files = transitions.apply_events(files, settings, [event for _, event in batch])
         self._app.show(files)
-        self._taken_at = monotonic()
+        self._last_flush_at = monotonic()
 
     def _end(self, run: object, phase: Phase, failure: LockwardenError | None = None) -> None:
-        self._take()
+        self._flush_events()
         if run is self._run:
-            self._app.show(transitions.ended(self._app.files, phase, failure))
+            self._app.show(transitions.end_audit(self._app.files, phase, failure))
 
     def cancel(self) -> None:
         if self._worker is not None:
@@ -185,14 +193,14 @@ class AuditControl:
     async def stop(self) -> None:
         """Cancel the running audit and wait for cleanup."""
         self.cancel()
-        await end_of(self._worker)
+        await wait_for_worker(self._worker)
 
 
-def expected(error: BaseException) -> LockwardenError | None:
+def find_expected_error(error: BaseException) -> LockwardenError | None:
     """Return the first `LockwardenError` in an exception tree, or None if the tree contains any other error."""
     if isinstance(error, LockwardenError):
         return error
     if isinstance(error, BaseExceptionGroup):
-        errors = [expected(exception) for exception in error.exceptions]
+        errors = [find_expected_error(exception) for exception in error.exceptions]
         return errors[0] if all(errors) else None
     return None

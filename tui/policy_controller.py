@@ -11,18 +11,18 @@ from msgspec import Struct
 from msgspec.structs import replace
 from textual.app import App
 
-from lockwarden.core.approvals.record import with_approval
+from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.policy.edit import with_mirror, with_signing_key
-from lockwarden.core.reports.model.diffs import difference
+from lockwarden.core.reports.model.diffs import compute_diff
 from lockwarden.core.review.decisions import HashKey
-from lockwarden.core.review.editing.recording import approval_of
-from lockwarden.core.review.editing.stale_rows import as_seen, keys_of
+from lockwarden.core.review.editing.recording import build_approval
+from lockwarden.core.review.editing.stale_rows import are_rows_unchanged, build_hash_keys
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
-from lockwarden.core.review.signers.trusted_keys import trust_warning
+from lockwarden.core.review.signers.trusted_keys import build_trust_warning
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
@@ -33,31 +33,31 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state.files import held_against, read, with_session
-from lockwarden.tui.state.ports import ReviewSetup, StandardsStore
+from lockwarden.tui.state.files import apply_context, apply_loaded, with_session
+from lockwarden.tui.state.ports import ContextStore, ReviewSetup
 
 
 class _Change(Struct, frozen=True, kw_only=True):
     """An edit to the policy or approvals file. The callables block and may raise LockwardenError."""
 
-    edited: Callable[[], bytes]
+    build_content: Callable[[], bytes]
     before: bytes
     path: Callable[[], Path]
     notes: tuple[str, ...]
     """Notes shown above the diff."""
     save: Callable[[bytes], None]
-    then: str = ""
+    follow_up: str = ""
     """Text appended to the success message."""
 
 
-class StandardsControl:
+class PolicyController:
     """Updates the review context of the open lock files."""
 
     def __init__(self, host: App[int], app: ReviewApp) -> None:
         self._host, self._app = host, app
 
     @property
-    def _store(self) -> StandardsStore:
+    def _store(self) -> ContextStore:
         return self._app.setup.store
 
     def compare_with(self, base: str) -> None:
@@ -68,23 +68,23 @@ class StandardsControl:
         path, review = self._app.files.current, self._app.session.review
         if review is None:
             return
-        self._store.look_anew()
+        self._store.clear_base_cache()
         try:
-            setup, sources = await asyncio.to_thread(self._held_to, base)
-            lock_file = await asyncio.to_thread(setup.store.as_judged, review.lock_file, base=base)
-            review_context = await asyncio.to_thread(setup.store.standards, lock_file, base=base)
+            setup, sources = await asyncio.to_thread(self._build_setup_for_base, base)
+            lock_file = await asyncio.to_thread(setup.store.apply_client_rules, review.lock_file, base=base)
+            review_context = await asyncio.to_thread(setup.store.load_context, lock_file, base=base)
         except LockwardenError as error:
-            self._refuse("Cannot compare with this revision", error)
+            self._show_error("Cannot compare with this revision", error)
             return
         self._app.setup = setup
         rebased = with_session(self._app.files, path, replace(self._app.files.sessions[path], base=base))
         if lock_file == review.lock_file:
-            self._app.show(held_against(rebased, path, review_context))
+            self._app.show(apply_context(rebased, path, review_context))
         else:  # The base revision selects a different client, whose rules now apply.
-            self._app.show(read(rebased, {path: (lock_file, setup.settings_for(lock_file), review_context)}))
+            self._app.show(apply_loaded(rebased, {path: (lock_file, setup.settings_for(lock_file), review_context)}))
         self._app.audits.start(sources)
 
-    def _held_to(self, base: str) -> tuple[ReviewSetup, tuple[SourceSpec, ...]]:
+    def _build_setup_for_base(self, base: str) -> tuple[ReviewSetup, tuple[SourceSpec, ...]]:
         """Return the setup and sources to use with `base`. Blocks and may raise LockwardenError."""
         setup, sources = self._app.setup, self._app.session.sources
         other_bases = (
@@ -94,7 +94,7 @@ class StandardsControl:
             return setup, sources
         return setup.with_base(base, sources)
 
-    async def _hold_again(self) -> None:
+    async def _reload_contexts(self) -> None:
         """Reload the policy and approvals after a write, keeping audit results.
 
         The open file is updated first, then all others, since most files share a policy.
@@ -105,29 +105,31 @@ class StandardsControl:
                 continue
             lock_file, base = session.review.lock_file, session.base
             try:
-                review_context = await asyncio.to_thread(self._store.standards, lock_file, base=base)
+                review_context = await asyncio.to_thread(self._store.load_context, lock_file, base=base)
             except LockwardenError as error:
-                self._refuse("Cannot reload the policy or approvals", error)
+                self._show_error("Cannot reload the policy or approvals", error)
                 return
             current_review = self._app.files.sessions[path].review or session.review
-            self._app.show(held_against(self._app.files, path, review_context.with_audits_of(current_review.standards)))
+            self._app.show(
+                apply_context(self._app.files, path, review_context.with_audits_from(current_review.context))
+            )
 
     def trust_key(self, use: KeyUse) -> None:
         """Prompt for providers, preview the change and pin the key in the policy."""
-        signed = dict.fromkeys(signing.address for signing in use.signings if signing.made_here)
+        signed = dict.fromkeys(signing.address for signing in use.signings if signing.is_issuer)
         offered = dict.fromkeys(signing.address for signing in use.signings)
         review = self._app.session.review
         owner = use.key.user_ids[0] if use.key.user_ids else ""
 
         def build_content(review: Review, patterns: tuple[ProviderPattern, ...]) -> bytes:
-            return with_signing_key(review.standards.own_policy, use.key.fingerprint, owner, patterns)
+            return with_signing_key(review.context.editable_policy, use.key.fingerprint, owner, patterns)
 
         self._change_policy(
             f"Trust key {use.key.key_id} for which providers?",
             signed or offered,
             build_content,
             "Only keys listed in the policy will be accepted for these providers",
-            warning="" if review is None else trust_warning(review.standards.policy, use),
+            warning="" if review is None else build_trust_warning(review.context.policy, use),
         )
 
     def trust_mirror(self, spec: SourceSpec) -> None:
@@ -136,7 +138,7 @@ class StandardsControl:
         addresses = [provider.address for provider in review.providers] if review is not None else []
 
         def build_content(review: Review, patterns: tuple[ProviderPattern, ...]) -> bytes:
-            return with_mirror(review.standards.own_policy, spec.location, True, patterns)
+            return with_mirror(review.context.editable_policy, spec.location, True, patterns)
 
         self._change_policy(
             f"Trust {name_sources((spec,))[0].id} for which providers?",
@@ -150,7 +152,7 @@ class StandardsControl:
         self,
         title: str,
         addresses: Iterable[ProviderAddress],
-        edited: Callable[[Review, tuple[ProviderPattern, ...]], bytes],
+        build_content: Callable[[Review, tuple[ProviderPattern, ...]], bytes],
         consequence: str,
         *,
         warning: str = "",
@@ -159,16 +161,16 @@ class StandardsControl:
             review = self._app.session.review
             if not patterns or review is None:
                 return
-            policy = review.standards.own_policy
+            policy = review.context.editable_policy
 
             def save(data: bytes) -> None:
                 self._store.save_policy(review.lock_file, data, before=policy)
 
-            self._look_and_write(
+            self._start_preview(
                 _Change(
-                    edited=lambda: edited(review, patterns),
+                    build_content=lambda: build_content(review, patterns),
                     before=policy.data,
-                    path=lambda: self._store.policy_path(review.lock_file),
+                    path=lambda: self._store.get_policy_path(review.lock_file),
                     notes=("Adds one rule to the policy", consequence, *([warning] if warning else [])),
                     save=save,
                 )
@@ -181,17 +183,17 @@ class StandardsControl:
         review = self._app.session.review
         if review is None or not rows:
             return
-        approvals = review.standards.own_approvals
-        keys = keys_of(provider, rows)
+        approvals = review.context.editable_approvals
+        keys = build_hash_keys(provider, rows)
 
         def on_dismiss(draft: ApprovalDraft | None) -> None:
             if draft is None:
                 return
 
             def build_content() -> bytes:
-                return with_approval(
+                return append_approval(
                     approvals,
-                    approval_of(
+                    build_approval(
                         review,
                         provider,
                         rows,
@@ -203,56 +205,56 @@ class StandardsControl:
                 )
 
             def save(data: bytes) -> None:
-                self._hold_to(review, keys)
+                self._require_unchanged(review, keys)
                 self._store.save_approvals(review.lock_file, data, before=approvals)
 
-            self._look_and_write(
+            self._start_preview(
                 _Change(
-                    edited=build_content,
+                    build_content=build_content,
                     before=approvals.data,
-                    path=lambda: self._store.approvals_path(review.lock_file),
+                    path=lambda: self._store.get_approvals_path(review.lock_file),
                     notes=(
                         "Adds one approval",
                         "The approval applies only to these hashes and this provider version",
                     ),
                     save=save,
-                    then="; sign it again with the `approve-sign` command" if approvals.serial else "",
+                    follow_up="; sign it again with the `approve-sign` command" if approvals.serial else "",
                 )
             )
 
-        get_identity = partial(self._store.identity, review.lock_file)
+        get_identity = partial(self._store.get_identity, review.lock_file)
         self._host.push_screen(
-            ApprovalScreen(provider, rows, today=review.standards.today, who=get_identity), on_dismiss
+            ApprovalScreen(provider, rows, today=review.context.today, get_identity=get_identity), on_dismiss
         )
 
-    def _hold_to(self, seen: Review, keys: tuple[HashKey, ...]) -> None:
+    def _require_unchanged(self, displayed: Review, keys: tuple[HashKey, ...]) -> None:
         """Raise LockwardenError if the results for these hashes have changed since they were displayed."""
         current = self._app.session.review
-        if current is None or not as_seen(seen, current, keys):
+        if current is None or not are_rows_unchanged(displayed, current, keys):
             raise LockwardenError(
                 "the results for these hashes changed while you were entering the approval",
                 hint="review the hashes again before approving them",
             )
 
-    def _look_and_write(self, change: _Change) -> None:
-        run_in_worker(self._host, partial(self._look, change), group="look")
+    def _start_preview(self, change: _Change) -> None:
+        run_in_worker(self._host, partial(self._preview_and_write, change), group="look")
 
-    async def _look(self, change: _Change) -> None:
+    async def _preview_and_write(self, change: _Change) -> None:
         try:
-            data = await asyncio.to_thread(change.edited)
+            data = await asyncio.to_thread(change.build_content)
             path = await asyncio.to_thread(change.path)
         except LockwardenError as error:
-            self._refuse("Nothing was written", error)
+            self._show_error("Nothing was written", error)
             return
-        screen = FileDiffScreen(difference(change.before, data), title=_shown(path), notes=change.notes)
+        screen = FileDiffScreen(compute_diff(change.before, data), title=_format_path(path), notes=change.notes)
         if await self._host.push_screen_wait(screen):
             try:
                 await asyncio.to_thread(change.save, data)
             except LockwardenError as error:
-                self._refuse("Nothing was written", error)
+                self._show_error("Nothing was written", error)
                 return
-            await self._hold_again()
-            self._app.say(f"wrote {path.name}{change.then}")
+            await self._reload_contexts()
+            self._app.show_message(f"wrote {path.name}{change.follow_up}")
 
     def save_armor(self, key: KeySeen, path: Path) -> None:
         """Save the ASCII-armored key exactly as it was published."""
@@ -263,22 +265,22 @@ class StandardsControl:
         try:
             await asyncio.to_thread(self._store.save_new, path, armor)
         except FileChangedError:
-            self._refuse(
+            self._show_error(
                 "Nothing was written",
                 LockwardenError(f"{path} already exists", hint="move or delete the existing file"),
             )
         except LockwardenError as error:
-            self._refuse("Nothing was written", error)
+            self._show_error("Nothing was written", error)
         else:
-            self._app.say(f"wrote {path.name}")
+            self._app.show_message(f"wrote {path.name}")
 
-    def _refuse(self, title: str, error: LockwardenError) -> None:
+    def _show_error(self, title: str, error: LockwardenError) -> None:
         self._host.push_screen(
             ConfirmScreen(Confirmation(title=title, rows=((error.message, error.hint),), safe="Back"))
         )
 
 
-def _shown(path: Path) -> str:
+def _format_path(path: Path) -> str:
     """Return the path relative to the working directory if it is inside it."""
     directory = Path.cwd()
     return str(path.relative_to(directory) if directory in path.parents else path)

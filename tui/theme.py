@@ -56,7 +56,7 @@ LIGHT: Final = Theme(
         "border-blurred": "#b6bccf",
     },
 )
-_SIXTEEN: Final = {
+_ANSI_VARIABLES: Final = {
     "border-blurred": "ansi_default",
     "text-muted": "ansi_default",
     "text-disabled": "ansi_default",
@@ -82,7 +82,7 @@ ANSI_DARK: Final = Theme(
     boost="ansi_default",
     dark=True,
     variables={
-        **_SIXTEEN,
+        **_ANSI_VARIABLES,
         "ansi-background": "ansi_black",
         "ansi-foreground": "ansi_white",
         "input-cursor-background": "ansi_white",
@@ -105,7 +105,7 @@ ANSI_LIGHT: Final = Theme(
     boost="ansi_default",
     dark=False,
     variables={
-        **_SIXTEEN,
+        **_ANSI_VARIABLES,
         "ansi-background": "ansi_white",
         "ansi-foreground": "ansi_black",
         "input-cursor-background": "ansi_black",
@@ -118,19 +118,19 @@ THEMES: Final = (DARK, LIGHT, ANSI_DARK, ANSI_LIGHT)
 """The ANSI themes replace Textual's built-in themes of the same names."""
 
 
-_LIGHT: Final = frozenset(theme.name for theme in THEMES if not theme.dark) | {
+_LIGHT_THEME_NAMES: Final = frozenset(theme.name for theme in THEMES if not theme.dark) | {
     name for name, theme in BUILTIN_THEMES.items() if not theme.dark
 }
 
 THEME_NAMES: Final = ("dark", "light", *dict.fromkeys((*(theme.name for theme in THEMES), *BUILTIN_THEMES)))
 
 
-def fitting_theme(name: str, *, light: bool, sixteen: bool) -> str:
+def resolve_theme(name: str, *, light: bool, ansi_only: bool) -> str:
     """Resolve a name such as `dark`. An empty name selects a theme for the terminal's background.
 
     A 16-colour terminal gets the light or dark ANSI theme instead.
     """
     resolved = {"dark": DARK.name, "light": LIGHT.name}.get(name, name) or (LIGHT if light else DARK).name
-    if not sixteen:
+    if not ansi_only:
         return resolved
-    return (ANSI_LIGHT if resolved in _LIGHT else ANSI_DARK).name
+    return (ANSI_LIGHT if resolved in _LIGHT_THEME_NAMES else ANSI_DARK).name

@@ -12,65 +12,65 @@ from textual.app import App
 
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.editing.writing import LastWrite
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockFileChangedError, LockwardenError
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state import files as transitions
-from lockwarden.tui.state.file_changes import Changed
-from lockwarden.tui.state.file_comparison import compared
-from lockwarden.tui.state.files import Read
+from lockwarden.tui.state.file_changes import PendingChange
+from lockwarden.tui.state.file_comparison import compare_files
+from lockwarden.tui.state.files import LoadedFile
 from lockwarden.tui.state.placeholders import Placeholder
 
 
 class LockFileWriter:
     """Writes the changes that the user confirmed."""
 
-    def __init__(self, host: App[int], app: ReviewApp, read: Callable[[Path], Read | Placeholder]) -> None:
+    def __init__(self, host: App[int], app: ReviewApp, read: Callable[[Path], LoadedFile | Placeholder]) -> None:
         """`read` reloads a file after it is written, and blocks."""
         self._host, self._app, self._read = host, app, read
 
     def write(self, before: LockFile, data: bytes) -> None:
         """Write `data` if the file on disk still matches `before`."""
-        self._work(partial(self._write_one, before, data))
+        self._start_worker(partial(self._write_one, before, data))
 
-    def write_all(self, changed: Sequence[Changed]) -> None:
+    def write_all(self, changed: Sequence[PendingChange]) -> None:
         """Write each file independently, continuing after failures."""
-        self._work(partial(self._write_each, changed))
+        self._start_worker(partial(self._write_each, changed))
 
-    def take_back(self, before: LockFile, last: LastWrite) -> None:
+    def revert(self, before: LockFile, last: LastWrite) -> None:
         """Revert the last write, unless the file has changed on disk since."""
-        self._work(partial(self._take_back, before, last))
+        self._start_worker(partial(self._revert, before, last))
 
-    async def _take_back(self, before: LockFile, last: LastWrite) -> None:
+    async def _revert(self, before: LockFile, last: LastWrite) -> None:
         path = self._app.files.current
         try:
             await self._write(before, last.before)
         except LockwardenError as error:
-            self._refused(error)
+            self._show_error(error)
             return
-        if await self._read_back(path):
-            self._app.show(transitions.taken_back(self._app.files, path, last))
-            self._app.say("reverted the lock file; your decisions are unsaved again")
-        self._app.show(compared(self._app.files))
+        if await self._reload(path):
+            self._app.show(transitions.apply_revert(self._app.files, path, last))
+            self._app.show_message("reverted the lock file; your decisions are unsaved again")
+        self._app.show(compare_files(self._app.files))
 
-    def _work(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        run_in_worker(self._host, work, group="write")
+    def _start_worker(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        run_in_worker(self._host, task, group="write")
 
     async def _write_one(self, before: LockFile, data: bytes) -> None:
         path = self._app.files.current
         try:
             await self._write(before, data)
         except LockwardenError as error:
-            self._refused(error)
+            self._show_error(error)
             return
-        reloaded = await self._read_back(path)
-        self._app.show(compared(self._app.files))
+        reloaded = await self._reload(path)
+        self._app.show(compare_files(self._app.files))
         if reloaded:
-            self._app.say(f"wrote the lock file ({counted(len(data), 'byte')})")
+            self._app.show_message(f"wrote the lock file ({format_count(len(data), 'byte')})")
 
-    async def _write_each(self, changed: Sequence[Changed]) -> None:
+    async def _write_each(self, changed: Sequence[PendingChange]) -> None:
         failures: dict[Path, LockwardenError] = {}
         for change in changed:
             try:
@@ -78,19 +78,20 @@ class LockFileWriter:
             except LockwardenError as error:
                 failures[change.path] = error
             else:
-                await self._read_back(change.path)
-        self._app.show(compared(self._app.files))
-        summary = f"wrote {counted(len(changed) - len(failures), 'file')}"
+                await self._reload(change.path)
+        self._app.show(compare_files(self._app.files))
+        summary = f"wrote {format_count(len(changed) - len(failures), 'file')}"
         if failures:
-            self._refused_some(failures, len(changed), summary)
+            self._show_failures(failures, len(changed), summary)
         else:
-            self._app.say(summary)
+            self._app.show_message(summary)
 
-    def _refused_some(self, refused: Mapping[Path, LockwardenError], asked: int, done: str) -> None:
-        stale = tuple(path for path, error in refused.items() if isinstance(error, LockFileChangedError))
+    def _show_failures(self, failures: Mapping[Path, LockwardenError], total: int, summary: str) -> None:
+        stale = tuple(path for path, error in failures.items() if isinstance(error, LockFileChangedError))
         dialog = Confirmation(
-            title=f"{len(refused)} of {counted(asked, 'file')} {'was' if len(refused) == 1 else 'were'} not written",
-            rows=((done, ""), *((error.message, error.hint) for error in refused.values())),
+            title=f"{len(failures)} of {format_count(total, 'file')} "
+            f"{'was' if len(failures) == 1 else 'were'} not written",
+            rows=((summary, ""), *((error.message, error.hint) for error in failures.values())),
             safe="Back",
             risky="Reload" if stale else "",
         )
@@ -104,13 +105,13 @@ class LockFileWriter:
     async def _write(self, before: LockFile, after: bytes) -> None:
         await asyncio.to_thread(self._app.setup.save, Path(before.path), after, expected=before.data)
 
-    async def _read_back(self, path: Path) -> bool:
+    async def _reload(self, path: Path) -> bool:
         """Reload a written file, keeping audit results. Return True on success."""
         loaded = await asyncio.to_thread(self._read, path)
-        self._app.show(transitions.written(self._app.files, path, loaded))
+        self._app.show(transitions.apply_write(self._app.files, path, loaded))
         return not isinstance(loaded, Placeholder)
 
-    def _refused(self, error: LockwardenError) -> None:
+    def _show_error(self, error: LockwardenError) -> None:
         changed = isinstance(error, LockFileChangedError)
         dialog = Confirmation(
             title="Nothing was written",

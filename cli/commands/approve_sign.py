@@ -5,15 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import date
 
-from lockwarden.cli.shared.output import on_terminal, out
+from lockwarden.cli.shared.output import is_interactive, write_stdout
 from lockwarden.core.approvals.model import Approval
-from lockwarden.core.reports.text.report import shown
-from lockwarden.core.review.changes.similar_names import foreign_letters
+from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.system.environment import clock, environment
+from lockwarden.core.system.environment import get_environ, get_utc_now
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.workspace.files.approvals_signing import Signed, ToSign, approvals_to_sign, sign_approvals
+from lockwarden.core.workspace.files.approvals_signing import (
+    SigningRequest,
+    SigningResult,
+    prepare_signing,
+    sign_approvals,
+)
 
 
 def approve_sign(path: str, *, key: str, signer: str, serial: int, yes: bool) -> int:
@@ -21,10 +26,10 @@ def approve_sign(path: str, *, key: str, signer: str, serial: int, yes: bool) ->
 
     Raises InputError (also if there is no terminal to prompt on), ToolError, FileChangedError or SaveError.
     """
-    environ = environment()
-    to_sign = approvals_to_sign(path, serial=serial, signer=signer, environ=environ)
-    out(shown(_lines(to_sign)))
-    interactive = on_terminal()
+    environ = get_environ()
+    to_sign = prepare_signing(path, serial=serial, signer=signer, environ=environ)
+    write_stdout(join_escaped(_format_approvals(to_sign)))
+    interactive = is_interactive()
     if not yes:
         if not interactive:
             raise InputError(
@@ -35,43 +40,52 @@ def approve_sign(path: str, *, key: str, signer: str, serial: int, yes: bool) ->
 
         if not click.confirm("Sign all of these approvals?", default=False):
             return int(ExitCode.FINDINGS)
-    out(shown(_written(sign_approvals(to_sign, key=key, environ=environ, on_terminal=interactive), to_sign)))
-    return int(ExitCode.NOTHING_TO_OBJECT)
+    write_stdout(
+        join_escaped(
+            _format_signed(sign_approvals(to_sign, key=key, environ=environ, on_terminal=interactive), to_sign)
+        )
+    )
+    return int(ExitCode.OK)
 
 
-def _lines(to_sign: ToSign) -> Iterator[str]:
+def _format_approvals(to_sign: SigningRequest) -> Iterator[str]:
     records = to_sign.before.records
-    today = clock().date()
+    today = get_utc_now().date()
     count = len(records)
     yield f"{to_sign.path}: {count} approval{'s'[: count != 1]} to sign with serial number {to_sign.serial}"
     for record in records:
-        yield from _record(record, today)
+        yield from _format_approval(record, today)
 
 
-def _record(record: Approval, today: date) -> Iterator[str]:
+def _format_approval(record: Approval, today: date) -> Iterator[str]:
     platform = f" for {record.platform}" if record.platform is not None else ""
-    status = "" if record.holds(today) else " (dated in the future)" if record.is_to_come(today) else " (expired)"
+    status = (
+        "" if record.is_valid_on(today) else " (dated in the future)" if record.is_future_dated(today) else " (expired)"
+    )
     yield f"  {record.address} {record.version}{platform}"
-    if notes := _letters(record.address):
+    if notes := _describe_lookalikes(record.address):
         yield f"    check for lookalike characters: {'; '.join(notes)}"
     for hash_ in sorted(record.hashes):
         yield f"    {hash_}"
-    yield f"    {record.verdict}, by {record.by} on {record.at:%Y-%m-%d}, until {record.ends}{status}: {record.reason}"
+    yield (
+        f"    {record.verdict}, by {record.by} on {record.at:%Y-%m-%d}, until "
+        f"{record.expires_on}{status}: {record.reason}"
+    )
 
 
-def _letters(address: ProviderAddress) -> tuple[str, ...]:
+def _describe_lookalikes(address: ProviderAddress) -> tuple[str, ...]:
     """Return the Punycode host and any non-Latin letters, which expose a lookalike address."""
     ascii_form = (f"the host is {address.hostname.ascii}",) if address.hostname.international else ()
-    return (*ascii_form, *foreign_letters(str(address)))
+    return (*ascii_form, *describe_non_ascii_letters(str(address)))
 
 
-def _written(signed: Signed, to_sign: ToSign) -> Iterator[str]:
+def _format_signed(signed: SigningResult, to_sign: SigningRequest) -> Iterator[str]:
     yield f"{signed.approvals}: written, serial {to_sign.serial}" + (
         f", signer {to_sign.signer}" if to_sign.signer else ""
     )
-    yield f"{signed.signature}: signed by {signed.read.key.fingerprint}"
+    yield f"{signed.signature}: signed by {signed.ssh_signature.key.fingerprint}"
     yield "Commit both files. To trust the signature, the policy in the base revision must list this key:"
-    yield f'  signing_key "{signed.read.key.fingerprint}" {{'
+    yield f'  signing_key "{signed.ssh_signature.key.fingerprint}" {{'
     yield '    scheme    = "sshsig"'
     yield f'    owner     = "{to_sign.signer or "name of the key owner"}"'
     yield '    providers = ["*/*/*"]'

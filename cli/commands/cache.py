@@ -6,53 +6,60 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from lockwarden.cli.shared.output import complain, show
-from lockwarden.cli.shared.user_settings import settings_here
-from lockwarden.core.cache.hcl_tables import remove_tables
-from lockwarden.core.cache.maintenance import Kept, clear_facts, kept_facts, kept_packages, kept_releases
+from lockwarden.cli.shared.output import print_diagnostic, print_styled
+from lockwarden.cli.shared.user_settings import load_settings
+from lockwarden.core.cache.hcl_tables import remove_parser_tables
+from lockwarden.core.cache.maintenance import (
+    CacheUsage,
+    clear_metadata,
+    measure_metadata,
+    measure_packages,
+    measure_releases,
+)
 from lockwarden.core.cache.maintenance import clear_packages as remove_packages
 from lockwarden.core.cache.user_key import KEY_FILE
-from lockwarden.core.reports.text.report import shown
-from lockwarden.core.system.environment import cache_folder, state_folder
+from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.system.environment import get_cache_dir, get_state_dir
 
 _UNITS: Final = ((1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB"))
 
 
-def cache(*, clear: bool, clear_packages: bool) -> int:
+def run_cache(*, clear: bool, clear_packages: bool) -> int:
     """Clear the cache if requested and print its size. Return 2 if a file could not be removed."""
-    settings_here()
-    return _cache(cache_folder(), state_folder() / KEY_FILE, everything=clear, packages=clear_packages)
+    load_settings()
+    return _clear_and_show(get_cache_dir(), get_state_dir() / KEY_FILE, everything=clear, packages=clear_packages)
 
 
-def _cache(folder: Path, key_file: Path, *, everything: bool, packages: bool) -> int:
+def _clear_and_show(directory: Path, key_file: Path, *, everything: bool, packages: bool) -> int:
     if everything or packages:
-        remove_packages(folder)
+        remove_packages(directory)
     if everything:
-        clear_facts(folder)
-        remove_tables(folder)
-    show(shown(_lines(folder, key_file)))
-    metadata_files = kept_facts(folder).files + kept_releases(folder).files
-    remaining = kept_packages(folder).files * (everything or packages) + metadata_files * everything
+        clear_metadata(directory)
+        remove_parser_tables(directory)
+    print_styled(join_escaped(_format_cache(directory, key_file)))
+    metadata_files = measure_metadata(directory).files + measure_releases(directory).files
+    remaining = measure_packages(directory).files * (everything or packages) + metadata_files * everything
     if remaining:
-        complain(
-            f"{remaining} file{'s'[: remaining != 1]} could not be removed", hint=f"check the permissions of {folder}"
+        print_diagnostic(
+            f"{remaining} file{'s'[: remaining != 1]} could not be removed",
+            hint=f"check the permissions of {directory}",
         )
     return 2 if remaining else 0
 
 
-def _lines(folder: Path, key_file: Path) -> Iterator[str]:
-    yield f"{folder}"
-    yield f"  packages  {_amount(kept_packages(folder))}"
-    yield f"  metadata  {_amount(kept_facts(folder))}"
-    yield f"  releases  {_amount(kept_releases(folder))}"
+def _format_cache(directory: Path, key_file: Path) -> Iterator[str]:
+    yield f"{directory}"
+    yield f"  packages  {_format_usage(measure_packages(directory))}"
+    yield f"  metadata  {_format_usage(measure_metadata(directory))}"
+    yield f"  releases  {_format_usage(measure_releases(directory))}"
     yield f"Cache authentication key: {key_file}" if key_file.exists() else "Cache authentication key: not created yet"
 
 
-def _amount(kept: Kept) -> str:
-    return f"{kept.files} ({_size(kept.size)})" if kept.files else "none"
+def _format_usage(usage: CacheUsage) -> str:
+    return f"{usage.files} ({_format_size(usage.size)})" if usage.files else "none"
 
 
-def _size(size: int) -> str:
+def _format_size(size: int) -> str:
     for unit, name in _UNITS:
         if size >= unit:
             return f"{size / unit:.1f} {name}"

@@ -7,21 +7,21 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from lockwarden.cli.shared.audits import run_watched
-from lockwarden.cli.shared.evidence import with_evidence
+from lockwarden.cli.shared.audits import run_with_progress
+from lockwarden.cli.shared.evidence import apply_evidence
 from lockwarden.cli.shared.options import REPORTS
-from lockwarden.cli.shared.output import complain_of, out, show, tell_left_out
-from lockwarden.cli.shared.process_runtime import process_runtime
-from lockwarden.cli.shared.report_files import report_file, warn_truncated
-from lockwarden.cli.shared.signals import run_to_end
-from lockwarden.cli.shared.user_settings import options_here
+from lockwarden.cli.shared.output import print_load_errors, print_skipped_paths, print_styled, write_stdout
+from lockwarden.cli.shared.process_runtime import build_command_runtime
+from lockwarden.cli.shared.report_files import parse_report_option, warn_truncated
+from lockwarden.cli.shared.signals import run_interruptible
+from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
-from lockwarden.core.audit.options import AuditOptions, GivenOptions
+from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.check import run_check
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.text.report import shown, text_report
+from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.lock_files import LoadedFiles
@@ -32,13 +32,13 @@ if TYPE_CHECKING:
     from lockwarden.core.review.review import Review
     from lockwarden.core.values.versions import Version
 
-MODULE: Final = "module."
+MODULE_PREFIX: Final = "module."
 """Prefix of an `--explain` argument that names a module call."""
 
 
-def check(
+def run_check_command(
     paths: tuple[str, ...],
-    given: GivenOptions,
+    raw_options: RawOptions,
     *,
     form: str,
     verbose: bool,
@@ -54,15 +54,15 @@ def check(
     Raises InputError for invalid options, policy, approvals, base or journal, and SaveError if a report file cannot be
     written.
     """
-    options = options_here(given, paths, recursive=recursive)
-    report_files = tuple(report_file(report, REPORTS) for report in reports)
+    options = load_options(raw_options, paths, recursive=recursive)
+    report_files = tuple(parse_report_option(report, REPORTS) for report in reports)
     if explain is not None:
         _check_explainable(explain, form, with_modules=with_modules)
     if journals and not verbose and explain is None:
         raise InputError("`--journal` requires `--verbose` or `--explain`", hint="add `-v`")
-    journal = journaled(journals)
-    runtime = process_runtime(options, paths, recursive=recursive)
-    _, options, runtime = with_evidence(given, options, runtime, with_modules=with_modules)
+    journal = load_journal_files(journals)
+    runtime = build_command_runtime(options, paths, recursive=recursive)
+    _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
     result = run_check(
         paths,
         options,
@@ -70,127 +70,129 @@ def check(
         recursive=recursive,
         with_modules=with_modules,
         on_loaded=_print_load_problems,
-        run_step=run_watched,
+        run_step=run_with_progress,
     )
     formats = {form, *(file.form for file in report_files)}
     show_rereleases = explain is not None or (verbose and not formats.isdisjoint({"text", "json"}))
-    rereleases = _kept_packages(result, options, runtime, journal) if show_rereleases else ()
+    rereleases = _find_rereleases(result, options, runtime, journal) if show_rereleases else ()
     if explain is None:
-        output = in_form(result, form, verbose=verbose, quiet=quiet, kept=rereleases)
+        output = render_report(result, form, verbose=verbose, quiet=quiet, rereleases=rereleases)
     else:
-        output = _explained(result, explain, form, rereleases)
+        output = _render_explanation(result, explain, form, rereleases)
     if form == "text":
-        show(output)
+        print_styled(output)
     else:
-        out(output)
+        write_stdout(output)
     for file in report_files:
-        file.write(in_form(result, file.form, verbose=verbose, kept=rereleases if verbose else ()))
+        file.write(render_report(result, file.form, verbose=verbose, rereleases=rereleases if verbose else ()))
     return int(result.exit_code)
 
 
 def _print_load_problems(loaded: LoadedFiles) -> None:
-    complain_of(loaded.files)
-    tell_left_out(loaded.left_out)
+    print_load_errors(loaded.files)
+    print_skipped_paths(loaded.skipped)
 
 
-def in_form(result: RunResult, form: str, *, verbose: bool, quiet: bool = False, kept: Sequence[Rerelease] = ()) -> str:
+def render_report(
+    result: RunResult, form: str, *, verbose: bool, quiet: bool = False, rereleases: Sequence[Rerelease] = ()
+) -> str:
     """Render the report, importing only the requested renderer."""
     match form:
         case "json":
-            from lockwarden.core.reports.json.report import json_report
+            from lockwarden.core.reports.json.report import render_json_report
 
-            return json_report(result, version=__version__, rereleases=kept, on_omitted=warn_truncated)
+            return render_json_report(result, version=__version__, rereleases=rereleases, on_omitted=warn_truncated)
         case "markdown":
             from lockwarden.core.reports.markdown.report import markdown_report
 
             return markdown_report(result, verbose=verbose, quiet=quiet)
         case "sarif":
-            from lockwarden.core.git.paths import folder_with_git
-            from lockwarden.core.reports.sarif import rooted, sarif_report
+            from lockwarden.core.git.paths import find_git_root
+            from lockwarden.core.reports.sarif import relativize_paths, render_sarif
 
             cwd = Path.cwd()
             # When run outside a repository, use the repository that contains the lock files.
-            roots = (folder_with_git(cwd / name) for name in (LOCK_FILE_NAME, *(file.path for file in result.files)))
+            roots = (find_git_root(cwd / name) for name in (LOCK_FILE_NAME, *(file.path for file in result.files)))
             root = next((path for path in roots if path is not None), None)
             relative_result = (
                 result
                 if root is None
-                else rooted(result, os.path.realpath(root), os.path.realpath(cwd), _without_links)
+                else relativize_paths(result, os.path.realpath(root), os.path.realpath(cwd), _resolve_parent)
             )
-            return sarif_report(relative_result, version=__version__)
+            return render_sarif(relative_result, version=__version__)
         case "junit":
-            from lockwarden.core.reports.junit import junit_report
+            from lockwarden.core.reports.junit import render_junit
 
-            return junit_report(result)
+            return render_junit(result)
         case _:
-            return text_report(result, every_hash=verbose, quiet=quiet, rereleases=kept)
+            return render_text_report(result, every_hash=verbose, quiet=quiet, rereleases=rereleases)
 
 
-def _without_links(path: str) -> str:
+def _resolve_parent(path: str) -> str:
     """Resolve symlinks in the parent directories only, because Git tracks a final symlink as a file."""
     directory, name = os.path.split(path)
     return str(Path(os.path.realpath(directory), name)) if name.strip(".") else os.path.realpath(path)
 
 
-def journaled(journals: tuple[str, ...]) -> tuple[JournalLine, ...]:
+def load_journal_files(journals: tuple[str, ...]) -> tuple[JournalLine, ...]:
     """Read backfill journals. Raises InputError for an invalid one."""
     if not journals:
         return ()
-    from lockwarden.core.backfill.journals import journaled
+    from lockwarden.core.backfill.journals import read_journal_history
 
-    return journaled(tuple(map(Path, journals)))
+    return read_journal_history(tuple(map(Path, journals)))
 
 
-def _kept_packages(
+def _find_rereleases(
     result: RunResult, options: AuditOptions, runtime: Runtime, journal: Sequence[JournalLine]
 ) -> tuple[Rerelease, ...]:
     """Find previously seen packages that match locked hashes which no source confirms now."""
-    if not any(row.objects for review in result.reviews for provider in review.providers for row in provider.rows):
+    if not any(row.is_blocking for review in result.reviews for provider in review.providers for row in provider.rows):
         return ()
     from lockwarden.core.compare.rerelease_search import find_rereleases
 
-    return run_to_end(find_rereleases(result.reviews, options, runtime, journal))
+    return run_interruptible(find_rereleases(result.reviews, options, runtime, journal))
 
 
-def _explained(result: RunResult, text: str, form: str, kept: Sequence[Rerelease] = ()) -> str:
+def _render_explanation(result: RunResult, text: str, form: str, rereleases: Sequence[Rerelease] = ()) -> str:
     """Render `--explain` for a provider (text or JSON) or a module (text).
 
     Raises InputError if the name is unknown or ambiguous.
     """
-    if text.startswith(MODULE):
-        return _explained_module(result, text.removeprefix(MODULE))
-    from lockwarden.core.reports.json.explanation import json_explanation
-    from lockwarden.core.reports.model.policy_lines import standards_line
-    from lockwarden.core.reports.text.explain import explain as explained
-    from lockwarden.core.reports.text.rereleases import rerelease_lines
+    if text.startswith(MODULE_PREFIX):
+        return _explain_module(result, text.removeprefix(MODULE_PREFIX))
+    from lockwarden.core.reports.json.explanation import render_explanation_json
+    from lockwarden.core.reports.model.policy_lines import describe_context
+    from lockwarden.core.reports.text.explain import explain_provider as explained
+    from lockwarden.core.reports.text.rereleases import format_rereleases
 
-    address = _meant(result, text)
+    address = _resolve_address(result, text)
     lines_by_path: dict[str, list[str]] = {}
     for file in result.files:
         if file.review is not None and file.review.lock_file.entry(address) is not None:
-            policy_line = f"  Policy: {standards_line(file.review.standards)}"
+            policy_line = f"  Policy: {describe_context(file.review.context)}"
             matching = [
                 rerelease
-                for rerelease in kept
-                if (rerelease.address, rerelease.version) == _release(file.review, address)
+                for rerelease in rereleases
+                if (rerelease.address, rerelease.version) == _get_release(file.review, address)
             ]
-            history = ["", *rerelease_lines(matching)] if matching else []
+            history = ["", *format_rereleases(matching)] if matching else []
             lines_by_path[file.path] = [*explained(file.review, address), *history, policy_line]
     if form == "json":
-        return json_explanation(lines_by_path, address, result.exit_code, version=__version__)
+        return render_explanation_json(lines_by_path, address, result.exit_code, version=__version__)
     lines: list[str] = []
     for path, file_lines in lines_by_path.items():
         lines += [*([""] if lines else []), f"{path}:", *file_lines]
-    return shown(lines)
+    return join_escaped(lines)
 
 
-def _release(review: Review, address: ProviderAddress) -> tuple[ProviderAddress, Version]:
-    return address, review.provider(address).entry.version
+def _get_release(review: Review, address: ProviderAddress) -> tuple[ProviderAddress, Version]:
+    return address, review.get_provider(address).entry.version
 
 
 def _check_explainable(text: str, form: str, *, with_modules: bool) -> None:
     """Raise InputError for an invalid `--explain` argument, before any network request."""
-    if not text.startswith(MODULE):
+    if not text.startswith(MODULE_PREFIX):
         ProviderAddress.parse(text)
     elif not with_modules or form == "json":
         raise InputError(
@@ -199,19 +201,19 @@ def _check_explainable(text: str, form: str, *, with_modules: bool) -> None:
         )
 
 
-def _explained_module(result: RunResult, key: str) -> str:
-    from lockwarden.core.reports.model.module_lines import explained_calls
+def _explain_module(result: RunResult, key: str) -> str:
+    from lockwarden.core.reports.model.module_lines import explain_module_calls
 
-    lines = list(explained_calls(() if result.modules is None else result.modules.listings, key))
+    lines = list(explain_module_calls(() if result.modules is None else result.modules.listings, key))
     if not lines:
         raise InputError(
             f"no module call named “{key}” was found",
             hint="for a nested module, include its parent calls, for example `module.network.subnets`",
         )
-    return shown(lines)
+    return join_escaped(lines)
 
 
-def _meant(result: RunResult, text: str) -> ProviderAddress:
+def _resolve_address(result: RunResult, text: str) -> ProviderAddress:
     """Resolve a full or abbreviated address to one of the locked providers."""
     locked = sorted(
         {provider.address for file in result.files if file.review for provider in file.review.providers}, key=str

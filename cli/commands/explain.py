@@ -5,8 +5,8 @@ from __future__ import annotations
 import difflib
 import textwrap
 
-from lockwarden.cli.shared.output import out
-from lockwarden.core.reports.catalog.lookup import meaning_of
+from lockwarden.cli.shared.output import write_stdout
+from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.problem_codes import ProblemCode
 
@@ -14,18 +14,18 @@ from lockwarden.core.values.problem_codes import ProblemCode
 def run_explain(name: str | None) -> int:
     """Describe one code, or list all codes. Raises InputError for an unknown code."""
     if name is None:
-        out("".join(f"{code:<40} {meaning_of(code).name}\n" for code in sorted(ProblemCode)))
+        write_stdout("".join(f"{code:<40} {describe_problem_code(code).title}\n" for code in sorted(ProblemCode)))
         return 0
     code = _parse_code(name)
-    description = meaning_of(code)
+    description = describe_problem_code(code)
     paragraphs = (
-        f"{code}: {description.name}",
-        description.sense,
-        f"What to do: {description.advice}",
-        f"Severity: {description.severity}. {description.otherwise}",
+        f"{code}: {description.title}",
+        description.description,
+        f"What to do: {description.action}",
+        f"Severity: {description.severity}. {description.severity_note}",
     )
     wrapper = textwrap.TextWrapper(width=80, break_on_hyphens=False, break_long_words=False)
-    out("\n\n".join(map(wrapper.fill, paragraphs)) + "\n")
+    write_stdout("\n\n".join(map(wrapper.fill, paragraphs)) + "\n")
     return 0
 
 

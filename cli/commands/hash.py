@@ -6,14 +6,14 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from lockwarden.cli.shared.output import complain, show
-from lockwarden.cli.shared.user_settings import settings_here
+from lockwarden.cli.shared.output import print_diagnostic, print_styled
+from lockwarden.cli.shared.user_settings import load_settings
 from lockwarden.core.archives.facts import ArchiveFacts
 from lockwarden.core.archives.inspection import inspect_open_archive
 from lockwarden.core.cache.package_files import OpenFile
-from lockwarden.core.cache.unpacked_packages import inspect_folder
-from lockwarden.core.reports.text.report import shown
-from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
+from lockwarden.core.cache.unpacked_packages import inspect_directory
+from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import zh_of_digest
@@ -24,22 +24,24 @@ def hash_packages(paths: tuple[str, ...]) -> int:
 
     Return 1 if an archive has no reliable `h1`, or 2 if a path is not a package.
     """
-    settings_here(paths)
-    return int(worst([hash_package(path) for path in paths]))
+    load_settings(paths)
+    return int(combine_exit_codes([hash_package(path) for path in paths]))
 
 
 def hash_package(path: str) -> ExitCode:
     """Print the hashes of a zip archive or an unpacked package directory."""
     try:
         if Path(path).is_dir():
-            show(shown([path, f"  {inspect_folder(Path(path)).h1}"]))
-            return ExitCode.NOTHING_TO_OBJECT
+            print_styled(join_escaped([path, f"  {inspect_directory(Path(path)).h1}"]))
+            return ExitCode.OK
         return _hash_archive(path)
     except ArchiveError as error:
-        complain(f"{path}: {error.message}", hint=error.hint)
+        print_diagnostic(f"{path}: {error.message}", hint=error.hint)
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else "invalid path"
-        complain(f"cannot read {path}: {reason}", hint="pass a provider zip archive or an unpacked package directory")
+        print_diagnostic(
+            f"cannot read {path}: {reason}", hint="pass a provider zip archive or an unpacked package directory"
+        )
     return ExitCode.UNUSABLE_INPUT
 
 
@@ -48,20 +50,20 @@ def _hash_archive(path: str) -> ExitCode:
         if not file.regular:
             raise ArchiveError("not a regular file or directory", code=ArchiveFault.NOT_A_FILE)
         # Hash and inspect one private copy, in case the file is modified concurrently.
-        copied = file.copied(Path(tempfile.gettempdir()), None, lambda: False)
+        copied = file.copy(Path(tempfile.gettempdir()), None, lambda: False)
     with copied:
-        show(shown([path, f"  {zh_of_digest(copied.digest)}"]))
+        print_styled(join_escaped([path, f"  {zh_of_digest(copied.digest)}"]))
         info = inspect_open_archive(copied.file)
-    show(shown(f"  {line}" for line in _h1_lines(info)))
+    print_styled(join_escaped(f"  {line}" for line in _format_h1(info)))
     for anomaly in info.oddities:
-        complain(anomaly.message, prefix=f"{path}: {'error' if anomaly.fatal else 'warning'}: ")
-    return code_for(objected=any(anomaly.fatal for anomaly in info.oddities))
+        print_diagnostic(anomaly.message, prefix=f"{path}: {'error' if anomaly.fatal else 'warning'}: ")
+    return select_exit_code(failed=any(anomaly.fatal for anomaly in info.oddities))
 
 
-def _h1_lines(facts: ArchiveFacts) -> Iterator[str]:
+def _format_h1(info: ArchiveFacts) -> Iterator[str]:
     """Yield the directory `h1`, which `init` records, then the archive `h1` if it differs."""
-    if facts.h1_directory is not None:
-        differs = facts.h1_archive not in {None, facts.h1_directory}
-        yield f"{facts.h1_directory}{'  unpacked directory (recorded by `init`)' if differs else ''}"
-    if facts.h1_archive is not None and facts.h1_archive != facts.h1_directory:
-        yield f"{facts.h1_archive}  archive entries"
+    if info.h1_directory is not None:
+        differs = info.h1_archive not in {None, info.h1_directory}
+        yield f"{info.h1_directory}{'  unpacked directory (recorded by `init`)' if differs else ''}"
+    if info.h1_archive is not None and info.h1_archive != info.h1_directory:
+        yield f"{info.h1_archive}  archive entries"

@@ -7,28 +7,34 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from lockwarden.cli.shared.output import complain, complain_of, out, show, tell_left_out
-from lockwarden.cli.shared.process_runtime import process_runtime
-from lockwarden.cli.shared.progress import progress
-from lockwarden.cli.shared.signals import run_to_end
-from lockwarden.cli.shared.user_settings import options_here
-from lockwarden.core.audit.options import GivenOptions
-from lockwarden.core.audit.process_runtime import finder_for
+from lockwarden.cli.shared.output import (
+    print_diagnostic,
+    print_load_errors,
+    print_skipped_paths,
+    print_styled,
+    write_stdout,
+)
+from lockwarden.cli.shared.process_runtime import build_command_runtime
+from lockwarden.cli.shared.progress import show_progress
+from lockwarden.cli.shared.signals import run_interruptible
+from lockwarden.cli.shared.user_settings import load_options
+from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.commands.lock import LockedFile, add_hashes
-from lockwarden.core.reports.model.diffs import Sign, difference
-from lockwarden.core.reports.text.report import shown, text_report
-from lockwarden.core.review.editing.write_warnings import signed_additions
+from lockwarden.core.reports.model.diffs import Sign, compute_diff
+from lockwarden.core.reports.text.report import join_escaped, render_text_report
+from lockwarden.core.review.editing.write_warnings import describe_signed_additions
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.recorded_sources import beyond_first
+from lockwarden.core.review.recorded_sources import find_extra_hashes
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.workspace.lock_files import load_all
+from lockwarden.core.workspace.lock_files import load_lock_files
 
 
-def lock(
+def run_lock(
     paths: tuple[str, ...],
-    given: GivenOptions,
+    raw_options: RawOptions,
     *,
     recursive: bool = False,
     dry_run: bool = False,
@@ -39,21 +45,21 @@ def lock(
 
     The code is nonzero if a requested platform could not be locked. `dry_run` gives the same result without writing.
     """
-    options = options_here(given, paths, recursive=recursive)
-    runtime = process_runtime(options, paths, recursive=recursive)
-    loaded = load_all(paths, finder_for(options, runtime), recursive=recursive, client=options.client)
-    complain_of(loaded.files)
-    tell_left_out(loaded.left_out)
-    with progress() as report:
-        result = run_to_end(
+    options = load_options(raw_options, paths, recursive=recursive)
+    runtime = build_command_runtime(options, paths, recursive=recursive)
+    loaded = load_lock_files(paths, create_context_loader(options, runtime), recursive=recursive, client=options.client)
+    print_load_errors(loaded.files)
+    print_skipped_paths(loaded.skipped)
+    with show_progress() as report:
+        result = run_interruptible(
             add_hashes(
                 loaded.files, options, runtime, report, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
             )
         )
-    result = replace(result, run=replace(result.run, left_out=loaded.left_out))
+    result = replace(result, run=replace(result.run, left_out=loaded.skipped))
     for file in result.files:
         _print_update(file, diff=diff)
-    show(text_report(result.run), result.run)
+    print_styled(render_text_report(result.run), result.run)
     for file in result.files:
         _print_missing_platforms(file)
         _print_unmatched_mirrors(file)
@@ -62,58 +68,60 @@ def lock(
 
 def _print_update(file: LockedFile, *, diff: bool) -> None:
     if file.write_error is not None:
-        complain(file.write_error.message, hint=file.write_error.hint)
+        print_diagnostic(file.write_error.message, hint=file.write_error.hint)
     elif file.update is not None:
-        out(shown(_signed(file.update.review)))
-        show(shown(_changes(file.update.review, "written" if file.written else "would be written")))
+        write_stdout(join_escaped(_format_signers(file.update.review)))
+        print_styled(
+            join_escaped(_format_changes(file.update.review, "written" if file.written else "would be written"))
+        )
         if diff:
-            out(shown(_difference(file.update.review, file.update.content)))
+            write_stdout(join_escaped(_format_diff(file.update.review, file.update.content)))
     elif file.result.review is not None:
-        show(shown([f"{file.result.path}: {'not changed' if file.refused else 'nothing to add'}"]))
+        print_styled(join_escaped([f"{file.result.path}: {'not changed' if file.refused else 'nothing to add'}"]))
 
 
 def _print_missing_platforms(file: LockedFile) -> None:
     groups: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
     for missing in file.missing:
-        message = f"{'is not' if missing.heard else 'could not be'} locked for {missing.platform}"
-        groups[f"{message}{f': {missing.why}' if missing.why else ''}", missing.hint].append(str(missing.address))
+        message = f"{'is not' if missing.has_response else 'could not be'} locked for {missing.platform}"
+        groups[f"{message}{f': {missing.reason}' if missing.reason else ''}", missing.hint].append(str(missing.address))
     for (message, hint), addresses in groups.items():
-        complain(f"{file.result.path}: {', '.join(addresses)} {message}", hint=hint)
+        print_diagnostic(f"{file.result.path}: {', '.join(addresses)} {message}", hint=hint)
 
 
 def _print_unmatched_mirrors(file: LockedFile) -> None:
     providers = file.result.review.providers if file.result.review and not file.write_error else ()
     addresses = [str(provider.address) for provider in providers if any(row.needs_consent for row in provider.rows)]
     if addresses:
-        complain(
+        print_diagnostic(
             f"{file.result.path}: refusing to lock mirror packages that match no locked hash: {', '.join(addresses)}",
             hint="if you have verified the packages, run again with `--accept-unmatched-mirror`",
         )
 
 
-def _difference(review: Review, after: bytes) -> Iterator[str]:
-    for line in difference(review.lock_file.data, after):
-        yield f"  {line.text}" if line.sign is Sign.PLACE else f"  {line.sign}{line.text}"
+def _format_diff(review: Review, after: bytes) -> Iterator[str]:
+    for line in compute_diff(review.lock_file.data, after):
+        yield f"  {line.text}" if line.sign is Sign.HUNK else f"  {line.sign}{line.text}"
 
 
-def _signed(review: Review) -> Iterator[str]:
+def _format_signers(review: Review) -> Iterator[str]:
     """Describe the non-GPG signatures that cover the added hashes."""
     for address, change in review.changes.items():
-        provider = review.provider(address)
-        for description in signed_additions(provider, change.add):
+        provider = review.get_provider(address)
+        for description in describe_signed_additions(provider, change.add):
             yield f"{review.lock_file.path}: {address} {provider.entry.version}: {description}"
 
 
-def _changes(review: Review, done: str) -> Iterator[str]:
-    yield f"{review.lock_file.path}: {done}"
+def _format_changes(review: Review, status: str) -> Iterator[str]:
+    yield f"{review.lock_file.path}: {status}"
     for address, change in review.changes.items():
-        provider = review.provider(address)
-        yield f"  {address} {provider.entry.version}{_made_of(provider)}"
+        provider = review.get_provider(address)
+        yield f"  {address} {provider.entry.version}{_describe_migration(provider)}"
         yield from (f"    + {row.hash}  {row.label}" for row in provider.rows if row.hash in change.add)
-        yield from _beyond_first(review, provider, change.add)
+        yield from _describe_extra_methods(review, provider, change.add)
 
 
-def _made_of(provider: ProviderReview) -> str:
+def _describe_migration(provider: ProviderReview) -> str:
     """Describe an entry that OpenTofu would migrate from another registry."""
     old = provider.entry.moved_from
     if old is None:
@@ -122,10 +130,10 @@ def _made_of(provider: ProviderReview) -> str:
     return f", migrated for OpenTofu from {old}{'' if provider.entry.beside_old else warning}"
 
 
-def _beyond_first(review: Review, provider: ProviderReview, added: Iterable[Hash]) -> Iterator[str]:
+def _describe_extra_methods(review: Review, provider: ProviderReview, added: Iterable[Hash]) -> Iterator[str]:
     if provider.audit is None:
         return
-    beyond = beyond_first(provider.audit, added, settings=review.settings, platforms=review.platforms)
+    beyond = find_extra_hashes(provider.audit, added, settings=review.settings, platforms=review.platforms)
     if beyond is not None:
-        count = counted(len(beyond.hashes), "hash", "hashes")
+        count = format_count(len(beyond.hashes), "hash", "hashes")
         yield f"    · {count} from other installation methods (`init` records only those from {beyond.method})"

@@ -11,30 +11,30 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.audits import run_audits
-from lockwarden.cli.shared.output import complain, out, tell_left_out
-from lockwarden.cli.shared.process_runtime import process_runtime
-from lockwarden.cli.shared.user_settings import options_here
+from lockwarden.cli.shared.output import print_diagnostic, print_skipped_paths, write_stdout
+from lockwarden.cli.shared.process_runtime import build_command_runtime
+from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
-from lockwarden.core.audit.options import AuditOptions, GivenOptions
-from lockwarden.core.audit.process_runtime import finder_for, guarded_runtime
+from lockwarden.core.audit.options import AuditOptions, RawOptions
+from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_context_loader
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.conflicts.loading import find_conflict, resolved, save_resolved, sides_to_audit
-from lockwarden.core.conflicts.merge import Choices, choices_from
-from lockwarden.core.conflicts.resolution import ResolvedFile, refuse_unknown
-from lockwarden.core.conflicts.text_report import resolution_lines
+from lockwarden.core.conflicts.loading import find_conflict, load_conflict_sides, resolve_lock_file, save_resolved
+from lockwarden.core.conflicts.merge import MergeChoices, parse_merge_choices
+from lockwarden.core.conflicts.resolution import ResolvedFile, validate_merge_choices
+from lockwarden.core.conflicts.text_report import render_resolution_text
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
-from lockwarden.core.reports.model.limits import bounded_text
+from lockwarden.core.reports.model.limits import join_within_limit
 from lockwarden.core.reports.model.result import FileProblem, RunResult
 from lockwarden.core.reports.text.report import MAX_SIZE
-from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockFileEditError, LockFileError, LockwardenError
-from lockwarden.core.values.printable import printed
+from lockwarden.core.values.printable import escape_log_line
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.baseline.baselines import HEAD
-from lockwarden.core.workspace.files.lock_file_reading import file_of
-from lockwarden.core.workspace.lock_files import problems_of, search, within_limits
+from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file
+from lockwarden.core.workspace.lock_files import check_hash_limit, convert_lock_file_error, search_lock_files
 
 if TYPE_CHECKING:
     from lockwarden.core.conflicts.json_report import ResolvedFileJson
@@ -45,19 +45,19 @@ class _File(Struct, kw_only=True):
 
     path: str
     conflict: ConflictedLockFile | None = None
-    made: ResolvedFile | None = None
+    resolution: ResolvedFile | None = None
     written: bool = False
     problems: tuple[FileProblem, ...] = ()
 
     @property
     def exit_code(self) -> ExitCode:
-        unusable = code_for(unusable=bool(self.problems))
-        return unusable if self.made is None else worst((unusable, self.made.exit_code))
+        unusable = select_exit_code(unusable=bool(self.problems))
+        return unusable if self.resolution is None else combine_exit_codes((unusable, self.resolution.exit_code))
 
 
-def resolve(
+def run_resolve(
     paths: tuple[str, ...],
-    given: GivenOptions,
+    raw_options: RawOptions,
     *,
     take: Sequence[str],
     write: bool,
@@ -68,32 +68,38 @@ def resolve(
 
     Raises InputError for an invalid `--take`, policy or approvals file.
     """
-    options = options_here(given, paths, recursive=recursive)
-    choices = choices_from(take)
-    runtime = process_runtime(options, paths, recursive=recursive)
-    files = [*_found(paths, options, runtime, recursive=recursive)]
-    refuse_unknown(choices, (file.conflict for file in files if file.conflict is not None))
-    runtime = _held_to_head(files, options, runtime)
-    result = _audited(files, options, runtime)
+    options = load_options(raw_options, paths, recursive=recursive)
+    choices = parse_merge_choices(take)
+    runtime = build_command_runtime(options, paths, recursive=recursive)
+    files = [*_find_conflicts(paths, options, runtime, recursive=recursive)]
+    validate_merge_choices(choices, (file.conflict for file in files if file.conflict is not None))
+    runtime = _use_head_configuration(files, options, runtime)
+    result = _audit_sides(files, options, runtime)
     reviews = {file.path: file.review for file in result.files if file.review is not None}
     for file in files:
         if file.conflict is not None:
-            _resolve(file, [reviews[name] for name in _names(file.conflict)], choices, options, runtime)
+            _resolve(file, [reviews[name] for name in _list_side_names(file.conflict)], choices, options, runtime)
     for file in files:
-        if write and file.made is not None and file.made.after is not None:
+        if write and file.resolution is not None and file.resolution.after is not None:
             _write(file)
-    code = worst(file.exit_code for file in files)
-    lines = _lines(files, write=write)
-    out(_json(files, result, code) if form == "json" else bounded_text(map(printed, lines), MAX_SIZE))
+    code = combine_exit_codes(file.exit_code for file in files)
+    lines = _format_files(files, write=write)
+    write_stdout(
+        _render_json(files, result, code)
+        if form == "json"
+        else join_within_limit(map(escape_log_line, lines), MAX_SIZE)
+    )
     return int(code)
 
 
-def _found(paths: tuple[str, ...], options: AuditOptions, runtime: Runtime, *, recursive: bool) -> Iterator[_File]:
+def _find_conflicts(
+    paths: tuple[str, ...], options: AuditOptions, runtime: Runtime, *, recursive: bool
+) -> Iterator[_File]:
     """Yield each lock file with its conflict, if any. Report unreadable files and continue."""
-    discovered = search(paths, finder_for(options, runtime), None, recursive=recursive)
-    tell_left_out(discovered.left_out)
+    discovered = search_lock_files(paths, create_context_loader(options, runtime), None, recursive=recursive)
+    print_skipped_paths(discovered.skipped)
     seen: set[str] = set()
-    for entry in discovered.in_sight:
+    for entry in discovered.present:
         file = _File(path=entry if isinstance(entry, str) else entry.path)
         try:
             if not isinstance(entry, str):
@@ -101,19 +107,19 @@ def _found(paths: tuple[str, ...], options: AuditOptions, runtime: Runtime, *, r
             file.conflict = find_conflict(
                 Path(entry), runtime.second_reader, environ=runtime.environ, client=options.client
             )
-            file.path = str(file_of(Path(entry)))
+            file.path = str(locate_lock_file(Path(entry)))
             if (real := os.path.realpath(file.path)) in seen:
                 continue  # Same file through a different path.
             seen.add(real)
         except LockFileError as error:
-            file.path, file.problems = error.path, problems_of(error)
+            file.path, file.problems = error.path, convert_lock_file_error(error)
             for problem in file.problems:
                 location = "lockwarden" if problem.line is None else f"{error.path}:{problem.line}"
-                complain(problem.message, hint=problem.hint, prefix=f"{location}: {problem.severity}: ")
+                print_diagnostic(problem.message, hint=problem.hint, prefix=f"{location}: {problem.severity}: ")
         yield file
 
 
-def _held_to_head(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> Runtime:
+def _use_head_configuration(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> Runtime:
     """During a merge, read configuration from HEAD so that incoming changes cannot affect the audit.
 
     Raises InputError in the same cases as `--base`.
@@ -121,74 +127,80 @@ def _held_to_head(files: Iterable[_File], options: AuditOptions, runtime: Runtim
     unfinished = [file.path for file in files if file.conflict is not None and file.conflict.is_unfinished]
     if not unfinished:
         return runtime
-    guarded = guarded_runtime(replace(options, base=HEAD), unfinished)
+    guarded = build_guarded_runtime(replace(options, base=HEAD), unfinished)
     for note in guarded.notes:
-        complain(note, prefix="lockwarden: note: ")
-    usable = None if runtime.cache_folder is None else guarded.cache_folder
-    return replace(guarded, second_reader=runtime.second_reader, cache_folder=usable)
+        print_diagnostic(note, prefix="lockwarden: note: ")
+    usable = None if runtime.cache_dir is None else guarded.cache_dir
+    return replace(guarded, second_reader=runtime.second_reader, cache_dir=usable)
 
 
-def _audited(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> RunResult:
+def _audit_sides(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> RunResult:
     """Review both sides of every conflict, auditing each release once."""
-    finder = finder_for(options, runtime)
-    loaded = [side for file in files if file.conflict is not None for side in sides_to_audit(file.conflict, finder)]
-    within_limits(loaded)
+    finder = create_context_loader(options, runtime)
+    loaded = [
+        side for file in files if file.conflict is not None for side in load_conflict_sides(file.conflict, finder)
+    ]
+    check_hash_limit(loaded)
     return run_audits(loaded, options, runtime)
 
 
-def _names(conflict: ConflictedLockFile) -> list[str]:
+def _list_side_names(conflict: ConflictedLockFile) -> list[str]:
     return [f"{conflict.path} ({side.name})" for side in conflict.sides]
 
 
-def _resolve(file: _File, reviews: Sequence[Review], choices: Choices, options: AuditOptions, runtime: Runtime) -> None:
+def _resolve(
+    file: _File, reviews: Sequence[Review], choices: MergeChoices, options: AuditOptions, runtime: Runtime
+) -> None:
     assert file.conflict is not None  # noqa: S101 - checked by the caller
-    for problem in reviews[0].standards.problems:
-        complain(problem.message, hint=problem.hint, prefix=f"{file.path}: {problem.severity}: ")
+    for problem in reviews[0].context.problems:
+        print_diagnostic(problem.message, hint=problem.hint, prefix=f"{file.path}: {problem.severity}: ")
     try:
-        file.made = resolved(file.conflict, reviews, choices, options, runtime.second_reader)
+        file.resolution = resolve_lock_file(file.conflict, reviews, choices, options, runtime.second_reader)
     except (LockFileEditError, LockFileError) as error:
-        _refused(file, error)
+        _record_error(file, error)
 
 
 def _write(file: _File) -> None:
-    assert file.made is not None  # noqa: S101 - checked by the caller
+    assert file.resolution is not None  # noqa: S101 - checked by the caller
     try:
-        save_resolved(file.made)
+        save_resolved(file.resolution)
     except LockwardenError as error:
-        _refused(file, error)
+        _record_error(file, error)
     else:
         file.written = True
 
 
-def _refused(file: _File, error: LockwardenError) -> None:
-    complain(error.message, hint=error.hint)
+def _record_error(file: _File, error: LockwardenError) -> None:
+    print_diagnostic(error.message, hint=error.hint)
     problem = FileProblem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
     file.problems = (*file.problems, problem)
 
 
-def _lines(files: Iterable[_File], *, write: bool) -> Iterator[str]:
+def _format_files(files: Iterable[_File], *, write: bool) -> Iterator[str]:
     for number, file in enumerate(files):
         if number:
             yield ""
-        if file.made is None:
+        if file.resolution is None:
             yield f"{file.path}: {'cannot be resolved' if file.problems else 'nothing to resolve'}"
             continue
-        yield from resolution_lines(file.made)
+        yield from render_resolution_text(file.resolution)
         if file.written:
             yield ""
             yield f"{file.path}: written. Run `git add` to mark it as resolved."
-        elif not write and file.made.after is not None:
+        elif not write and file.resolution.after is not None:
             yield ""
             yield "Nothing was written. Run again with `--write` to apply the changes."
 
 
-def _json(files: Iterable[_File], result: RunResult, code: ExitCode) -> str:
-    from lockwarden.core.conflicts.json_report import ResolvedFileJson, json_resolution
+def _render_json(files: Iterable[_File], result: RunResult, code: ExitCode) -> str:
+    from lockwarden.core.conflicts.json_report import ResolvedFileJson, render_resolution_json
 
     by_path: dict[str, ResolvedFileJson] = {}
     for file in files:
-        if file.made is None:
-            by_path[file.path] = ResolvedFileJson.without(file.path, file.problems)
+        if file.resolution is None:
+            by_path[file.path] = ResolvedFileJson.from_problems(file.path, file.problems)
         else:
-            by_path[file.path] = ResolvedFileJson.of(file.made, written=file.written, problems=file.problems)
-    return json_resolution(result, by_path, code, version=__version__)
+            by_path[file.path] = ResolvedFileJson.from_file(
+                file.resolution, written=file.written, problems=file.problems
+            )
+    return render_resolution_json(result, by_path, code, version=__version__)

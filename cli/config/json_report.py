@@ -6,10 +6,10 @@ from typing import Literal, Self
 
 from msgspec import Struct
 
-from lockwarden.cli.config.text_report import AskedRegistry, ConfigReport, ServedProvider
-from lockwarden.core.cli_config.describe import DescribedLine, Section, ServedBy
+from lockwarden.cli.config.text_report import ConfigReport, RegistryListing, ServedProvider
+from lockwarden.core.cli_config.describe import DescribedLine, MethodMatch, Section
 from lockwarden.core.cli_config.parser.settings import Setting
-from lockwarden.core.reports.model.json_text import json_text
+from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.origins import Origin, OriginKind
 
@@ -24,7 +24,7 @@ class OriginJson(Struct, frozen=True, kw_only=True):
     """Line number, starting at 1. Null for a whole file or an origin that is not a file."""
 
     @classmethod
-    def of(cls, origin: Origin) -> Self:
+    def from_origin(cls, origin: Origin) -> Self:
         return cls(kind=origin.kind, name=origin.name, line=origin.line or None)
 
 
@@ -42,12 +42,12 @@ class SettingJson(Struct, frozen=True, kw_only=True):
     """How to fix the problem. May be empty."""
 
     @classmethod
-    def of(cls, line: DescribedLine) -> Self:
+    def from_line(cls, line: DescribedLine) -> Self:
         return cls(
             section=line.section,
             name=line.name,
             value=line.value,
-            origin=None if line.origin is None else OriginJson.of(line.origin),
+            origin=None if line.origin is None else OriginJson.from_origin(line.origin),
             hint=line.hint,
         )
 
@@ -59,8 +59,8 @@ class OverrideJson(Struct, frozen=True, kw_only=True):
     origin: OriginJson
 
     @classmethod
-    def of(cls, override: Setting[str] | None) -> Self | None:
-        return None if override is None else cls(folder=override.value, origin=OriginJson.of(override.origin))
+    def from_setting(cls, override: Setting[str] | None) -> Self | None:
+        return None if override is None else cls(folder=override.value, origin=OriginJson.from_origin(override.origin))
 
 
 class MethodJson(Struct, frozen=True, kw_only=True):
@@ -72,8 +72,8 @@ class MethodJson(Struct, frozen=True, kw_only=True):
     serves: bool
 
     @classmethod
-    def of(cls, served: ServedBy) -> Self:
-        return cls(method=served.words, origin=OriginJson.of(served.method.origin), serves=served.serves)
+    def from_method(cls, served: MethodMatch) -> Self:
+        return cls(method=served.description, origin=OriginJson.from_origin(served.method.origin), serves=served.serves)
 
 
 class ServedProviderJson(Struct, frozen=True, kw_only=True):
@@ -86,11 +86,11 @@ class ServedProviderJson(Struct, frozen=True, kw_only=True):
     """All installation methods, in the order that `init` tries them."""
 
     @classmethod
-    def of(cls, provider: ServedProvider) -> Self:
+    def from_provider(cls, provider: ServedProvider) -> Self:
         return cls(
             address=str(provider.address),
-            dev_override=OverrideJson.of(provider.override),
-            methods=[MethodJson.of(method) for method in provider.methods],
+            dev_override=OverrideJson.from_setting(provider.override),
+            methods=[MethodJson.from_method(method) for method in provider.methods],
         )
 
 
@@ -111,7 +111,7 @@ class RegistryJson(Struct, frozen=True, kw_only=True):
     """Repositories that match the template, as REGISTRY/PATH. The list may be incomplete."""
 
     @classmethod
-    def of(cls, registry: AskedRegistry) -> Self:
+    def from_registry(cls, registry: RegistryListing) -> Self:
         return cls(
             template=registry.template,
             answered=registry.answered,
@@ -141,12 +141,12 @@ class ConfigJson(Struct, frozen=True, kw_only=True):
     """OCI mirror registries. Empty without --ask."""
 
 
-def as_json(report: ConfigReport) -> str:
+def render_config_json(report: ConfigReport) -> str:
     """Render the report as indented ASCII JSON with a trailing newline."""
     document = ConfigJson(
         exit_code=report.exit_code,
-        settings=[SettingJson.of(line) for line in report.lines],
-        providers=[ServedProviderJson.of(provider) for provider in report.providers],
-        registries=[RegistryJson.of(registry) for registry in report.registries],
+        settings=[SettingJson.from_line(line) for line in report.lines],
+        providers=[ServedProviderJson.from_provider(provider) for provider in report.providers],
+        registries=[RegistryJson.from_registry(registry) for registry in report.registries],
     )
-    return json_text(document)
+    return format_json(document)

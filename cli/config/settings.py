@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from lockwarden.cli.shared.output import out
-from lockwarden.cli.shared.user_settings import settings_here
-from lockwarden.core.system.environment import settings_file
+from lockwarden.cli.shared.output import write_stdout
+from lockwarden.cli.shared.user_settings import load_settings
+from lockwarden.core.system.environment import get_settings_path
 
 DEFAULT: Final = """\
 # Lockwarden settings (TOML). Uncomment a line to change it.
@@ -48,23 +48,23 @@ _SCREENS: Final = {
 }
 
 
-def settings(*, path: bool) -> int:
+def run_settings(*, path: bool) -> int:
     """Print the template, or print the path and validate the file. Raises InputError for invalid settings."""
     if path:
-        from lockwarden.cli.shared.appearance import check_look
+        from lockwarden.cli.shared.appearance import validate_appearance
 
-        out(f"{settings_file()}\n")
-        check_look(settings_here())
+        write_stdout(f"{get_settings_path()}\n")
+        validate_appearance(load_settings())
     else:
-        out(f"{DEFAULT}{_keys()}")
+        write_stdout(f"{DEFAULT}{_format_key_bindings()}")
     return 0
 
 
-def _keys() -> str:
-    from lockwarden.tui.keymap import BY_NAME
+def _format_key_bindings() -> str:
+    from lockwarden.tui.keymap import BINDINGS_BY_ID
 
     lines, last = [], ""
-    for name, binding in BY_NAME.items():
+    for name, binding in BINDINGS_BY_ID.items():
         screen = name.partition(".")[0]
         if screen != last:
             lines.append(f"# # {_SCREENS[screen]}")

@@ -8,28 +8,28 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.cli_config.describe import DescribedLine, ServedBy
+from lockwarden.core.cli_config.describe import DescribedLine, MethodMatch
 from lockwarden.core.cli_config.parser.settings import Setting
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.addresses import ProviderAddress
 
-_REPOSITORIES_SHOWN: Final = 50
+_MAX_REPOSITORIES: Final = 50
 
 
 class ServedProvider(Struct, frozen=True, kw_only=True):
     """A provider and the installation methods that match it."""
 
     address: ProviderAddress
-    methods: tuple[ServedBy, ...]
+    methods: tuple[MethodMatch, ...]
     override: Setting[str] | None
     """The `dev_overrides` directory, which takes precedence over all methods."""
 
     @property
-    def served(self) -> bool:
+    def is_installable(self) -> bool:
         return self.override is not None or any(method.serves for method in self.methods)
 
 
-class AskedRegistry(Struct, frozen=True, kw_only=True):
+class RegistryListing(Struct, frozen=True, kw_only=True):
     """The result of listing the repositories of an OCI mirror."""
 
     template: str
@@ -46,15 +46,15 @@ class AskedRegistry(Struct, frozen=True, kw_only=True):
 class ConfigReport(Struct, frozen=True, kw_only=True):
     lines: tuple[DescribedLine, ...]
     providers: tuple[ServedProvider, ...]
-    registries: tuple[AskedRegistry, ...]
+    registries: tuple[RegistryListing, ...]
     exit_code: ExitCode
 
 
-def text_lines(report: ConfigReport) -> Iterator[str]:
+def format_config_report(report: ConfigReport) -> Iterator[str]:
     """Yield the settings by section, each followed by its origin."""
     for number, (section, described) in enumerate(groupby(report.lines, key=lambda line: line.section)):
         yield from ("",) if number else ()
-        yield _title(section.label)
+        yield _capitalize(section.label)
         for line in described:
             location = f"  [{line.origin}]" if line.origin is not None else ""
             yield f"  {line.name}: {line.value}{location}"
@@ -63,30 +63,30 @@ def text_lines(report: ConfigReport) -> Iterator[str]:
         yield from ("", "Installation methods by provider")
     for provider in report.providers:
         yield f"  {provider.address}"
-        yield from (f"    {line}" for line in _provider(provider))
+        yield from (f"    {line}" for line in _format_provider(provider))
     if report.registries:
         yield from ("", "Matching repositories")
     for registry in report.registries:
-        yield from _registry(registry)
+        yield from _format_registry(registry)
 
 
-def _title(section: str) -> str:
+def _capitalize(section: str) -> str:
     return section[:1].upper() + section[1:]
 
 
-def _provider(provider: ServedProvider) -> Iterator[str]:
+def _format_provider(provider: ServedProvider) -> Iterator[str]:
     if provider.override is not None:
         yield f"! dev_overrides: {provider.override.value}, bypasses the lock file  [{provider.override.origin}]"
     for method in provider.methods:
-        yield f"✓ {method.words}" if method.serves else f"· not used: {method.words}"
-    if not provider.served:
+        yield f"✓ {method.description}" if method.serves else f"· not used: {method.description}"
+    if not provider.is_installable:
         yield "✗ no installation method matches, so `init` cannot install this provider"
 
 
-def _registry(registry: AskedRegistry) -> Iterator[str]:
+def _format_registry(registry: RegistryListing) -> Iterator[str]:
     glyph = "✓" if registry.offered else "·" if registry.answered else "?"
     yield f"  {glyph} oci://{registry.template}: {registry.detail}"
     yield from (f"    → {registry.hint}",) if registry.hint else ()
-    yield from (f"      {name}" for name in registry.repositories[:_REPOSITORIES_SHOWN])
-    if len(registry.repositories) > _REPOSITORIES_SHOWN:
-        yield f"      and {len(registry.repositories) - _REPOSITORIES_SHOWN} more (see `--format json`)"
+    yield from (f"      {name}" for name in registry.repositories[:_MAX_REPOSITORIES])
+    if len(registry.repositories) > _MAX_REPOSITORIES:
+        yield f"      and {len(registry.repositories) - _MAX_REPOSITORIES} more (see `--format json`)"

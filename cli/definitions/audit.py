@@ -55,12 +55,12 @@ def organisation(
     LIST is a file with one NAME or NAME@REVISION per line (default revision: HEAD). DIR is a clone, which may be bare,
     or a directory of clones. PATTERN is a quoted glob such as "clones/*/infra". Lockwarden does not run `git fetch`.
     """
-    from lockwarden.cli.commands.organisation import organisation
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.commands.organisation import run_organisation
+    from lockwarden.core.audit.options import build_raw_options
 
-    return organisation(
+    return run_organisation(
         places,
-        given_options(raw_options),
+        build_raw_options(raw_options),
         form=form,
         reports=reports,
         clones=clones,
@@ -85,10 +85,10 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
     `lockwarden check --evidence FILE` reproduces the verdicts offline. A bundle contains no secrets or local paths.
     Sign it, because most of an unsigned bundle cannot be verified.
     """
-    from lockwarden.cli.commands.bundle import bundle
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.commands.bundle import run_bundle
+    from lockwarden.core.audit.options import build_raw_options
 
-    return bundle(paths, given_options(raw_options), output=output, sign_key=sign_key, recursive=recursive)
+    return run_bundle(paths, build_raw_options(raw_options), output=output, sign_key=sign_key, recursive=recursive)
 
 
 @click.command(cls=Command)
@@ -100,10 +100,10 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
 @click.option("--armor", metavar="FINGERPRINT", help="Export this key in ASCII armor, as published by its registry.")
 def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, **raw_options: object) -> int:
     """Show the signing keys and which hashes they cover."""
-    from lockwarden.cli.commands.keys import keys
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.commands.keys import run_keys
+    from lockwarden.core.audit.options import build_raw_options
 
-    return keys(paths, given_options(raw_options), form=form, armor=armor, recursive=recursive)
+    return run_keys(paths, build_raw_options(raw_options), form=form, armor=armor, recursive=recursive)
 
 
 @click.command("compare-registries", cls=Command)
@@ -127,7 +127,7 @@ def compare_registries(
     Shows differences in packages, signers and platforms, and which locked hashes are valid at both. Exits with 0 if the
     registries match, 1 if they differ, and 3 if one could not be queried.
     """
-    from lockwarden.cli.commands.compare_registries import compare_registries
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.commands.compare_registries import run_compare_registries
+    from lockwarden.core.audit.options import build_raw_options
 
-    return compare_registries(paths, given_options(raw_options), hosts=hosts, form=form, recursive=recursive)
+    return run_compare_registries(paths, build_raw_options(raw_options), hosts=hosts, form=form, recursive=recursive)

@@ -83,8 +83,8 @@ def check(
     PATH is a lock file or its directory (default: the current directory). Exits with 0 if the check passed, 1 for
     findings, 2 for invalid input, and 3 if verification was incomplete.
     """
-    from lockwarden.cli.commands.check import check
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.commands.check import run_check_command
+    from lockwarden.core.audit.options import build_raw_options
 
     if quiet and (verbose or explain is not None):
         raise click.UsageError("`--quiet` cannot be combined with `--verbose` or `--explain`")
@@ -92,9 +92,9 @@ def check(
         from lockwarden.cli.shared.hook_base import select_hook_base
 
         raw_options["base"] = select_hook_base(paths)
-    return check(
+    return run_check_command(
         paths,
-        given_options(raw_options),
+        build_raw_options(raw_options),
         form=form,
         reports=reports,
         verbose=verbose,

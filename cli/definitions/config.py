@@ -7,7 +7,7 @@ import click
 from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.definitions.review import review_
 from lockwarden.cli.definitions.suggestions import ALIASES, suggest_command
-from lockwarden.cli.shared.completion import SHELLS, script
+from lockwarden.cli.shared.completion import SHELLS, build_completion_script
 from lockwarden.cli.shared.options import format_option, host_options
 
 
@@ -35,9 +35,9 @@ def config(
     provider address (default: the providers in the current directory's lock file). Secrets are redacted. Only `--ask`
     uses the network.
     """
-    from lockwarden.cli.config.command import config
+    from lockwarden.cli.config.command import run_config
 
-    return config(addresses, form=form, ask=ask, insecure_http=insecure_http, token_host=token_host, client=client)
+    return run_config(addresses, form=form, ask=ask, insecure_http=insecure_http, token_host=token_host, client=client)
 
 
 @click.command(cls=Command)
@@ -48,9 +48,9 @@ def settings(path: bool) -> int:
     Settings control appearance, key bindings, and default sources and platforms. They are never read from the
     repository under review.
     """
-    from lockwarden.cli.config.settings import settings
+    from lockwarden.cli.config.settings import run_settings
 
-    return settings(path=path)
+    return run_settings(path=path)
 
 
 @click.command(cls=Command)
@@ -64,9 +64,9 @@ def completion(ctx: click.Context, shell: str) -> int:
     zsh   eval "$(lockwarden completion zsh)" in ~/.zshrc, after compinit
     fish  lockwarden completion fish > ~/.config/fish/completions/lockwarden.fish
     """
-    from lockwarden.cli.shared.output import out
+    from lockwarden.cli.shared.output import write_stdout
 
-    out(script(shell, ctx.find_root().command))
+    write_stdout(build_completion_script(shell, ctx.find_root().command))
     return 0
 
 
@@ -75,7 +75,7 @@ def completion(ctx: click.Context, shell: str) -> int:
 @click.pass_context
 def help_(ctx: click.Context, names: tuple[str, ...]) -> int:
     """Show help for a command."""
-    from lockwarden.cli.shared.output import out
+    from lockwarden.cli.shared.output import write_stdout
 
     context = ctx.find_root()
     command = context.command
@@ -89,7 +89,7 @@ def help_(ctx: click.Context, names: tuple[str, ...]) -> int:
             raise click.UsageError(f"unknown command “{name}”{hint}", context)
         command = commands[ALIASES.get(name, name)]
         context = click.Context(command, info_name=name, parent=context)
-    out(f"{command.get_help(context)}\n")
+    write_stdout(f"{command.get_help(context)}\n")
     return 0
 
 

@@ -36,14 +36,18 @@ def modules(
     `--compare`, `--diff` and `--pin` use the network, and module code is never run. `--pin` applies to all calls unless
     you name some, such as `module.network`.
     """
-    from lockwarden.cli.modules.command import modules
+    from lockwarden.cli.modules.command import run_modules
     from lockwarden.cli.modules.pin import pin_modules
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.core.audit.options import build_raw_options
 
     if pin or write:
         others = lock or compare or diff
-        return pin_modules(paths, given_options(raw_options), form=form, others=others, pin=pin, write=write)
-    return modules(paths, given_options(raw_options), form=form, resolve=resolve, lock=lock, compare=compare, diff=diff)
+        return pin_modules(
+            paths, build_raw_options(raw_options), form=form, has_other_actions=others, pin=pin, write=write
+        )
+    return run_modules(
+        paths, build_raw_options(raw_options), form=form, resolve=resolve, lock=lock, compare=compare, diff=diff
+    )
 
 
 @click.command(cls=Command)
@@ -58,7 +62,7 @@ def get(source: str, folder: str, **raw_options: object) -> int:
     outside DIR or left behind after an error. Exits with 1 if the package is missing or OpenTofu would reject it, and 3
     if the registry did not respond.
     """
-    from lockwarden.cli.modules.get import get
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.modules.get import run_get
+    from lockwarden.core.audit.options import build_raw_options
 
-    return get(source, folder, given_options(raw_options))
+    return run_get(source, folder, build_raw_options(raw_options))

@@ -43,6 +43,6 @@ def cache(clear: bool, clear_packages: bool) -> int:
 
     After the cache is cleared, packages are downloaded and hashed again as needed.
     """
-    from lockwarden.cli.commands.cache import cache
+    from lockwarden.cli.commands.cache import run_cache
 
-    return cache(clear=clear, clear_packages=clear_packages)
+    return run_cache(clear=clear, clear_packages=clear_packages)

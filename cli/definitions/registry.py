@@ -144,9 +144,9 @@ def registry_backfill(folder: str, **raw_options: object) -> int:
     """
     from msgspec import convert
 
-    from lockwarden.cli.registry.backfill import BackfillOptions, backfill
+    from lockwarden.cli.registry.backfill import BackfillOptions, run_backfill_command
 
-    return backfill(folder, convert(raw_options, BackfillOptions))
+    return run_backfill_command(folder, convert(raw_options, BackfillOptions))
 
 
 @registry.command("audit")
@@ -161,6 +161,6 @@ def registry_audit(place: str, **raw_options: object) -> int:
     """
     from msgspec import convert
 
-    from lockwarden.cli.registry.audit import MetadataAuditOptions, audit
+    from lockwarden.cli.registry.audit import MetadataAuditOptions, run_registry_audit
 
-    return audit(place, convert(raw_options, MetadataAuditOptions))
+    return run_registry_audit(place, convert(raw_options, MetadataAuditOptions))

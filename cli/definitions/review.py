@@ -6,13 +6,13 @@ import click
 
 from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import (
+    add_color_option,
+    add_theme_option,
     audit_options,
     change_options,
-    color_option,
     evidence_options,
     lock_file_arguments,
     recursive_option,
-    theme_option,
 )
 
 
@@ -49,11 +49,13 @@ def review_(
     **raw_options: object,
 ) -> int:
     """Review lock files in the TUI, or print a report if there is no terminal."""
-    from lockwarden.cli.interactive.review import review
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.interactive.review import run_review
+    from lockwarden.core.audit.options import build_raw_options
 
-    options = given_options(raw_options)
-    return review(paths, options, recursive=recursive, journals=journals, read_only=read_only, in_browser=in_browser)
+    options = build_raw_options(raw_options)
+    return run_review(
+        paths, options, recursive=recursive, journals=journals, read_only=read_only, in_browser=in_browser
+    )
 
 
 @click.command(context_settings={"ignore_unknown_options": True}, cls=Command)
@@ -67,14 +69,14 @@ def serve(words: tuple[str, ...], port: int, write: bool, of_demo: bool) -> int:
     Listens on 127.0.0.1 only and prints a single-use link. Read-only unless you pass `--write`. Requires the `serve`
     extra.
     """
-    from lockwarden.cli.interactive.serve import DEMO, serve
+    from lockwarden.cli.interactive.serve import DEMO, run_serve
 
     if of_demo and (words or write):
         raise click.UsageError("`--demo` can only be combined with `--port`")
     if of_demo:
-        return serve(DEMO, port=port, write=True)
+        return run_serve(DEMO, port=port, write=True)
     review_.make_context("lockwarden", list(words))  # Report usage errors here, not in the browser.
-    return serve(words, port=port, write=write)
+    return run_serve(words, port=port, write=write)
 
 
 @click.command(cls=Command)
@@ -84,10 +86,10 @@ def serve(words: tuple[str, ...], port: int, write: bool, of_demo: bool) -> int:
 )
 def demo(in_browser: bool, verbose: bool) -> int:
     """Try Lockwarden offline on sample providers."""
-    from lockwarden.cli.interactive.demo import demo
+    from lockwarden.cli.interactive.demo import run_demo
 
-    return demo(in_browser=in_browser, verbose=verbose)
+    return run_demo(in_browser=in_browser, verbose=verbose)
 
 
-theme_option((review_, demo))
-color_option((review_,))
+add_theme_option((review_, demo))
+add_color_option((review_,))

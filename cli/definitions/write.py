@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 from lockwarden.cli.definitions.base import Command
-from lockwarden.cli.shared.completion_values import files
+from lockwarden.cli.shared.completion_values import complete_files
 from lockwarden.cli.shared.options import (
     audit_options,
     format_option,
@@ -40,12 +40,12 @@ def lock(
     Adds the hashes that Terraform or OpenTofu would record, if they pass the audit and your policy. Never prompts or
     removes hashes. The exit code is that of `check` on the updated files, also with `--dry-run`.
     """
-    from lockwarden.cli.commands.lock import lock
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.commands.lock import run_lock
+    from lockwarden.core.audit.options import build_raw_options
 
-    return lock(
+    return run_lock(
         paths,
-        given_options(raw_options),
+        build_raw_options(raw_options),
         recursive=recursive,
         dry_run=dry_run,
         diff=diff,
@@ -75,10 +75,10 @@ def resolve(
     Handles conflict markers and duplicate provider blocks. Audits both sides, picks one version of each provider and
     keeps only its confirmed hashes from either side. The exit code is that of `check` on the resolved files.
     """
-    from lockwarden.cli.commands.resolve import resolve
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.commands.resolve import run_resolve
+    from lockwarden.core.audit.options import build_raw_options
 
-    return resolve(paths, given_options(raw_options), take=take, write=write, form=form, recursive=recursive)
+    return run_resolve(paths, build_raw_options(raw_options), take=take, write=write, form=form, recursive=recursive)
 
 
 @click.command(cls=Command)
@@ -92,10 +92,10 @@ def init(paths: tuple[str, ...], write: bool, **raw_options: object) -> int:
 
     Prints the policy, or saves it with `--write`. An existing policy is never replaced.
     """
-    from lockwarden.cli.commands.init import init
-    from lockwarden.core.audit.options import given_options
+    from lockwarden.cli.commands.init import run_init
+    from lockwarden.core.audit.options import build_raw_options
 
-    return init(paths, given_options(raw_options), write=write)
+    return run_init(paths, build_raw_options(raw_options), write=write)
 
 
 @click.command("approve-sign", cls=Command)
@@ -104,7 +104,7 @@ def init(paths: tuple[str, ...], write: bool, **raw_options: object) -> int:
     "--key",
     metavar="FILE",
     default="",
-    shell_complete=files,
+    shell_complete=complete_files,
     help="SSH key to sign with. Default: Git's `user.signingkey`.",
 )
 @click.option("--signer", metavar="NAME", default="", help="Signer identity, as listed in an SSH allowed signers file.")

@@ -11,56 +11,56 @@ from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.tui.state.ports import (
     ConflictReader,
+    ContextReader,
     ModuleReader,
-    StandardsReader,
 )
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.source_specs import SourceSpec
-    from lockwarden.tui.state.ports import HoldTo, ReviewSetup
+    from lockwarden.tui.state.ports import ReviewSetup, SetupFactory
 
 
 class ReadOnlyError(InputError):
     """A write was attempted in a read-only session."""
 
 
-def read_only(setup: ReviewSetup) -> ReviewSetup:
+def make_read_only(setup: ReviewSetup) -> ReviewSetup:
     """Return a setup that cannot write files or start programs, even after the base changes."""
     return replace(
         setup,
         title_note=" (read only)",
-        save=_refused,
-        store=_Reading(setup.store, StandardsReader),
-        modules=None if setup.modules is None else _Reading(setup.modules, ModuleReader),
-        conflicts=None if setup.conflicts is None else _Reading(setup.conflicts, ConflictReader),
+        save=_reject_write,
+        store=_ReadOnlyProxy(setup.store, ContextReader),
+        modules=None if setup.modules is None else _ReadOnlyProxy(setup.modules, ModuleReader),
+        conflicts=None if setup.conflicts is None else _ReadOnlyProxy(setup.conflicts, ConflictReader),
         programs=None,
-        held_to=None if setup.held_to is None else _held_to(setup.held_to),
+        rebuild_for_base=None if setup.rebuild_for_base is None else _wrap_base_switch(setup.rebuild_for_base),
     )
 
 
-def _held_to(begin: HoldTo) -> HoldTo:
+def _wrap_base_switch(switch_base: SetupFactory) -> SetupFactory:
     def switch(base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
-        return read_only(begin(base, typed))
+        return make_read_only(switch_base(base, typed))
 
     return switch
 
 
-class _Reading:
+class _ReadOnlyProxy:
     """Exposes the members of a port that its reader protocol declares. Any other method raises ReadOnlyError."""
 
     def __init__(self, port: object, reader: type) -> None:
         vars(self).update(_port=port, _allowed={*vars(reader), *reader.__annotations__})
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self._port, name) if name in self._allowed else _refused
+        return getattr(self._port, name) if name in self._allowed else _reject_write
 
     def __setattr__(self, name: str, value: object) -> None:
         if name not in self._allowed:
-            _refused()
+            _reject_write()
         setattr(self._port, name, value)
 
 
-def _refused(*_: object, **__: object) -> NoReturn:
+def _reject_write(*_: object, **__: object) -> NoReturn:
     raise ReadOnlyError(
         "cannot save in read-only mode",
         hint=Hint("restart without `--read-only`, or use `lockwarden serve --write`", Action.RESTART_WRITABLE),

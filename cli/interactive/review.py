@@ -10,20 +10,26 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from lockwarden.cli.interactive.launch import ReviewOnScreen, run_app
-from lockwarden.cli.shared.evidence import with_evidence
-from lockwarden.cli.shared.output import complain, complain_of, on_terminal, tell_left_out
-from lockwarden.cli.shared.process_runtime import process_runtime
-from lockwarden.cli.shared.user_settings import options_with, settings_here
-from lockwarden.core.audit.options import AuditOptions, GivenOptions
-from lockwarden.core.audit.process_runtime import finder_for, guarded_runtime
+from lockwarden.cli.interactive.launch import LaunchOptions, run_app
+from lockwarden.cli.shared.evidence import apply_evidence
+from lockwarden.cli.shared.output import is_interactive, print_diagnostic, print_load_errors, print_skipped_paths
+from lockwarden.cli.shared.process_runtime import build_command_runtime
+from lockwarden.cli.shared.user_settings import load_settings, merge_options
+from lockwarden.core.audit.options import AuditOptions, RawOptions
+from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_context_loader
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
-from lockwarden.core.review.changes.removal_rules import OBJECTING_CODES
-from lockwarden.core.review.exit_codes import ExitCode, code_for, code_of_finding, worst
-from lockwarden.core.values.terminals import Signs
-from lockwarden.core.workspace.context_finder import StandardsFinder
-from lockwarden.core.workspace.files.lock_file_reading import file_of
-from lockwarden.core.workspace.lock_files import Loaded, held, load, load_displaced, search
+from lockwarden.core.review.changes.removal_rules import BLOCKING_REMOVAL_CODES
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, get_severity_exit_code, select_exit_code
+from lockwarden.core.values.terminals import GlyphSet
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file
+from lockwarden.core.workspace.lock_files import (
+    LoadedLockFile,
+    attach_context,
+    load_lock_file,
+    load_removed_lock_files,
+    search_lock_files,
+)
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.evidence_replay import OpenedEvidence
@@ -35,9 +41,9 @@ if TYPE_CHECKING:
 _IN_CONFLICT: Final = frozenset(summary.code for summary in IN_CONFLICT)
 
 
-def review(
+def run_review(
     paths: Sequence[str],
-    given: GivenOptions,
+    raw_options: RawOptions,
     *,
     recursive: bool = False,
     journals: tuple[str, ...] = (),
@@ -45,62 +51,74 @@ def review(
     in_browser: bool = False,
 ) -> int:
     """Review the lock files and return the exit code. `in_browser` is set by `lockwarden serve`."""
-    if not on_terminal() and not in_browser:
-        from lockwarden.cli.commands.check import check
+    if not is_interactive() and not in_browser:
+        from lockwarden.cli.commands.check import run_check_command
 
-        code = check(tuple(paths), given, form="text", verbose=bool(journals), recursive=recursive, journals=journals)
-        complain(
+        code = run_check_command(
+            tuple(paths), raw_options, form="text", verbose=bool(journals), recursive=recursive, journals=journals
+        )
+        print_diagnostic(
             "no terminal detected, so a report was printed instead", hint="use `lockwarden check` in scripts", prefix=""
         )
         return code
-    settings = settings_here(paths, recursive=recursive, insecure_http=given.insecure_http)
-    options = options_with(settings, given)
-    runtime = process_runtime(options, paths, recursive=recursive)
-    evidence, options, runtime = with_evidence(given, options, runtime)
-    finder = finder_for(options, runtime)
-    journal = _journaled(journals)
+    settings = load_settings(paths, recursive=recursive, insecure_http=raw_options.insecure_http)
+    options = merge_options(settings, raw_options)
+    runtime = build_command_runtime(options, paths, recursive=recursive)
+    evidence, options, runtime = apply_evidence(raw_options, options, runtime)
+    finder = create_context_loader(options, runtime)
+    journal = _load_journals(journals)
     targets = tuple(paths) or (".",)
-    base_files = _base_files(finder, options.base)
-    discovered = search(targets, finder, base_files, recursive=recursive)
-    tell_left_out(discovered.left_out)
-    hidden = {file.path for file in discovered.displaced if not file.how.readable}
+    base_files = _open_base_files(finder, options.base)
+    discovered = search_lock_files(targets, finder, base_files, recursive=recursive)
+    print_skipped_paths(discovered.skipped)
+    hidden = {file.path for file in discovered.removed if not file.kind.readable}
     visible = tuple(name for name in discovered.order if name not in hidden)
-    readable, unreadable = _read(visible, finder, options, evidence, all_held=bool(discovered.displaced))
+    readable, unreadable = _preload(visible, finder, options, evidence, load_all_contexts=bool(discovered.removed))
     removed = (
         {}
         if base_files is None
-        else load_displaced(discovered.displaced, base_files, readable, runtime.second_reader, client=options.client)
+        else load_removed_lock_files(
+            discovered.removed, base_files, readable, runtime.second_reader, client=options.client
+        )
     )
     in_conflict = any(problem.code in _IN_CONFLICT for file in unreadable for problem in file.problems)
     if not readable and not in_conflict:
-        complain_of(unreadable)
-        return int(worst((_tell_displaced(removed.values()), code_for(unusable=bool(unreadable)))))
+        print_load_errors(unreadable)
+        return int(
+            combine_exit_codes((_report_removed_files(removed.values()), select_exit_code(unusable=bool(unreadable))))
+        )
     # An evidence bundle only covers the base it was created with.
-    runtime_factory = None if evidence is not None else partial(guarded_runtime, paths=targets, recursive=recursive)
+    runtime_factory = (
+        None if evidence is not None else partial(build_guarded_runtime, paths=targets, recursive=recursive)
+    )
     code = run_app(
-        ReviewOnScreen(
-            paths=_each_once(visible),
+        LaunchOptions(
+            paths=_deduplicate(visible),
             options=options,
             runtime=runtime,
-            known=readable[0].lock_file if readable else None,
+            preloaded=readable[0].lock_file if readable else None,
             runtime_for=runtime_factory,
             journal=journal,
             settings=settings,
-            adapted=partial(_adapted, read_only=read_only, in_browser=in_browser),
+            adapt_setup=partial(_restrict_setup, read_only=read_only, in_browser=in_browser),
         )
     )
-    return int(worst((ExitCode(code), _tell_displaced(removed.values())))) if code in set(ExitCode) else code
+    return (
+        int(combine_exit_codes((ExitCode(code), _report_removed_files(removed.values()))))
+        if code in set(ExitCode)
+        else code
+    )
 
 
-def _journaled(journals: tuple[str, ...]) -> tuple[JournalLine, ...]:
+def _load_journals(journals: tuple[str, ...]) -> tuple[JournalLine, ...]:
     if not journals:
         return ()
-    from lockwarden.cli.commands.check import journaled
+    from lockwarden.cli.commands.check import load_journal_files
 
-    return journaled(journals)
+    return load_journal_files(journals)
 
 
-def _base_files(finder: StandardsFinder, base: str) -> BaseFiles | None:
+def _open_base_files(finder: ContextFinder, base: str) -> BaseFiles | None:
     if not base:
         return None
     from lockwarden.core.workspace.removed_lock_files import BaseFiles
@@ -108,49 +126,49 @@ def _base_files(finder: StandardsFinder, base: str) -> BaseFiles | None:
     return BaseFiles(finder, base)
 
 
-def _read(
+def _preload(
     paths: Sequence[str],
-    finder: StandardsFinder,
+    finder: ContextFinder,
     options: AuditOptions,
     evidence: OpenedEvidence | None,
     *,
-    all_held: bool,
-) -> tuple[list[Loaded], list[Loaded]]:
+    load_all_contexts: bool,
+) -> tuple[list[LoadedLockFile], list[LoadedLockFile]]:
     """Return readable and unreadable lock files before the TUI starts.
 
     The review context is loaded for the first readable file (or all of them), so that errors in it surface early.
     """
-    readable: list[Loaded] = []
-    unreadable: list[Loaded] = []
+    readable: list[LoadedLockFile] = []
+    unreadable: list[LoadedLockFile] = []
     for path in paths:
-        loaded = load(path, finder.second_reader, client=options.client)
+        loaded = load_lock_file(path, finder.second_reader, client=options.client)
         if evidence is not None and loaded.lock_file is not None:
-            evidence.hold([loaded.lock_file])
+            evidence.check_lock_files([loaded.lock_file])
         if loaded.lock_file is None:
             unreadable.append(loaded)
-        elif not readable or all_held:
-            with_context = held(loaded, finder, base=options.base)
+        elif not readable or load_all_contexts:
+            with_context = attach_context(loaded, finder, base=options.base)
             (readable if with_context.lock_file is not None else unreadable).append(with_context)
     return readable, unreadable
 
 
-def _tell_displaced(lost: Iterable[Loaded]) -> ExitCode:
+def _report_removed_files(removed: Iterable[LoadedLockFile]) -> ExitCode:
     """Print findings for removed or hidden lock files, which the TUI cannot show. Return their exit code."""
     codes = []
-    for file in lost:
-        for problem in file.standards.problems:
-            if problem.code in OBJECTING_CODES:
-                complain(problem.message, hint=problem.hint, prefix=f"{file.path}: {problem.severity}: ")
-                codes.append(code_of_finding(problem.severity))
-    return worst(codes)
+    for file in removed:
+        for problem in file.context.problems:
+            if problem.code in BLOCKING_REMOVAL_CODES:
+                print_diagnostic(problem.message, hint=problem.hint, prefix=f"{file.path}: {problem.severity}: ")
+                codes.append(get_severity_exit_code(problem.severity))
+    return combine_exit_codes(codes)
 
 
-def _each_once(paths: Sequence[str]) -> tuple[Path, ...]:
+def _deduplicate(paths: Sequence[str]) -> tuple[Path, ...]:
     """Resolve paths to lock files and drop duplicates, including symlinks to the same file."""
     by_real_path: dict[str, Path] = {}
     for path in map(Path, paths):
         try:
-            file = file_of(path)
+            file = locate_lock_file(path)
             real_path = os.path.realpath(file)
         except (OSError, ValueError):  # Reported later, when the file is read.
             file, real_path = path, str(path)
@@ -158,10 +176,10 @@ def _each_once(paths: Sequence[str]) -> tuple[Path, ...]:
     return tuple(by_real_path.values())
 
 
-def _adapted(setup: ReviewSetup, *, read_only: bool, in_browser: bool) -> ReviewSetup:
+def _restrict_setup(setup: ReviewSetup, *, read_only: bool, in_browser: bool) -> ReviewSetup:
     """Disable external programs in a browser session, and writes in a read-only session."""
     from lockwarden.cli.interactive import read_only as restrictions
 
     if in_browser:
-        setup = replace(setup, programs=None, look=replace(setup.look, signs=Signs.UNICODE))
-    return restrictions.read_only(setup) if read_only else setup
+        setup = replace(setup, programs=None, appearance=replace(setup.appearance, glyphs=GlyphSet.UNICODE))
+    return restrictions.make_read_only(setup) if read_only else setup

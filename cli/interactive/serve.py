@@ -9,7 +9,7 @@ import sys
 from collections.abc import Sequence
 from typing import Final
 
-from lockwarden.cli.shared.output import complain
+from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.values.errors import InputError, ToolError
 
 HOST: Final = "127.0.0.1"
@@ -17,32 +17,32 @@ DEMO: Final = ("demo",)
 """Arguments that start the demo, which only writes to its own temporary directory."""
 
 
-def serve(words: Sequence[str], *, port: int, write: bool) -> int:
+def run_serve(arguments: Sequence[str], *, port: int, write: bool) -> int:
     """Serve the TUI until interrupted.
 
-    Raises ToolError if the `serve` extra is missing, and InputError if the port is unavailable.
+    Raises ToolError if the `run_serve` extra is missing, and InputError if the port is unavailable.
     """
     if importlib.util.find_spec("textual_serve") is None:
         raise ToolError(
             "`lockwarden serve` requires the `serve` extra",
             hint="run `pip install '.[serve]'` in your Lockwarden checkout",
         )
-    with listening(port) as listener:
-        from lockwarden.cli.interactive.web_server import Gate, run
+    with open_listener(port) as listener:
+        from lockwarden.cli.interactive.web_server import Gate, run_server
 
         gate = Gate(listener.getsockname()[1])
-        complain("open the link below. Each link works once, then a new one is printed", prefix="lockwarden: ")
-        return run(gate, listener, command=review_command(words, write=write))
+        print_diagnostic("open the link below. Each link works once, then a new one is printed", prefix="lockwarden: ")
+        return run_server(gate, listener, command=build_review_command(arguments, write=write))
 
 
-def review_command(words: Sequence[str], *, write: bool) -> str:
+def build_review_command(arguments: Sequence[str], *, write: bool) -> str:
     """Build the shell command for the TUI process. It imports nothing from the current directory."""
     flags = ["--in-browser", *(() if write else ("--read-only",))]
-    command = (*DEMO, "--in-browser") if words is DEMO else (*flags, *words)
+    command = (*DEMO, "--in-browser") if arguments is DEMO else (*flags, *arguments)
     return shlex.join([sys.executable, "-I", "-m", "lockwarden.cli", *command])
 
 
-def listening(port: int) -> socket.socket:
+def open_listener(port: int) -> socket.socket:
     """Listen on the loopback interface. Port 0 picks a free port. Raises InputError."""
     listener = socket.socket(socket.AF_INET, socket.SOCK_STREAM)
     try:

@@ -23,11 +23,11 @@ from textual_serve.app_service import AppService
 from textual_serve.download_manager import DownloadManager
 
 _STATIC: Final = Path(textual_serve.__file__).resolve().parent / "static"
-_LONGEST_MESSAGE: Final = 4 * 1024 * 1024
+_MAX_MESSAGE_BYTES: Final = 4 * 1024 * 1024
 _CELLS: Final = range(1, 1000)
-_BYTES: Final = 32
-_PAGES: Final = 64
-_ENDING: Final = 3.0
+_TOKEN_BYTES: Final = 32
+_MAX_OPEN_PAGES: Final = 64
+_EXIT_TIMEOUT: Final = 3.0
 """Seconds to wait for a disconnected TUI process. Must be below the server's shutdown timeout."""
 _CHUNK: Final = 64 * 1024
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
@@ -38,7 +38,7 @@ class Gate:
 
     def __init__(self, port: int) -> None:
         self.port = port
-        self._token = secrets.token_urlsafe(_BYTES)
+        self._token = secrets.token_urlsafe(_TOKEN_BYTES)
         self._pages: dict[str, bool] = {}
 
     @property
@@ -54,7 +54,7 @@ class Gate:
     def _host(self) -> str:
         return f"127.0.0.1:{self.port}"
 
-    def expects(self, request: web.Request) -> bool:
+    def is_allowed(self, request: web.Request) -> bool:
         """Accept only same-origin requests and direct navigation.
 
         `Origin` and `Sec-Fetch-Site` expose cross-origin requests, and `Host` exposes DNS rebinding.
@@ -66,16 +66,16 @@ class Gate:
             and headers.get("Sec-Fetch-Site") in {None, "same-origin", "none"}
         )
 
-    def enter(self, token: str) -> str | None:
+    def redeem_token(self, token: str) -> str | None:
         """Exchange the current token for a new page path and rotate the token. Return None if access is denied."""
-        if not hmac.compare_digest(token.encode(), self._token.encode()) or len(self._pages) >= _PAGES:
+        if not hmac.compare_digest(token.encode(), self._token.encode()) or len(self._pages) >= _MAX_OPEN_PAGES:
             return None
-        self._token = secrets.token_urlsafe(_BYTES)
-        page = secrets.token_urlsafe(_BYTES)
+        self._token = secrets.token_urlsafe(_TOKEN_BYTES)
+        page = secrets.token_urlsafe(_TOKEN_BYTES)
         self._pages[page] = False
         return page
 
-    def knows(self, page: str) -> bool:
+    def has_page(self, page: str) -> bool:
         return page in self._pages
 
     def begin(self, page: str) -> bool:
@@ -89,12 +89,12 @@ class Gate:
         self._pages.pop(page, None)
 
 
-def application(gate: Gate, command: str, *, announce: Callable[[str], None]) -> web.Application:
+def build_application(gate: Gate, command: str, *, announce: Callable[[str], None]) -> web.Application:
     """Build the web application. `announce` receives each new single-use URL."""
 
     @web.middleware
     async def check_origin(request: web.Request, handler: Handler) -> web.StreamResponse:
-        if not gate.expects(request):
+        if not gate.is_allowed(request):
             raise web.HTTPForbidden(text="Cross-origin requests are not allowed.\n")
         response = await handler(request)
         if not response.prepared:
@@ -102,7 +102,7 @@ def application(gate: Gate, command: str, *, announce: Callable[[str], None]) ->
         return response
 
     async def index(request: web.Request) -> web.Response:
-        page = gate.enter(request.query.get("token", ""))
+        page = gate.redeem_token(request.query.get("token", ""))
         if page is None:
             raise web.HTTPForbidden(
                 text="This link is invalid or has already been used. Open the latest link printed by `lockwarden "
@@ -112,12 +112,12 @@ def application(gate: Gate, command: str, *, announce: Callable[[str], None]) ->
         return web.Response(
             text=_PAGE.format(page=html.escape(page), port=gate.port),
             content_type="text/html",
-            headers={"Content-Security-Policy": _policy(gate.port)},
+            headers={"Content-Security-Policy": _build_csp(gate.port)},
         )
 
     async def static(request: web.Request) -> web.StreamResponse:
         path = (_STATIC / request.match_info["name"]).resolve()
-        if not gate.knows(request.match_info["page"]) or not path.is_relative_to(_STATIC) or not path.is_file():
+        if not gate.has_page(request.match_info["page"]) or not path.is_relative_to(_STATIC) or not path.is_file():
             raise web.HTTPForbidden
         return web.FileResponse(path)
 
@@ -126,7 +126,7 @@ def application(gate: Gate, command: str, *, announce: Callable[[str], None]) ->
         if request.headers.get("Origin") != gate.origin or not gate.begin(page):
             raise web.HTTPForbidden
         try:
-            return await _review(request, command)
+            return await _run_session(request, command)
         finally:
             gate.end(page)
 
@@ -141,7 +141,7 @@ def application(gate: Gate, command: str, *, announce: Callable[[str], None]) ->
     return app
 
 
-def run(gate: Gate, listener: socket.socket, *, command: str) -> int:
+def run_server(gate: Gate, listener: socket.socket, *, command: str) -> int:
     """Serve until a termination signal arrives."""
 
     def announce(address: str) -> None:
@@ -152,7 +152,7 @@ def run(gate: Gate, listener: socket.socket, *, command: str) -> int:
         stopped = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             asyncio.get_running_loop().add_signal_handler(number, stopped.set)
-        runner = web.AppRunner(application(gate, command, announce=announce), access_log=None, shutdown_timeout=5)
+        runner = web.AppRunner(build_application(gate, command, announce=announce), access_log=None, shutdown_timeout=5)
         await runner.setup()
         await web.SockSite(runner, listener).start()
         announce(gate.address)
@@ -178,7 +178,7 @@ class _Review(AppService):
         if process is None or process.stdout is None:
             return
         try:
-            async with asyncio.timeout(_ENDING):
+            async with asyncio.timeout(_EXIT_TIMEOUT):
                 while await process.stdout.read(_CHUNK):
                     pass  # Discard output: the browser has disconnected.
                 await process.wait()
@@ -187,9 +187,9 @@ class _Review(AppService):
             await process.wait()
 
 
-async def _review(request: web.Request, command: str) -> web.WebSocketResponse:
+async def _run_session(request: web.Request, command: str) -> web.WebSocketResponse:
     """Relay messages between the browser and a new TUI process."""
-    browser = web.WebSocketResponse(heartbeat=15, max_msg_size=_LONGEST_MESSAGE)
+    browser = web.WebSocketResponse(heartbeat=15, max_msg_size=_MAX_MESSAGE_BYTES)
     await browser.prepare(request)
 
     async def close() -> None:
@@ -202,24 +202,24 @@ async def _review(request: web.Request, command: str) -> web.WebSocketResponse:
         close=close,
         download_manager=DownloadManager(),
     )
-    await service.start(*_size(request.query.get("width", ""), request.query.get("height", "")))
+    await service.start(*_parse_size(request.query.get("width", ""), request.query.get("height", "")))
     try:
         async for message in browser:
-            if message.type is WSMsgType.TEXT and not await _passed_on(message, service, browser):
+            if message.type is WSMsgType.TEXT and not await _forward_message(message, service, browser):
                 break
     finally:
         await service.stop()
     return browser
 
 
-async def _passed_on(message: Any, service: AppService, browser: web.WebSocketResponse) -> bool:
+async def _forward_message(message: Any, service: AppService, browser: web.WebSocketResponse) -> bool:
     """Forward a browser message to the TUI. Return False if it is malformed."""
     try:
         match message.json():
             case ["stdin", str() as typed]:
                 await service.send_bytes(typed.encode("utf-8", "replace"))
             case ["resize", {"width": int() as width, "height": int() as height}]:
-                await service.set_terminal_size(*_size(str(width), str(height)))
+                await service.set_terminal_size(*_parse_size(str(width), str(height)))
             case ["ping", data]:
                 await browser.send_json(["pong", data])
             case ["blur", *_]:
@@ -233,17 +233,17 @@ async def _passed_on(message: Any, service: AppService, browser: web.WebSocketRe
     return True
 
 
-def _size(width: str, height: str) -> tuple[int, int]:
+def _parse_size(width: str, height: str) -> tuple[int, int]:
     """Parse columns and rows, falling back to 80x24."""
-    return _cells(width, 80), _cells(height, 24)
+    return _parse_dimension(width, 80), _parse_dimension(height, 24)
 
 
-def _cells(text: str, default: int) -> int:
+def _parse_dimension(text: str, default: int) -> int:
     cells = int(text) if text.isascii() and text.isdigit() and len(text) < 4 else 0
     return cells if cells in _CELLS else default
 
 
-def _policy(port: int) -> str:
+def _build_csp(port: int) -> str:
     """Build a Content-Security-Policy that allows only this server's assets and WebSocket."""
     origin = f"http://127.0.0.1:{port}"
     return (

@@ -5,75 +5,86 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import partial
 
-from lockwarden.cli.modules.command import complain_of_problems, held
-from lockwarden.cli.shared.audits import run_watched
-from lockwarden.cli.shared.output import complain, out
-from lockwarden.cli.shared.process_runtime import process_runtime
-from lockwarden.cli.shared.user_settings import options_here
-from lockwarden.core.audit.options import GivenOptions
-from lockwarden.core.audit.process_runtime import finder_for
+from lockwarden.cli.modules.command import apply_module_lock, print_module_errors
+from lockwarden.cli.shared.audits import run_with_progress
+from lockwarden.cli.shared.output import print_diagnostic, write_stdout
+from lockwarden.cli.shared.process_runtime import build_command_runtime
+from lockwarden.cli.shared.user_settings import load_options
+from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.module_audit.listing import list_modules
-from lockwarden.core.module_audit.pin import is_module_address, pin_calls, save_pins, wanted_calls
+from lockwarden.core.module_audit.pin import is_module_address, pin_calls, save_pins, select_module_calls
 from lockwarden.core.module_audit.resolve import resolve_modules
 from lockwarden.core.modules.model.pins import PinnedFile
-from lockwarden.core.modules.rules.findings import exit_code_of
-from lockwarden.core.reports.model.diffs import Sign, difference
-from lockwarden.core.reports.text.report import shown
-from lockwarden.core.review.exit_codes import code_for, worst
-from lockwarden.core.system.environment import environment
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.modules.rules.findings import compute_module_exit_code
+from lockwarden.core.reports.model.diffs import Sign, compute_diff
+from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.review.exit_codes import combine_exit_codes, select_exit_code
+from lockwarden.core.system.environment import get_environ
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError, LockwardenError
 
 
 def pin_modules(
-    arguments: tuple[str, ...], given: GivenOptions, *, form: str, others: bool, pin: bool, write: bool
+    arguments: tuple[str, ...], raw_options: RawOptions, *, form: str, has_other_actions: bool, pin: bool, write: bool
 ) -> int:
     """Print or apply the diff and return the exit code of the original calls.
 
     The code is nonzero if a requested or mutable call could not be pinned. Raises InputError for invalid options or an
     unreadable module lock.
     """
-    if not pin or others or form == "json":
+    if not pin or has_other_actions or form == "json":
         raise InputError(
             "`--write` requires `--pin`, and `--pin` cannot be combined with `--lock`, `--compare`, "
             "`--diff` or JSON output",
             hint="run `lockwarden modules --pin --write`, then `lockwarden modules --lock`",
         )
-    options = options_here(given, arguments)
+    options = load_options(raw_options, arguments)
     addresses = tuple(filter(is_module_address, arguments))
     paths = tuple(argument for argument in arguments if argument not in addresses)
-    listings = list_modules(paths, environment())
-    wanted_calls(listings, addresses)  # Validate the names before any network request.
-    runtime = process_runtime(options, paths)
-    listings = run_watched(partial(resolve_modules, listings, options), runtime)
-    listings = tuple(held(listing, options.base, finder_for(options, runtime)) for listing in listings)
-    complain_of_problems(listings)
-    pinnings = pin_calls(wanted_calls(listings, addresses))
-    for listed, reason in pinnings.left_out:
-        complain(f"module not pinned: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
+    listings = list_modules(paths, get_environ())
+    select_module_calls(listings, addresses)  # Validate the names before any network request.
+    runtime = build_command_runtime(options, paths)
+    listings = run_with_progress(partial(resolve_modules, listings, options), runtime)
+    listings = tuple(
+        apply_module_lock(listing, options.base, create_context_loader(options, runtime)) for listing in listings
+    )
+    print_module_errors(listings)
+    pinnings = pin_calls(select_module_calls(listings, addresses))
+    for listed, reason in pinnings.skipped:
+        print_diagnostic(f"module not pinned: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
     write_failed = False
     for file in pinnings.files:
         if write:
-            write_failed |= not _written(file)
+            write_failed |= not _try_save(file)
         else:
-            out(shown(_difference(file)))
+            write_stdout(join_escaped(_format_diff(file)))
     if not pinnings.files:
-        out(shown(["Nothing to pin"]))
-    return int(worst([exit_code_of(listings), code_for(unusable=write_failed, incomplete=bool(pinnings.left_out))]))
+        write_stdout(join_escaped(["Nothing to pin"]))
+    return int(
+        combine_exit_codes(
+            [
+                compute_module_exit_code(listings),
+                select_exit_code(unusable=write_failed, incomplete=bool(pinnings.skipped)),
+            ]
+        )
+    )
 
 
-def _written(pinned: PinnedFile) -> bool:
+def _try_save(pinned: PinnedFile) -> bool:
     try:
         save_pins(pinned)
     except LockwardenError as error:
-        complain(error.message, hint=error.hint)
+        print_diagnostic(error.message, hint=error.hint)
         return False
-    summary = f"{pinned.path}: written, {counted(len(pinned.calls), 'source')} pinned"
-    out(shown([summary, "  reinstall the modules, then run `lockwarden modules --lock` to lock the new sources"]))
+    summary = f"{pinned.path}: written, {format_count(len(pinned.calls), 'source')} pinned"
+    write_stdout(
+        join_escaped([summary, "  reinstall the modules, then run `lockwarden modules --lock` to lock the new sources"])
+    )
     return True
 
 
-def _difference(pinned: PinnedFile) -> Iterator[str]:
-    yield f"{pinned.path}: {counted(len(pinned.calls), 'source')} to pin"
-    for line in difference(pinned.shown_before, pinned.shown_after, around=0):
-        yield f"  {line.text}" if line.sign is Sign.PLACE else f"  {line.sign}{line.text}"
+def _format_diff(pinned: PinnedFile) -> Iterator[str]:
+    yield f"{pinned.path}: {format_count(len(pinned.calls), 'source')} to pin"
+    for line in compute_diff(pinned.redacted_before, pinned.redacted_after, context_lines=0):
+        yield f"  {line.text}" if line.sign is Sign.HUNK else f"  {line.sign}{line.text}"

@@ -9,20 +9,20 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from lockwarden.cli.commands.check import in_form
-from lockwarden.cli.registry.backfill import limits_of
+from lockwarden.cli.commands.check import render_report
+from lockwarden.cli.registry.backfill import build_host_limits
 from lockwarden.cli.shared.options import REPORTS
-from lockwarden.cli.shared.output import out
-from lockwarden.cli.shared.report_files import report_file
-from lockwarden.cli.shared.signals import run_to_end
-from lockwarden.core.backfill.audit import MetadataAudit, packages_of
-from lockwarden.core.backfill.remote_metadata import fetched_metadata, is_url
+from lockwarden.cli.shared.output import write_stdout
+from lockwarden.cli.shared.report_files import parse_report_option
+from lockwarden.cli.shared.signals import run_interruptible
+from lockwarden.core.backfill.audit import MetadataAudit, plan_sample_downloads
+from lockwarden.core.backfill.remote_metadata import download_metadata, is_url
 from lockwarden.core.backfill.settings import WorkRuntime, WorkSettings
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
 from lockwarden.core.registry_metadata.sampling import Sampler
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
-from lockwarden.core.system.environment import clock, environment, proxies
+from lockwarden.core.system.environment import get_environ, get_proxies, get_utc_now
 from lockwarden.core.values.errors import ToolError
 
 
@@ -37,51 +37,51 @@ class MetadataAuditOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fie
     host_starts: float = 5.0
 
 
-def audit(place: str, options: MetadataAuditOptions) -> int:
+def run_registry_audit(location: str, options: MetadataAuditOptions) -> int:
     """Audit metadata, write the report to stdout and return the exit code. Raises InputError, SaveError."""
-    report_files = tuple(report_file(report, REPORTS) for report in options.reports)
-    settings = WorkSettings(run_id="audit", hosts=limits_of(options.host_requests, options.host_starts))
-    result = run_to_end(_audited(place, options, settings))
-    out(in_form(result, options.form, verbose=False))
+    report_files = tuple(parse_report_option(report, REPORTS) for report in options.reports)
+    settings = WorkSettings(run_id="audit", hosts=build_host_limits(options.host_requests, options.host_starts))
+    result = run_interruptible(_audit_metadata(location, options, settings))
+    write_stdout(render_report(result, options.form, verbose=False))
     for file in report_files:
-        file.write(in_form(result, file.form, verbose=False))
+        file.write(render_report(result, file.form, verbose=False))
     return int(result.exit_code)
 
 
-async def _audited(place: str, options: MetadataAuditOptions, settings: WorkSettings) -> RunResult:
+async def _audit_metadata(location: str, options: MetadataAuditOptions, settings: WorkSettings) -> RunResult:
     runtime = WorkRuntime(
-        environ=environment(),
-        now=lambda: clock().timestamp(),
+        environ=get_environ(),
+        now=lambda: get_utc_now().timestamp(),
         worker=f"{os.uname().nodename}:{os.getpid()}",
-        proxies=proxies,
+        proxies=get_proxies,
     )
     seed = secrets.token_hex(4) if options.seed is None else options.seed
     sampler = None if options.sample is None else Sampler(options.sample, seed)
     async with AsyncExitStack() as stack:
-        directory = Path(place)
-        if is_url(place):
-            directory = await stack.enter_async_context(fetched_metadata(place, settings, runtime))
-        audit = MetadataAudit(directory, shown=place, now=clock(), sampler=sampler)
-        audit.check(_verifier())
+        directory = Path(location)
+        if is_url(location):
+            directory = await stack.enter_async_context(download_metadata(location, settings, runtime))
+        audit = MetadataAudit(directory, display_path=location, now=get_utc_now(), sampler=sampler)
+        audit.check(_find_verifier())
         if sampler is not None:
-            await _sampled(audit, sampler, seed, settings, runtime)
-    return audit.result()
+            await _verify_sample(audit, sampler, seed, settings, runtime)
+    return audit.build_result()
 
 
-async def _sampled(
-    audit: MetadataAudit, sampler: Sampler, seed: str, settings: WorkSettings, place: WorkRuntime
+async def _verify_sample(
+    audit: MetadataAudit, sampler: Sampler, seed: str, settings: WorkSettings, runtime: WorkRuntime
 ) -> None:
-    from lockwarden.core.backfill.pipeline import opened_pipeline
+    from lockwarden.core.backfill.pipeline import open_pipeline
 
-    sample = sampler.drawn()
+    sample = sampler.draw()
     lines: dict[str, JournalLine] = {}
-    async with opened_pipeline(settings, place) as pipeline:
-        await pipeline.run(packages_of(sample), lambda line: lines.update({line.key: line}))
+    async with open_pipeline(settings, runtime) as pipeline:
+        await pipeline.run(plan_sample_downloads(sample), lambda line: lines.update({line.key: line}))
     audit.add_sample(sample, lines, seed)
 
 
-def _verifier() -> SignatureVerifier | None:
+def _find_verifier() -> SignatureVerifier | None:
     try:
-        return SignatureVerifier(find_gpg(environment()), clock=clock, lax_armor=True)
+        return SignatureVerifier(find_gpg(get_environ()), clock=get_utc_now, lax_armor=True)
     except ToolError:
         return None

@@ -12,34 +12,34 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.cli.registry.backfill_progress import backfill_progress
-from lockwarden.cli.registry.backfill_summary import applied_lines, plan_lines, run_lines
-from lockwarden.cli.shared.cluster_options import cluster_place
-from lockwarden.cli.shared.output import complain, out
-from lockwarden.cli.shared.signals import run_to_end
+from lockwarden.cli.registry.backfill_progress import show_backfill_progress
+from lockwarden.cli.registry.backfill_summary import format_apply_summary, format_plan_summary, format_run_summary
+from lockwarden.cli.shared.cluster_options import parse_cluster_options
+from lockwarden.cli.shared.output import print_diagnostic, write_stdout
+from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.core.backfill.apply import apply_journal
-from lockwarden.core.backfill.journals import OpenJournal, clear_scratch, read_journals, refuse_tracked
-from lockwarden.core.backfill.metadata_files import FoundMetadataFile, metadata_files, read_file
+from lockwarden.core.backfill.journals import JournalWriter, clear_scratch, read_journals, reject_tracked_journal
+from lockwarden.core.backfill.metadata_files import MetadataPath, find_metadata_files, read_metadata_bytes
 from lockwarden.core.backfill.runner import BackfillProgress, RunBudget
 from lockwarden.core.backfill.settings import WorkRuntime, WorkSettings
 from lockwarden.core.http.rate_limits import HostLimits
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
 from lockwarden.core.registry_metadata.model import read_metadata
-from lockwarden.core.registry_metadata.plan import Counts, Plan, Planner
-from lockwarden.core.registry_metadata.shards import read_shard
-from lockwarden.core.reports.text.report import shown
-from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
-from lockwarden.core.system.environment import clock, environment, proxies
+from lockwarden.core.registry_metadata.plan import FillCounts, Plan, Planner
+from lockwarden.core.registry_metadata.shards import parse_shard
+from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
+from lockwarden.core.system.environment import get_environ, get_proxies, get_utc_now
 from lockwarden.core.values.errors import InputError, MetadataError
-from lockwarden.core.values.urls import host_from
+from lockwarden.core.values.urls import normalise_host
 
 STEPS: Final = ("plan", "run", "apply")
 MODES: Final = ("minimal", "canonical")
 DEFAULT_JOURNAL: Final = "lockwarden-backfill.jsonl"
-_MOST_JOBS: Final = 64
-_MOST_REQUESTS: Final = 30
+_MAX_JOBS: Final = 64
+_MAX_HOST_REQUESTS: Final = 30
 """The per-host concurrency limit that the registry's own tools use."""
-_MOST_STARTS: Final = 1000
+_MAX_HOST_STARTS: Final = 1000
 _UNITS: Final = {"": 1, "k": 1000, "m": 1000**2, "g": 1000**3, "t": 1000**4}
 
 
@@ -72,17 +72,17 @@ class BackfillOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     @property
     def hosts(self) -> frozenset[str]:
         """The allowed hosts, normalized. Raises InputError."""
-        return frozenset(map(host_from, self.host))
+        return frozenset(map(normalise_host, self.host))
 
     @property
     def settings(self) -> WorkSettings:
         """The validated worker settings. Raises InputError."""
-        if not 1 <= self.jobs <= _MOST_JOBS:
-            raise InputError(f"--jobs: {self.jobs} is not a number from 1 to {_MOST_JOBS}", hint="the default is 16")
+        if not 1 <= self.jobs <= _MAX_JOBS:
+            raise InputError(f"--jobs: {self.jobs} is not a number from 1 to {_MAX_JOBS}", hint="the default is 16")
         default_limit = WorkSettings(run_id="").max_package
         return WorkSettings(
-            run_id=f"{clock():%Y%m%dT%H%M%SZ}-{secrets.token_hex(4)}",
-            hosts=limits_of(self.host_requests, self.host_starts),
+            run_id=f"{get_utc_now():%Y%m%dT%H%M%SZ}-{secrets.token_hex(4)}",
+            hosts=build_host_limits(self.host_requests, self.host_starts),
             allowed_hosts=self.hosts,
             jobs=self.jobs,
             max_package=default_limit
@@ -91,33 +91,33 @@ class BackfillOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
         )
 
 
-def limits_of(requests: int, starts: float) -> HostLimits:
+def build_host_limits(requests: int, starts: float) -> HostLimits:
     """Validate the per-host rate limits. Raises InputError."""
-    if not 1 <= requests <= _MOST_REQUESTS or not 0 < starts <= _MOST_STARTS:
+    if not 1 <= requests <= _MAX_HOST_REQUESTS or not 0 < starts <= _MAX_HOST_STARTS:
         raise InputError(
-            f"`--host-requests` must be from 1 to {_MOST_REQUESTS}, and `--host-starts` above 0 and at most "
-            f"{_MOST_STARTS:,}",
+            f"`--host-requests` must be from 1 to {_MAX_HOST_REQUESTS}, and `--host-starts` above 0 and at most "
+            f"{_MAX_HOST_STARTS:,}",
             hint="omit them to allow 8 concurrent requests and 5 new requests per second per host",
         )
     return HostLimits(running=requests, starts=starts)
 
 
-def backfill(folder: str, options: BackfillOptions) -> int:
+def run_backfill_command(directory: str, options: BackfillOptions) -> int:
     """Run the selected steps and print a summary of each.
 
     Raises InputError (also for a corrupt or locked journal), SaveError, or ToolError if the cluster is unavailable.
     """
     steps = tuple(step for step in STEPS if not options.step or step in options.step)
-    cluster_place(options.workers, options.scheduler)
-    files = metadata_files(Path(folder))
+    parse_cluster_options(options.workers, options.scheduler)
+    files = find_metadata_files(Path(directory))
     if not options.journal:
-        refuse_tracked(Path(DEFAULT_JOURNAL), environment())
+        reject_tracked_journal(Path(DEFAULT_JOURNAL), get_environ())
     journal = read_journals(options.journals)
     codes: list[ExitCode] = []
     if "plan" in steps or "run" in steps:
         plan, unreadable = _plan(files, journal, options)
-        codes.append(code_for(unusable=bool(unreadable)))
-        out(shown(plan_lines(plan)))
+        codes.append(select_exit_code(unusable=bool(unreadable)))
+        write_stdout(join_escaped(format_plan_summary(plan)))
         if "run" in steps and not options.dry_run and plan.packages:
             codes.append(_run(plan, options))
             journal = read_journals(options.journals)
@@ -131,43 +131,43 @@ def backfill(folder: str, options: BackfillOptions) -> int:
             whole_versions=options.whole_versions,
             dry_run=options.dry_run,
         )
-        for error in applied.refused:
-            complain(error.message, hint=error.hint)
-        out(shown(applied_lines(applied, _counts(files), dry_run=options.dry_run)))
+        for error in applied.errors:
+            print_diagnostic(error.message, hint=error.hint)
+        write_stdout(join_escaped(format_apply_summary(applied, _count_targets(files), dry_run=options.dry_run)))
         codes.append(applied.exit_code)
-    failures = [line for line in journal.values() if line.state.objects] if "run" in steps else []
-    codes.append(code_for(objected=bool(failures)))
-    return int(worst(codes))
+    failures = [line for line in journal.values() if line.state.needs_attention] if "run" in steps else []
+    codes.append(select_exit_code(failed=bool(failures)))
+    return int(combine_exit_codes(codes))
 
 
 def _plan(
-    files: Iterable[FoundMetadataFile], journal: Mapping[str, JournalLine], options: BackfillOptions
+    files: Iterable[MetadataPath], journal: Mapping[str, JournalLine], options: BackfillOptions
 ) -> tuple[Plan, int]:
     planner = Planner(
         journal,
-        reopened=_states(options.reopen),
+        reopened=_parse_states(options.reopen),
         allowed_hosts=options.hosts,
-        shard=read_shard(options.shard),
+        shard=parse_shard(options.shard),
     )
     unreadable = 0
     for file in files:
         try:
-            planner.add(file.provider, read_metadata(read_file(file.path), file.shown))
+            planner.add(file.provider, read_metadata(read_metadata_bytes(file.path), file.display_path))
         except MetadataError as error:
             unreadable += 1
-            complain(error.message, hint=error.hint)
+            print_diagnostic(error.message, hint=error.hint)
     return planner.plan(), unreadable
 
 
-def _states(words: Collection[str]) -> frozenset[State]:
-    return frozenset(State(name) for name in words)
+def _parse_states(names: Collection[str]) -> frozenset[State]:
+    return frozenset(State(name) for name in names)
 
 
-def _counts(files: Iterable[FoundMetadataFile]) -> Counts:
-    counts = Counts()
+def _count_targets(files: Iterable[MetadataPath]) -> FillCounts:
+    counts = FillCounts()
     for file in files:
         try:
-            counts.add(read_metadata(read_file(file.path), file.shown))
+            counts.add(read_metadata(read_metadata_bytes(file.path), file.display_path))
         except MetadataError:
             continue
     return counts
@@ -180,49 +180,49 @@ def _run(plan: Plan, options: BackfillOptions) -> ExitCode:
         bytes=None if options.max_bytes is None else read_size("--max-bytes", options.max_bytes),
         seconds=options.max_seconds,
     )
-    progress = BackfillProgress(plan=plan, clock=time.monotonic, began=time.monotonic())
-    with OpenJournal(options.journals[0]) as journal, journal.scratch() as scratch:
+    progress = BackfillProgress(plan=plan, clock=time.monotonic, started_at=time.monotonic())
+    with JournalWriter(options.journals[0]) as journal, journal.create_scratch_directory() as scratch:
         runtime = WorkRuntime(
-            environ=environment(),
-            now=lambda: clock().timestamp(),
+            environ=get_environ(),
+            now=lambda: get_utc_now().timestamp(),
             worker=f"{os.uname().nodename}:{os.getpid()}",
             scratch=scratch,
-            proxies=proxies,
+            proxies=get_proxies,
         )
         if journal.dropped:
-            complain(
+            print_diagnostic(
                 f"discarded an incomplete last line in {journal.path}. That package will be processed again",
                 prefix="lockwarden: note: ",
             )
         try:
-            with backfill_progress() as report:
-                run_to_end(_worked(settings, runtime, options, progress, journal, budget, report))
+            with show_backfill_progress() as report:
+                run_interruptible(_process_packages(settings, runtime, options, progress, journal, budget, report))
         finally:
-            out(shown(run_lines(progress)))
+            write_stdout(join_escaped(format_run_summary(progress)))
     return progress.exit_code
 
 
-async def _worked(
+async def _process_packages(
     settings: WorkSettings,
-    place: WorkRuntime,
+    runtime: WorkRuntime,
     options: BackfillOptions,
     progress: BackfillProgress,
-    journal: OpenJournal,
+    journal: JournalWriter,
     budget: RunBudget,
     report: Callable[[BackfillProgress], None],
 ) -> None:
-    from lockwarden.core.backfill.pipeline import opened_pipeline
+    from lockwarden.core.backfill.pipeline import open_pipeline
     from lockwarden.core.backfill.runner import run_backfill
 
-    cluster = cluster_place(options.workers, options.scheduler)
+    cluster = parse_cluster_options(options.workers, options.scheduler)
     if cluster is None:
-        async with opened_pipeline(settings, place) as engine:
+        async with open_pipeline(settings, runtime) as engine:
             await run_backfill(engine, progress, journal, budget, report)
         return
     from lockwarden.cli.shared.cluster_tasks import TASKS
-    from lockwarden.core.backfill.cluster.connection import opened_cluster
+    from lockwarden.core.backfill.cluster.connection import open_backfill_cluster
 
-    async with opened_cluster(settings, TASKS, replace(cluster, scratch=place.scratch)) as engine:
+    async with open_backfill_cluster(settings, TASKS, replace(cluster, scratch=runtime.scratch)) as engine:
         await run_backfill(engine, progress, journal, budget, report)
 
 

@@ -8,47 +8,47 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Final
 
-from lockwarden.cli.shared.output import complain
+from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.backfill.runner import BackfillProgress
-from lockwarden.core.values.amounts import in_bytes
+from lockwarden.core.values.amounts import format_size
 
-_EVERY: Final = 30.0
+_LOG_INTERVAL_SECONDS: Final = 30.0
 
 
-def duration_in_words(seconds: float) -> str:
+def format_backfill_duration(seconds: float) -> str:
     if seconds < 90:
         return f"{seconds:.1f} s" if seconds < 10 else f"{seconds:.0f} s"
     minutes = seconds / 60
     return f"{minutes:.0f} min" if minutes < 90 else f"{minutes / 60:.1f} h"
 
 
-def progress_line(progress: BackfillProgress) -> str:
+def format_backfill_progress(progress: BackfillProgress) -> str:
     remaining = progress.seconds_left
-    eta = "" if remaining is None else f", about {duration_in_words(remaining)} left"
-    speed = f"{progress.rate:.1f} per second, {in_bytes(int(progress.received / progress.seconds))}/s"
-    return f"{progress.ended:,} of {len(progress.plan.packages):,} packages, {speed}{eta}"
+    eta = "" if remaining is None else f", about {format_backfill_duration(remaining)} left"
+    speed = f"{progress.rate:.1f} per second, {format_size(int(progress.received_bytes / progress.elapsed_seconds))}/s"
+    return f"{progress.finished_count:,} of {len(progress.plan.packages):,} packages, {speed}{eta}"
 
 
 @contextmanager
-def backfill_progress() -> Iterator[Callable[[BackfillProgress], None]]:
+def show_backfill_progress() -> Iterator[Callable[[BackfillProgress], None]]:
     """Yield a progress callback. On a terminal, the bar is erased when the block exits."""
     if sys.stderr is not None and sys.stderr.isatty():
-        with _on_terminal() as report:
+        with _show_bar() as report:
             yield report
         return
     last_logged = time.monotonic()
 
     def log_progress(progress: BackfillProgress) -> None:
         nonlocal last_logged
-        if time.monotonic() - last_logged >= _EVERY:
+        if time.monotonic() - last_logged >= _LOG_INTERVAL_SECONDS:
             last_logged = time.monotonic()
-            complain(progress_line(progress), prefix="lockwarden: ")
+            print_diagnostic(format_backfill_progress(progress), prefix="lockwarden: ")
 
     yield log_progress
 
 
 @contextmanager
-def _on_terminal() -> Iterator[Callable[[BackfillProgress], None]]:
+def _show_bar() -> Iterator[Callable[[BackfillProgress], None]]:
     from rich.console import Console
     from rich.progress import BarColumn, SpinnerColumn, TextColumn
     from rich.progress import Progress as Bar
@@ -59,6 +59,8 @@ def _on_terminal() -> Iterator[Callable[[BackfillProgress], None]]:
 
         def report(progress: BackfillProgress) -> None:
             total = len(progress.plan.packages)
-            bar.update(task, total=total, completed=progress.ended, description=progress_line(progress))
+            bar.update(
+                task, total=total, completed=progress.finished_count, description=format_backfill_progress(progress)
+            )
 
         yield report

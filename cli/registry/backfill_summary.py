@@ -5,68 +5,73 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from lockwarden.cli.registry.backfill_progress import duration_in_words
-from lockwarden.core.backfill.apply import Applied
+from lockwarden.cli.registry.backfill_progress import format_backfill_duration
+from lockwarden.core.backfill.apply import ApplyResult
 from lockwarden.core.backfill.runner import BackfillProgress
 from lockwarden.core.registry_metadata.journal_lines import State
-from lockwarden.core.registry_metadata.plan import Counts, Plan
-from lockwarden.core.values.amounts import counted, in_bytes
+from lockwarden.core.registry_metadata.plan import FillCounts, Plan
+from lockwarden.core.values.amounts import format_count, format_size
 
-_MOST_TOLD: Final = 20
+_MAX_LISTED: Final = 20
 
 
-def plan_lines(plan: Plan) -> Iterator[str]:
+def format_plan_summary(plan: Plan) -> Iterator[str]:
     counts = plan.counts
     yield (
-        f"Plan: {counted(counts.files, 'file')}, {counted(counts.versions, 'version')},"
-        f" {counted(counts.targets, 'target')}: {counts.filled:,} filled, {counts.half_filled:,} half filled,"
+        f"Plan: {format_count(counts.files, 'file')}, {format_count(counts.versions, 'version')},"
+        f" {format_count(counts.targets, 'target')}: {counts.filled:,} filled, {counts.half_filled:,} half filled,"
         f" {counts.unfilled:,} not filled"
     )
-    yield f"  {_coverage(counts)}"
-    size = f", {in_bytes(plan.known_bytes)} known" if plan.known_bytes else ""
-    estimate = f", about {in_bytes(plan.estimated_bytes)} in total" if plan.estimated_bytes else ""
-    yield f"  to fetch: {counted(len(plan.packages), 'package')}{size}{estimate}"
-    yield from (f"  from {host}: {counted(number, 'package')}" for host, number in [*plan.hosts.items()][:_MOST_TOLD])
-    if len(plan.hosts) > _MOST_TOLD:
-        yield f"  and from {len(plan.hosts) - _MOST_TOLD:,} more hosts"
+    yield f"  {_format_coverage(counts)}"
+    size = f", {format_size(plan.known_bytes)} known" if plan.known_bytes else ""
+    estimate = f", about {format_size(plan.estimated_bytes)} in total" if plan.estimated_bytes else ""
+    yield f"  to fetch: {format_count(len(plan.packages), 'package')}{size}{estimate}"
+    yield from (
+        f"  from {host}: {format_count(number, 'package')}" for host, number in [*plan.hosts.items()][:_MAX_LISTED]
+    )
+    if len(plan.hosts) > _MAX_LISTED:
+        yield f"  and from {len(plan.hosts) - _MAX_LISTED:,} more hosts"
     for state, number in plan.settled.items():
-        yield f"  already recorded as {state}: {counted(number, 'package')}"
-    for reason, number in plan.refused.items():
-        yield f"  skipped because {reason}: {counted(number, 'target')}"
+        yield f"  already recorded as {state}: {format_count(number, 'package')}"
+    for reason, number in plan.skipped.items():
+        yield f"  skipped because {reason}: {format_count(number, 'target')}"
     if plan.in_other_shards:
-        yield f"  in other shards: {counted(plan.in_other_shards, 'package')}"
+        yield f"  in other shards: {format_count(plan.in_other_shards, 'package')}"
 
 
-def _coverage(counts: Counts) -> str:
+def _format_coverage(counts: FillCounts) -> str:
     return (
         f"versions: {counts.filled_versions:,} filled, {counts.partial_versions:,} partly filled,"
         f" {counts.unfilled_versions:,} not filled"
     )
 
 
-def run_lines(progress: BackfillProgress) -> Iterator[str]:
+def format_run_summary(progress: BackfillProgress) -> Iterator[str]:
     states = ", ".join(f"{progress.states[outcome]:,} {outcome}" for outcome in State if progress.states[outcome])
     yield (
-        f"Run: {progress.ended:,} of {counted(len(progress.plan.packages), 'package')} in"
-        f" {duration_in_words(progress.seconds)}, {in_bytes(progress.received)}, {progress.rate:.1f} per second"
-        + (f": {states}" if states else "")
+        f"Run: {progress.finished_count:,} of {format_count(len(progress.plan.packages), 'package')} in"
+        f" {format_backfill_duration(progress.elapsed_seconds)}, "
+        f"{format_size(progress.received_bytes)}, {progress.rate:.1f} per second" + (f": {states}" if states else "")
     )
     for state, reason in progress.first_reasons.items():
         if state is not State.DONE:
             more = f" (and {progress.states[state] - 1:,} more)" if progress.states[state] > 1 else ""
             yield f"  {state}: {reason}{more}"
-    if progress.spent:
-        yield f"  stopped at the limit of {progress.spent}. Run again to continue."
+    if progress.exhausted_budget:
+        yield f"  stopped at the limit of {progress.exhausted_budget}. Run again to continue."
 
 
-def applied_lines(applied: Applied, counts: Counts, *, dry_run: bool) -> Iterator[str]:
+def format_apply_summary(applied: ApplyResult, counts: FillCounts, *, dry_run: bool) -> Iterator[str]:
     would = "would be " if dry_run else ""
-    yield f"Apply: {counted(applied.targets, 'target')} {would}filled in {counted(len(applied.written), 'file')}"
-    yield from (f"  {path}" for path in applied.written[:_MOST_TOLD])
-    if len(applied.written) > _MOST_TOLD:
-        yield f"  and {len(applied.written) - _MOST_TOLD:,} more files"
+    yield (
+        f"Apply: {format_count(applied.targets, 'target')} {would}filled in "
+        f"{format_count(len(applied.updated_files), 'file')}"
+    )
+    yield from (f"  {path}" for path in applied.updated_files[:_MAX_LISTED])
+    if len(applied.updated_files) > _MAX_LISTED:
+        yield f"  and {len(applied.updated_files) - _MAX_LISTED:,} more files"
     yield from (f"  conflict: {conflict}" for conflict in applied.conflicts)
     if applied.withheld:
-        yield f"  skipped because the version would still be incomplete: {counted(applied.withheld, 'target')}"
+        yield f"  skipped because the version would still be incomplete: {format_count(applied.withheld, 'target')}"
     if not dry_run:
-        yield f"  now {_coverage(counts)}"
+        yield f"  now {_format_coverage(counts)}"

@@ -4,50 +4,50 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from lockwarden.cli.shared.output import signs_of_stderr
-from lockwarden.cli.shared.terminal_background import BackgroundQuestion
-from lockwarden.cli.shared.theme_choice import SETTING, theme_said
-from lockwarden.core.audit.user_settings import AUTO, UserSettings, nearest
+from lockwarden.cli.shared.output import get_stderr_glyphs
+from lockwarden.cli.shared.terminal_background import BackgroundQuery
+from lockwarden.cli.shared.theme_choice import SETTING, select_theme
+from lockwarden.core.audit.user_settings import AUTO, UserSettings, suggest_choice
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.printable import reveal
-from lockwarden.tui.keymap import KeymapError, checked_keymap
+from lockwarden.core.values.printable import escape_controls
+from lockwarden.tui.keymap import KeymapError, validate_keymap
 from lockwarden.tui.state.ports import Appearance
 from lockwarden.tui.theme import THEME_NAMES
 
 
-def look_here(settings: UserSettings, question: BackgroundQuestion) -> Appearance:
+def build_appearance(settings: UserSettings, query: BackgroundQuery) -> Appearance:
     """Build the appearance. Raises InputError for an unknown theme or key binding."""
-    origin, name = theme_said(settings)
+    origin, name = select_theme(settings)
     return Appearance(
-        theme=_checked(name, origin, settings),
-        light=question.is_light() or False,
-        signs=signs_of_stderr(),
-        keymap=_keymap(settings),
+        theme=_validate_theme(name, origin, settings),
+        light=query.is_light() or False,
+        glyphs=get_stderr_glyphs(),
+        keymap=_build_keymap(settings),
         columns=settings.columns,
-        typed_ahead=question.typed,
+        typed_ahead=query.typed,
     )
 
 
-def check_look(settings: UserSettings) -> None:
+def validate_appearance(settings: UserSettings) -> None:
     """Raise SettingsError for an unknown theme or key binding."""
-    _checked(settings.theme, SETTING, settings)
-    _keymap(settings)
+    _validate_theme(settings.theme, SETTING, settings)
+    _build_keymap(settings)
 
 
-def _checked(name: str, by: str, settings: UserSettings) -> str:
+def _validate_theme(name: str, origin: str, settings: UserSettings) -> str:
     if not name or name in THEME_NAMES:
         return name
-    if not by:
+    if not origin:
         return ""  # The remembered theme no longer exists.
-    message, hint = f"unknown theme “{reveal(name)}”", nearest(name, (AUTO, *THEME_NAMES))
-    if by == SETTING:
-        raise settings.fault(SETTING, message, hint=hint)
-    raise InputError(f"{by}: {message}", hint=hint)
+    message, hint = f"unknown theme “{escape_controls(name)}”", suggest_choice(name, (AUTO, *THEME_NAMES))
+    if origin == SETTING:
+        raise settings.build_error(SETTING, message, hint=hint)
+    raise InputError(f"{origin}: {message}", hint=hint)
 
 
-def _keymap(settings: UserSettings) -> Mapping[str, str]:
+def _build_keymap(settings: UserSettings) -> Mapping[str, str]:
     try:
-        return checked_keymap(settings.keys)
+        return validate_keymap(settings.keys)
     except KeymapError as error:
-        hint = nearest(error.word, error.known) if error.known else ""
-        raise settings.fault(f"keys.{error.entry}", error.message, hint=hint) from error
+        hint = suggest_choice(error.token, error.candidates) if error.candidates else ""
+        raise settings.build_error(f"keys.{error.entry}", error.message, hint=hint) from error

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING
 from lockwarden.core.values.errors import InputError
 
 if TYPE_CHECKING:
-    from lockwarden.core.backfill.cluster.connection import ClusterPlace
-    from lockwarden.core.http.remote_workers import PackagesElsewhere
+    from lockwarden.core.backfill.cluster.connection import ClusterConfig
+    from lockwarden.core.http.remote_workers import RemotePackageFetcher
     from lockwarden.core.http.transport.settings import HttpSettings
 
 
-def cluster_place(workers: int | None, scheduler: str | None) -> ClusterPlace | None:
+def parse_cluster_options(workers: int | None, scheduler: str | None) -> ClusterConfig | None:
     """Return the selected cluster, if any. Raises InputError if both options are set."""
     if workers is not None and scheduler is not None:
         raise InputError(
@@ -22,18 +22,18 @@ def cluster_place(workers: int | None, scheduler: str | None) -> ClusterPlace | 
         )
     if workers is None and scheduler is None:
         return None
-    from lockwarden.core.backfill.cluster.connection import ClusterPlace
+    from lockwarden.core.backfill.cluster.connection import ClusterConfig
 
-    return ClusterPlace(workers=workers, address=scheduler or "")
+    return ClusterConfig(workers=workers, address=scheduler or "")
 
 
-def audit_workers(
-    cluster: ClusterPlace | None, jobs: int
-) -> Callable[[HttpSettings], AbstractAsyncContextManager[PackagesElsewhere]] | None:
+def build_worker_factory(
+    cluster: ClusterConfig | None, jobs: int
+) -> Callable[[HttpSettings], AbstractAsyncContextManager[RemotePackageFetcher]] | None:
     """Return a function that connects to the cluster and processes `jobs` packages at a time."""
     if cluster is None:
         return None
     from lockwarden.cli.shared.cluster_tasks import TASKS
-    from lockwarden.core.backfill.cluster.connection import opened_packages
+    from lockwarden.core.backfill.cluster.connection import open_audit_cluster
 
-    return lambda settings: opened_packages(settings, TASKS, cluster, jobs=jobs)
+    return lambda settings: open_audit_cluster(settings, TASKS, cluster, jobs=jobs)

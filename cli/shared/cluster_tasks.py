@@ -6,48 +6,48 @@ import platform
 from pathlib import Path
 from typing import Any, Final
 
-from lockwarden.cli.shared.process_tuning import do_without_absent_modules
+from lockwarden.cli.shared.process_tuning import block_unneeded_imports
 from lockwarden.core import __version__
-from lockwarden.core.backfill.cluster.audit_tasks import close_audit, look_at
-from lockwarden.core.backfill.cluster.runner import PAUSES, ClusterTasks
-from lockwarden.core.backfill.cluster.worker_pipelines import close_pipeline, hold_everywhere, run_batch
+from lockwarden.core.backfill.cluster.audit_tasks import close_audit, hash_package_on_worker
+from lockwarden.core.backfill.cluster.runner import HOST_PAUSE_TOPIC, ClusterTasks
+from lockwarden.core.backfill.cluster.worker_pipelines import close_pipeline, pause_host, run_batch
 from lockwarden.core.backfill.settings import WorkRuntime
-from lockwarden.core.system.environment import clock, environment, proxies
+from lockwarden.core.system.environment import get_environ, get_proxies, get_utc_now
 
 
-def work_on(settings: bytes, batch: bytes) -> bytes:
+def process_batch_task(settings: bytes, batch: bytes) -> bytes:
     """Hash a batch of packages and return journal lines. Nothing is stored on the worker."""
     from distributed import get_worker
 
     worker = get_worker()
 
     def on_pause(host: str, seconds: float) -> None:
-        worker.log_event(PAUSES, {"host": host, "seconds": seconds})
+        worker.log_event(HOST_PAUSE_TOPIC, {"host": host, "seconds": seconds})
 
-    return run_batch(settings, batch, _place(worker), on_pause)
+    return run_batch(settings, batch, _build_runtime(worker), on_pause)
 
 
-def look_at_package(settings: bytes, asked: bytes) -> bytes:
+def inspect_package_task(settings: bytes, request: bytes) -> bytes:
     """Inspect one package for an audit and return the result or error. Nothing is stored on the worker."""
     from distributed import get_worker
 
-    return look_at(settings, asked, _place(get_worker()))
+    return hash_package_on_worker(settings, request, _build_runtime(get_worker()))
 
 
-def _place(worker: Any) -> WorkRuntime:
-    do_without_absent_modules()
+def _build_runtime(worker: Any) -> WorkRuntime:
+    block_unneeded_imports()
     return WorkRuntime(
-        environ=environment(),
-        now=lambda: clock().timestamp(),
+        environ=get_environ(),
+        now=lambda: get_utc_now().timestamp(),
         worker=str(worker.address),
         scratch=Path(worker.local_directory, "lockwarden"),
-        proxies=proxies,
+        proxies=get_proxies,
     )
 
 
-def hold_host(host: str, seconds: float) -> None:
+def pause_host_task(host: str, seconds: float) -> None:
     """Pause requests to a host that has rate-limited another worker."""
-    hold_everywhere(host, seconds)
+    pause_host(host, seconds)
 
 
 def end_run(settings: bytes) -> None:
@@ -56,9 +56,11 @@ def end_run(settings: bytes) -> None:
     close_audit(settings)
 
 
-def versions() -> tuple[str, str]:
+def get_versions() -> tuple[str, str]:
     """Return the worker's Lockwarden and Python versions."""
     return __version__, platform.python_version()
 
 
-TASKS: Final = ClusterTasks(work=work_on, package=look_at_package, hold=hold_host, versions=versions, end=end_run)
+TASKS: Final = ClusterTasks(
+    work=process_batch_task, package=inspect_package_task, hold=pause_host_task, versions=get_versions, end=end_run
+)

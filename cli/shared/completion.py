@@ -101,7 +101,7 @@ _KINDS: Final[dict[str, type[ShellComplete]]] = {"bash": _Bash, "zsh": _Zsh, "fi
 SHELLS: Final = tuple(_KINDS)
 
 
-def script(shell: str, command: click.Command) -> str:
+def build_completion_script(shell: str, command: click.Command) -> str:
     completer = _KINDS[shell](command, {}, PROGRAM, f"_{PROGRAM.upper()}_COMPLETE")
     # Bypass BashComplete.source, which runs the first bash on PATH to check its version.
     return ShellComplete.source(completer)

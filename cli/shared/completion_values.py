@@ -9,43 +9,43 @@ if TYPE_CHECKING:
     from click import Context, Parameter
     from click.shell_completion import CompletionItem
 
-    Offer = Callable[[Context, Parameter, str], list[CompletionItem]]
+    Completer = Callable[[Context, Parameter, str], list[CompletionItem]]
 _SOURCES: Final = ("direct", "https://", "oci://", "plugin-cache:", "installed:")
 
 
-def sources(_context: Context, _parameter: Parameter, begun: str) -> list[CompletionItem]:
+def complete_sources(_context: Context, _parameter: Parameter, prefix: str) -> list[CompletionItem]:
     """Offer directories first, because bash discards the candidates that precede them."""
-    return [*_paths(begun, "dir"), *_beginning(_SOURCES, begun)]
+    return [*_complete_paths(prefix, "dir"), *_match_prefix(_SOURCES, prefix)]
 
 
-def platforms(_context: Context, _parameter: Parameter, begun: str) -> list[CompletionItem]:
+def complete_platforms(_context: Context, _parameter: Parameter, prefix: str) -> list[CompletionItem]:
     """Offer the keywords, then platforms in order of popularity."""
     from lockwarden.core.values.platforms import POPULARITY
 
-    return _beginning(("auto", "all", *POPULARITY), begun)
+    return _match_prefix(("auto", "all", *POPULARITY), prefix)
 
 
-def themes(_context: Context, _parameter: Parameter, begun: str) -> list[CompletionItem]:
-    return _beginning(("auto", "dark", "light", "ansi-dark", "ansi-light"), begun)
+def complete_themes(_context: Context, _parameter: Parameter, prefix: str) -> list[CompletionItem]:
+    return _match_prefix(("auto", "dark", "light", "ansi-dark", "ansi-light"), prefix)
 
 
-def files(_context: Context, _parameter: Parameter, begun: str) -> list[CompletionItem]:
-    return _paths(begun, "file")
+def complete_files(_context: Context, _parameter: Parameter, prefix: str) -> list[CompletionItem]:
+    return _complete_paths(prefix, "file")
 
 
-def report_forms(forms: Iterable[str]) -> Offer:
+def build_report_completer(formats: Iterable[str]) -> Completer:
     """Complete the `FORMAT:` part of `--report`."""
-    candidates = tuple(f"{name}:" for name in forms)
-    return lambda _context, _parameter, prefix: _beginning(candidates, prefix)
+    candidates = tuple(f"{name}:" for name in formats)
+    return lambda _context, _parameter, prefix: _match_prefix(candidates, prefix)
 
 
-def _paths(begun: str, kind: str) -> list[CompletionItem]:
+def _complete_paths(prefix: str, kind: str) -> list[CompletionItem]:
     from click.shell_completion import CompletionItem
 
-    return [CompletionItem(begun, type=kind)]
+    return [CompletionItem(prefix, type=kind)]
 
 
-def _beginning(words: Iterable[str], begun: str) -> list[CompletionItem]:
+def _match_prefix(candidates: Iterable[str], prefix: str) -> list[CompletionItem]:
     from click.shell_completion import CompletionItem
 
-    return [CompletionItem(candidate) for candidate in words if candidate.startswith(begun)]
+    return [CompletionItem(candidate) for candidate in candidates if candidate.startswith(prefix)]

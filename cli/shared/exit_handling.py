@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterator
 
 import click
 
-from lockwarden.cli.shared.output import complain, make_tolerant
-from lockwarden.cli.shared.signals import leave_on_signals
-from lockwarden.core.review.exit_codes import BY_SIGNAL, ExitCode
+from lockwarden.cli.shared.output import configure_stream_errors, print_diagnostic
+from lockwarden.cli.shared.signals import exit_on_signals
+from lockwarden.core.review.exit_codes import SIGNAL_EXIT_BASE, ExitCode
 from lockwarden.core.values.errors import CliConfigError, LockwardenError, OwnFileError
 
 
@@ -18,59 +18,60 @@ def run_command(run: Callable[[], int | None]) -> int:
 
     Signals unwind the stack like errors, so temporary files and child processes are cleaned up.
     """
-    make_tolerant()
-    leave_on_signals()
+    configure_stream_errors()
+    exit_on_signals()
     try:
         return run() or 0
     except click.Abort:
-        return BY_SIGNAL + signal.SIGINT
+        return SIGNAL_EXIT_BASE + signal.SIGINT
     except click.exceptions.Exit as exit_request:
         return exit_request.exit_code
     except click.exceptions.NoArgsIsHelpError as error:
         error.show()
         return int(ExitCode.UNUSABLE_INPUT)
     except click.ClickException as error:
-        complain(error.format_message().rstrip("."), hint=_usage_hint(error))
+        print_diagnostic(error.format_message().rstrip("."), hint=_build_usage_hint(error))
         return int(ExitCode.UNUSABLE_INPUT)
     except Exception as error:  # Includes bugs: never show a traceback.
-        return _failed(error)
+        return _report_error(error)
 
 
-def _failed(error: Exception) -> int:
-    expected = next((leaf for leaf in _leaves(error) if isinstance(leaf, LockwardenError)), None)
-    first = next(_leaves(error))
+def _report_error(error: Exception) -> int:
+    expected = next((leaf for leaf in _flatten_errors(error) if isinstance(leaf, LockwardenError)), None)
+    first = next(_flatten_errors(error))
     if isinstance(expected, OwnFileError):
         for diagnostic in expected.diagnostics:
             location = f"{expected.path}:{diagnostic.line}" if diagnostic.line else expected.path
-            complain(diagnostic.message, hint=diagnostic.hint, prefix=f"{location}: error: ")
+            print_diagnostic(diagnostic.message, hint=diagnostic.hint, prefix=f"{location}: error: ")
     elif isinstance(expected, CliConfigError):
         for config_diagnostic in expected.diagnostics:
-            complain(
+            print_diagnostic(
                 config_diagnostic.message,
                 hint=config_diagnostic.hint,
                 prefix=f"{config_diagnostic.origin}: {config_diagnostic.severity}: ",
             )
     elif expected is not None:
-        complain(expected.message, hint=expected.hint)
+        print_diagnostic(expected.message, hint=expected.hint)
     elif isinstance(error, OSError):
         name = f" ({error.filename})" if error.filename else ""
-        complain(f"operating system error{name}: {error.strerror or error}")
+        print_diagnostic(f"operating system error{name}: {error.strerror or error}")
     else:
-        complain(
-            f"internal error: {_place(first)}{type(first).__name__}: {first}", hint="this is a bug; please report it"
+        print_diagnostic(
+            f"internal error: {_locate_error(first)}{type(first).__name__}: {first}",
+            hint="this is a bug; please report it",
         )
     return int(ExitCode.UNUSABLE_INPUT)
 
 
-def _leaves(error: BaseException) -> Iterator[BaseException]:
+def _flatten_errors(error: BaseException) -> Iterator[BaseException]:
     if isinstance(error, BaseExceptionGroup):
         for exception in error.exceptions:
-            yield from _leaves(exception)
+            yield from _flatten_errors(exception)
     else:
         yield error
 
 
-def _place(error: BaseException) -> str:
+def _locate_error(error: BaseException) -> str:
     """Return the innermost traceback frame as `file:line: `."""
     trace = error.__traceback__
     while trace is not None and trace.tb_next is not None:
@@ -78,7 +79,7 @@ def _place(error: BaseException) -> str:
     return f"{trace.tb_frame.f_code.co_filename}:{trace.tb_lineno}: " if trace is not None else ""
 
 
-def _usage_hint(error: click.ClickException) -> str:
+def _build_usage_hint(error: click.ClickException) -> str:
     context = error.ctx if isinstance(error, click.UsageError) else None
     command = " ".join(context.command_path.split()) if context is not None else "lockwarden"
     return f"run `{command} --help` for usage"

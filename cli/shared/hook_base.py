@@ -4,20 +4,22 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from lockwarden.cli.shared.output import complain
-from lockwarden.core.cli_config.base_guards import guarded
+from lockwarden.cli.shared.output import print_diagnostic
+from lockwarden.core.cli_config.base_guards import sanitize_environment
 from lockwarden.core.git.repository import find_repository
 from lockwarden.core.git.revisions import is_head_unborn
-from lockwarden.core.git.untrusted_paths import Reach
-from lockwarden.core.system.environment import environment
+from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.system.environment import get_environ
 
 
 def select_hook_base(paths: tuple[str, ...]) -> str | None:
     """Return `HEAD`, or None for the first commit of a repository or an orphan branch. Raises GitError."""
     directory = Path.cwd()
-    environ = guarded(environment(), str(directory), Reach.of((".", *paths), recursive=False))
+    environ = sanitize_environment(
+        get_environ(), str(directory), UntrustedPaths.from_paths((".", *paths), recursive=False)
+    )
     repository = find_repository(directory, environ)
     if repository is None or not is_head_unborn(repository.git):
         return "HEAD"
-    complain("this branch has no commits yet. Checking without a base revision", prefix="lockwarden: note: ")
+    print_diagnostic("this branch has no commits yet. Checking without a base revision", prefix="lockwarden: note: ")
     return None

@@ -7,10 +7,16 @@ from typing import Any, Final, TypeVar
 
 import click
 
-from lockwarden.cli.shared.completion_values import files, platforms, report_forms, sources, themes
-from lockwarden.cli.shared.output import COLOUR_SAID
+from lockwarden.cli.shared.completion_values import (
+    build_report_completer,
+    complete_files,
+    complete_platforms,
+    complete_sources,
+    complete_themes,
+)
+from lockwarden.cli.shared.output import COLOR_META_KEY
 
-THEME_SAID: Final = "lockwarden.theme"
+THEME_META_KEY: Final = "lockwarden.theme"
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 FORMATS: Final = ("text", "json")
 REPORTS: Final = (*FORMATS, "markdown", "sarif", "junit")
@@ -34,7 +40,7 @@ _SOURCES: Final = (
         "--source",
         multiple=True,
         metavar="SOURCE",
-        shell_complete=sources,
+        shell_complete=complete_sources,
         help="Source to query: `direct` (the origin registry), a network mirror URL, an "
         "oci://REGISTRY/{namespace}/{type} template or a directory. Repeatable. Default: from your CLI "
         "configuration.",
@@ -50,7 +56,7 @@ _PACKAGES: Final = (
         "--platform",
         multiple=True,
         metavar="OS_ARCH",
-        shell_complete=platforms,
+        shell_complete=complete_platforms,
         help="Platform to check, such as linux_amd64, or `all`. Repeatable. Default: `auto` (this machine and "
         "the locked platforms).",
     ),
@@ -58,7 +64,7 @@ _PACKAGES: Final = (
         "--attestations",
         multiple=True,
         metavar="FILE",
-        shell_complete=files,
+        shell_complete=complete_files,
         help="Sigstore bundle for a package or checksum file. Trusted only if a policy rule matches it. Repeatable.",
     ),
     click.option("--jobs", type=int, metavar="N", help="Number of parallel package downloads. Default: 8."),
@@ -117,7 +123,7 @@ CLUSTER: Final = (
 
 
 def cluster_options(command: _Command) -> _Command:
-    return _with(command, CLUSTER)
+    return _add_options(command, CLUSTER)
 
 
 _EVIDENCE: Final = (
@@ -144,7 +150,7 @@ _EVIDENCE: Final = (
 
 
 def evidence_options(command: _Command) -> _Command:
-    return _with(command, _EVIDENCE)
+    return _add_options(command, _EVIDENCE)
 
 
 def policy_option(command: _Command) -> _Command:
@@ -152,24 +158,24 @@ def policy_option(command: _Command) -> _Command:
 
 
 def change_options(command: _Command) -> _Command:
-    return _with(command, (_BASE, _POLICY))
+    return _add_options(command, (_BASE, _POLICY))
 
 
 def source_options(command: _Command) -> _Command:
-    return _with(command, _SOURCES)
+    return _add_options(command, _SOURCES)
 
 
 def host_options(command: _Command) -> _Command:
-    return _with(command, (_INSECURE, _TOKEN_HOST))
+    return _add_options(command, (_INSECURE, _TOKEN_HOST))
 
 
 def audit_options(command: _Command) -> _Command:
-    return _with(_with(_with(command, (_CLIENT,)), _PACKAGES), _SOURCES)
+    return _add_options(_add_options(_add_options(command, (_CLIENT,)), _PACKAGES), _SOURCES)
 
 
 def registry_options(command: _Command) -> _Command:
     """Add the package and cache options, without `--source`."""
-    return _with(_with(command, _PACKAGES), _SOURCES[1:])
+    return _add_options(_add_options(command, _PACKAGES), _SOURCES[1:])
 
 
 def compared_format_option(command: _Command) -> _Command:
@@ -184,7 +190,7 @@ def compared_format_option(command: _Command) -> _Command:
     return option(command)
 
 
-def _with(command: _Command, options: Sequence[Callable[[_Command], _Command]]) -> _Command:
+def _add_options(command: _Command, options: Sequence[Callable[[_Command], _Command]]) -> _Command:
     for option in reversed(options):
         command = option(command)
     return command
@@ -203,20 +209,20 @@ def format_option(command: _Command) -> _Command:
 
 
 def report_options(command: _Command) -> _Command:
-    return _with(command, _reports(REPORTS, "sarif:lockwarden.sarif"))
+    return _add_options(command, _build_report_options(REPORTS, "sarif:lockwarden.sarif"))
 
 
 def organisation_report_options(command: _Command) -> _Command:
-    return _with(command, _reports(ORGANISATION_REPORTS, "html:report.html"))
+    return _add_options(command, _build_report_options(ORGANISATION_REPORTS, "html:report.html"))
 
 
-def _reports(forms: Sequence[str], example: str) -> tuple[Callable[[_Command], _Command], ...]:
+def _build_report_options(formats: Sequence[str], example: str) -> tuple[Callable[[_Command], _Command], ...]:
     return (
         click.option(
             "--format",
             "form",
-            type=click.Choice(forms),
-            default=forms[0],
+            type=click.Choice(formats),
+            default=formats[0],
             show_default=True,
             help="Output format.",
         ),
@@ -225,7 +231,7 @@ def _reports(forms: Sequence[str], example: str) -> tuple[Callable[[_Command], _
             "reports",
             multiple=True,
             metavar="FORMAT:FILE",
-            shell_complete=report_forms(forms),
+            shell_complete=build_report_completer(formats),
             help=f"Also write a report to a file, such as {example}. Repeatable.",
         ),
     )
@@ -241,12 +247,12 @@ def recursive_option(command: _Command) -> _Command:
     return option(command)
 
 
-def color_option(commands: Iterable[click.Command]) -> None:
+def add_color_option(commands: Iterable[click.Command]) -> None:
     """Add `--color`. Its value is stored in the Click context, where the output functions read it."""
 
     def store(context: click.Context, _: click.Parameter, value: str | None) -> None:
         if value is not None:
-            context.meta[COLOUR_SAID] = value
+            context.meta[COLOR_META_KEY] = value
 
     option = click.Option(
         ["--color"],
@@ -260,16 +266,16 @@ def color_option(commands: Iterable[click.Command]) -> None:
         command.params.append(option)
 
 
-def theme_option(commands: Iterable[click.Command]) -> None:
+def add_theme_option(commands: Iterable[click.Command]) -> None:
 
     def store(context: click.Context, _: click.Parameter, value: str | None) -> None:
         if value is not None:
-            context.meta[THEME_SAID] = value
+            context.meta[THEME_META_KEY] = value
 
     option = click.Option(
         ["--theme"],
         metavar="NAME",
-        shell_complete=themes,
+        shell_complete=complete_themes,
         callback=store,
         expose_value=False,
         help="TUI theme, such as dark, light, ansi-dark or ansi-light. Default: $LOCKWARDEN_THEME, your "

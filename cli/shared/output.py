@@ -10,27 +10,27 @@ from typing import TYPE_CHECKING, TextIO
 
 import click
 
-from lockwarden.core.values.printable import printed
+from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.user_settings import UserSettings
-    from lockwarden.core.reports.model.result import LeftOut, RunResult
+    from lockwarden.core.reports.model.result import RunResult, SkippedPaths
     from lockwarden.core.reports.text.styling import Page
-    from lockwarden.core.values.terminals import Outlet, Signs, When
-    from lockwarden.core.workspace.lock_files import Loaded
+    from lockwarden.core.values.terminals import ColourMode, GlyphSet, OutputTarget
+    from lockwarden.core.workspace.lock_files import LoadedLockFile
 
-COLOUR_SAID = "lockwarden.colour"
-_SIGNS_SAID = "lockwarden.signs"
+COLOR_META_KEY = "lockwarden.colour"
+_GLYPHS_META_KEY = "lockwarden.signs"
 
 
-def make_tolerant() -> None:
+def configure_stream_errors() -> None:
     """Escape characters that the output encoding lacks instead of raising an error."""
     for stream in (sys.stdout, sys.stderr):
         if hasattr(stream, "reconfigure"):
             stream.reconfigure(errors="backslashreplace")
 
 
-def out(text: str) -> None:
+def write_stdout(text: str) -> None:
     """Write text unchanged. A broken pipe is ignored, so the exit code still reflects the result.
 
     Raises OSError for other failures, such as a full disk.
@@ -38,31 +38,31 @@ def out(text: str) -> None:
     _write(sys.stdout, text)
 
 
-def show(text: str, _result: RunResult | None = None) -> None:
+def print_styled(text: str, _result: RunResult | None = None) -> None:
     """Write text to stdout with the colours, wrapping and glyphs that it supports.
 
     Raises OSError like `write_stdout`.
     """
-    from lockwarden.core.reports.text.styling import on_page
+    from lockwarden.core.reports.text.styling import style_for_terminal
 
-    out(on_page(text, page()))
+    write_stdout(style_for_terminal(text, get_stdout_style()))
 
 
-def page() -> Page:
+def get_stdout_style() -> Page:
     from lockwarden.core.reports.text.styling import LineWidth, Page
-    from lockwarden.core.system.environment import environment
-    from lockwarden.core.values.terminals import signs_for, wants_colours
+    from lockwarden.core.system.environment import get_environ
+    from lockwarden.core.values.terminals import select_glyph_set, wants_colours
 
-    stream_info = outlet_of(sys.stdout)
-    environ = environment()
+    stream_info = inspect_stream(sys.stdout)
+    environ = get_environ()
     return Page(
-        colours=wants_colours(_said(), environ, stream_info),
-        signs=signs_for(_signs_said(), environ, stream_info),
-        lines=None if stream_info.columns is None else LineWidth(stream_info.columns, cells),
+        colours=wants_colours(_get_color_choice(), environ, stream_info),
+        signs=select_glyph_set(_get_glyph_choice(), environ, stream_info),
+        lines=None if stream_info.columns is None else LineWidth(stream_info.columns, measure_width),
     )
 
 
-def cells(text: str) -> int:
+def measure_width(text: str) -> int:
     """Return the width in terminal cells, measured as in the TUI."""
     if text.isascii():
         return len(text)
@@ -71,46 +71,48 @@ def cells(text: str) -> int:
     return cell_len(text)
 
 
-def outlet_of(stream: TextIO | None) -> Outlet:
+def inspect_stream(stream: TextIO | None) -> OutputTarget:
     import shutil
 
-    from lockwarden.core.values.terminals import Outlet
+    from lockwarden.core.values.terminals import OutputTarget
 
     if stream is None:
-        return Outlet()
+        return OutputTarget()
     try:
         terminal, mode = stream.isatty(), os.fstat(stream.fileno()).st_mode
     except (OSError, ValueError):  # Closed, or has no file descriptor.
         terminal, mode = False, 0
     columns = shutil.get_terminal_size().columns if terminal else None
-    return Outlet(terminal=terminal, file=stat.S_ISREG(mode), encoding=stream.encoding or "utf-8", columns=columns)
+    return OutputTarget(
+        terminal=terminal, file=stat.S_ISREG(mode), encoding=stream.encoding or "utf-8", columns=columns
+    )
 
 
-def let_output_know(settings: UserSettings) -> None:
+def apply_output_settings(settings: UserSettings) -> None:
     """Apply the user's colour and glyph settings to the current command."""
     context = click.get_current_context(silent=True)
     if context is not None and settings.color is not None:
-        context.meta.setdefault(COLOUR_SAID, settings.color)
+        context.meta.setdefault(COLOR_META_KEY, settings.color)
     if context is not None and settings.signs is not None:
-        context.meta[_SIGNS_SAID] = settings.signs
+        context.meta[_GLYPHS_META_KEY] = settings.signs
 
 
-def _said() -> When | None:
+def _get_color_choice() -> ColourMode | None:
     """Return the value of `--color`, or of the setting if the option is absent."""
-    from lockwarden.core.values.terminals import When
+    from lockwarden.core.values.terminals import ColourMode
 
-    value = _meta(COLOUR_SAID)
-    return None if value is None else When(value)
-
-
-def _signs_said() -> Signs | None:
-    from lockwarden.core.values.terminals import Signs
-
-    value = _meta(_SIGNS_SAID)
-    return None if value is None else Signs(value)
+    value = _get_meta(COLOR_META_KEY)
+    return None if value is None else ColourMode(value)
 
 
-def _meta(name: str) -> str | None:
+def _get_glyph_choice() -> GlyphSet | None:
+    from lockwarden.core.values.terminals import GlyphSet
+
+    value = _get_meta(_GLYPHS_META_KEY)
+    return None if value is None else GlyphSet(value)
+
+
+def _get_meta(name: str) -> str | None:
     context = click.get_current_context(silent=True)
     value = None if context is None else context.meta.get(name)
     return value if isinstance(value, str) else None
@@ -129,50 +131,50 @@ def _write(stream: TextIO | None, text: str) -> None:
             raise
 
 
-def complain(message: str, *, hint: str = "", prefix: str = "lockwarden: error: ") -> None:
+def print_diagnostic(message: str, *, hint: str = "", prefix: str = "lockwarden: error: ") -> None:
     """Write a message and an optional hint to stderr."""
-    from lockwarden.core.values.terminals import Signs, in_ascii
+    from lockwarden.core.values.terminals import GlyphSet, convert_to_ascii
 
     lines = [f"{prefix}{message}", *([f"  hint: {hint}"] if hint else [])]
-    text = "".join(f"{printed(line)}\n" for line in lines)
-    escaped_prefix = printed(prefix)
-    if coloured_stderr() and text.startswith(escaped_prefix):
+    text = "".join(f"{escape_log_line(line)}\n" for line in lines)
+    escaped_prefix = escape_log_line(prefix)
+    if is_stderr_colored() and text.startswith(escaped_prefix):
         from lockwarden.core.reports.text.styling import style_severity_prefix
 
         text = style_severity_prefix(escaped_prefix) + text.removeprefix(escaped_prefix)
-    _write(sys.stderr, in_ascii(text) if signs_of_stderr() is Signs.ASCII else text)
+    _write(sys.stderr, convert_to_ascii(text) if get_stderr_glyphs() is GlyphSet.ASCII else text)
 
 
-def coloured_stderr() -> bool:
-    from lockwarden.core.system.environment import environment
+def is_stderr_colored() -> bool:
+    from lockwarden.core.system.environment import get_environ
     from lockwarden.core.values.terminals import wants_colours
 
-    return wants_colours(_said(), environment(), outlet_of(sys.stderr))
+    return wants_colours(_get_color_choice(), get_environ(), inspect_stream(sys.stderr))
 
 
-def signs_of_stderr() -> Signs:
-    from lockwarden.core.system.environment import environment
-    from lockwarden.core.values.terminals import signs_for
+def get_stderr_glyphs() -> GlyphSet:
+    from lockwarden.core.system.environment import get_environ
+    from lockwarden.core.values.terminals import select_glyph_set
 
-    return signs_for(_signs_said(), environment(), outlet_of(sys.stderr))
+    return select_glyph_set(_get_glyph_choice(), get_environ(), inspect_stream(sys.stderr))
 
 
-def on_terminal() -> bool:
+def is_interactive() -> bool:
     """Return whether stdin and stdout are both terminals."""
     streams = (sys.stdin, sys.stdout)
     return all(stream is not None and stream.isatty() for stream in streams)
 
 
-def complain_of(loaded: Iterable[Loaded]) -> None:
+def print_load_errors(loaded: Iterable[LoadedLockFile]) -> None:
     """Print the problems of unreadable lock files to stderr."""
     for file in loaded:
         if file.lock_file is not None:
             continue
         for problem in file.problems:
             location = "lockwarden" if problem.line is None else f"{file.path}:{problem.line}"
-            complain(problem.message, hint=problem.hint, prefix=f"{location}: {problem.severity}: ")
+            print_diagnostic(problem.message, hint=problem.hint, prefix=f"{location}: {problem.severity}: ")
 
 
-def tell_left_out(left_out: Iterable[LeftOut]) -> None:
+def print_skipped_paths(left_out: Iterable[SkippedPaths]) -> None:
     for skipped in left_out:
-        complain(skipped.message, prefix="lockwarden: note: ")
+        print_diagnostic(skipped.message, prefix="lockwarden: note: ")

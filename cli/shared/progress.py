@@ -24,56 +24,56 @@ from lockwarden.core.evidence.events import (
     RequestSent,
     RetryScheduled,
 )
-from lockwarden.core.evidence.pulse import Pulse, Watch, is_due, pulse_in_words
-from lockwarden.core.values.printable import printed
+from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker, describe_progress, is_due
+from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
     from rich.progress import Progress, ProgressColumn, Task
 
-_LOOK = 1.0
+_POLL_SECONDS = 1.0
 
 
 @contextmanager
-def progress() -> Iterator[Report]:
+def show_progress() -> Iterator[Report]:
     """Yield a callback for audit events. On a terminal, the bar is erased when the block exits."""
     if sys.stderr is None:
         yield lambda _: None
     elif sys.stderr.isatty():
-        with _on_terminal() as report:
+        with _show_bar() as report:
             yield report
     else:
-        with _in_log() as report:
+        with _log_periodically() as report:
             yield report
 
 
-class Heard:
+class SharedProgress:
     """Thread-safe progress state, written by the audit and read by the display."""
 
     def __init__(self, clock: Callable[[], float] = monotonic) -> None:
         self._clock = clock
         self._lock = threading.Lock()
-        self._watch = Watch(begun=clock())
-        self._doing = ""
+        self._watch = ProgressTracker(begun=clock())
+        self._activity = ""
 
     def report(self, event: AuditEvent) -> None:
-        activity = _doing(event)
+        activity = _describe_activity(event)
         with self._lock:
-            self._watch.hear(event, self._clock())
-            self._doing = activity or self._doing
+            self._watch.record_event(event, self._clock())
+            self._activity = activity or self._activity
 
-    def moment(self) -> Pulse:
+    def take_snapshot(self) -> ProgressSnapshot:
         with self._lock:
-            return self._watch.moment(self._clock())
+            return self._watch.take_snapshot(self._clock())
 
-    def words(self) -> str:
+    def format_status(self) -> str:
         """Return one line with elapsed time, stalled hosts, retries, downloads and the current activity."""
-        snapshot = self.moment()
+        snapshot = self.take_snapshot()
         with self._lock:
-            activity = "" if snapshot.silent else self._doing
-        return printed(" · ".join(filter(None, [*pulse_in_words(snapshot), activity])))
+            activity = "" if snapshot.silent else self._activity
+        return escape_log_line(" · ".join(filter(None, [*describe_progress(snapshot), activity])))
 
 
-def _doing(event: AuditEvent) -> str:
+def _describe_activity(event: AuditEvent) -> str:
     match event:
         case LookupStarted():
             return f"{event.address.short} {event.version}: querying {event.source}"
@@ -90,55 +90,57 @@ def _doing(event: AuditEvent) -> str:
 
 
 @contextmanager
-def _on_terminal() -> Iterator[Report]:
+def _show_bar() -> Iterator[Report]:
     from rich.console import Console
     from rich.progress import BarColumn, Progress, SpinnerColumn
 
-    from lockwarden.cli.shared.output import coloured_stderr, signs_of_stderr
-    from lockwarden.core.values.terminals import Signs
+    from lockwarden.cli.shared.output import get_stderr_glyphs, is_stderr_colored
+    from lockwarden.core.values.terminals import GlyphSet
 
-    ascii_only = signs_of_stderr() is Signs.ASCII
+    ascii_only = get_stderr_glyphs() is GlyphSet.ASCII
 
     class GlyphAwareConsole(Console):
         @property
         def encoding(self) -> str:
             return "ascii" if ascii_only else super().encoding
 
-    state = Heard()
-    console = GlyphAwareConsole(stderr=True, highlight=False, no_color=not coloured_stderr())
+    state = SharedProgress()
+    console = GlyphAwareConsole(stderr=True, highlight=False, no_color=not is_stderr_colored())
     spinner = SpinnerColumn("line" if ascii_only else "dots")
-    with Progress(spinner, BarColumn(bar_width=20), _told(state, ascii_only), console=console, transient=True) as bar:
-        line = _Line(bar, state)
+    with Progress(
+        spinner, BarColumn(bar_width=20), _build_status_column(state, ascii_only), console=console, transient=True
+    ) as bar:
+        line = _ProgressBar(bar, state)
         yield line.report
 
 
-def _told(heard: Heard, ascii_only: bool) -> ProgressColumn:
+def _build_status_column(state: SharedProgress, ascii_only: bool) -> ProgressColumn:
     """Build a single-line column that reads the current status on each redraw."""
     from rich.progress import ProgressColumn
     from rich.table import Column
     from rich.text import Text
 
-    from lockwarden.core.values.terminals import in_ascii
+    from lockwarden.core.values.terminals import convert_to_ascii
 
     class StatusColumn(ProgressColumn):
         max_refresh = 0.2
 
         def render(self, task: Task) -> Text:
             count = f"{int(task.completed)}/{int(task.total)}" if task.total is not None else "reading"
-            text = f"{count} {heard.words() or 'providers'}"
-            return Text(in_ascii(text) if ascii_only else text, no_wrap=True, overflow="ellipsis")
+            text = f"{count} {state.format_status() or 'providers'}"
+            return Text(convert_to_ascii(text) if ascii_only else text, no_wrap=True, overflow="ellipsis")
 
     return StatusColumn(table_column=Column(no_wrap=True, overflow="ellipsis"))
 
 
-class _Line:
-    def __init__(self, bar: Progress, heard: Heard) -> None:
-        self._bar, self._heard = bar, heard
+class _ProgressBar:
+    def __init__(self, bar: Progress, state: SharedProgress) -> None:
+        self._bar, self._state = bar, state
         self._planned = 0
         self._task = bar.add_task("", total=None)
 
     def report(self, event: AuditEvent) -> None:
-        self._heard.report(event)
+        self._state.report(event)
         if isinstance(event, AuditPlanned):
             self._planned += len(event.releases)
             self._bar.update(self._task, total=self._planned)
@@ -147,18 +149,18 @@ class _Line:
 
 
 @contextmanager
-def _in_log() -> Iterator[Report]:
-    state, ended = Heard(), threading.Event()
+def _log_periodically() -> Iterator[Report]:
+    state, ended = SharedProgress(), threading.Event()
 
     def poll() -> None:
-        from lockwarden.cli.shared.output import complain
+        from lockwarden.cli.shared.output import print_diagnostic
 
         started, last_logged = monotonic(), None
-        while not ended.wait(_LOOK):
+        while not ended.wait(_POLL_SECONDS):
             now = monotonic()
             if is_due(started, last_logged, now):
                 last_logged = now
-                complain(log_line(state), prefix="lockwarden: ")
+                print_diagnostic(format_log_line(state), prefix="lockwarden: ")
 
     thread = threading.Thread(target=poll, name="lockwarden-progress", daemon=True)
     thread.start()
@@ -169,7 +171,7 @@ def _in_log() -> Iterator[Report]:
         thread.join()
 
 
-def log_line(heard: Heard) -> str:
-    snapshot = heard.moment()
+def format_log_line(state: SharedProgress) -> str:
+    snapshot = state.take_snapshot()
     done = f"{snapshot.done} of {snapshot.total} providers" if snapshot.total else ""
-    return "; ".join(filter(None, [done, *pulse_in_words(snapshot)]))
+    return "; ".join(filter(None, [done, *describe_progress(snapshot)]))

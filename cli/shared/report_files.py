@@ -7,9 +7,9 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from lockwarden.cli.shared.output import complain
+from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.reports.model.limits import MAX_JSON_SIZE
-from lockwarden.core.system.output_files import write_named_file
+from lockwarden.core.system.output_files import write_output_file
 from lockwarden.core.values.errors import InputError
 
 
@@ -21,33 +21,33 @@ class ReportFile(Struct, frozen=True):
 
     def write(self, report: str) -> None:
         """Write the report. Raises SaveError."""
-        write_named_file(self.path, report.encode("utf-8", "backslashreplace"), what=f"the {self.form} report")
+        write_output_file(self.path, report.encode("utf-8", "backslashreplace"), description=f"the {self.form} report")
 
 
-def report_file(text: str, forms: Collection[str]) -> ReportFile:
+def parse_report_option(text: str, formats: Collection[str]) -> ReportFile:
     """Parse `FORMAT:FILE`. Raises InputError."""
     form, colon, name = text.partition(":")
-    if not colon or not name or "\0" in name or form not in forms:
+    if not colon or not name or "\0" in name or form not in formats:
         raise InputError(
             f"--report: expected FORMAT:FILE, got “{text}”",
-            hint=f"the formats are {_listed(forms)}. For example, use `--report {_example(forms)}`",
+            hint=f"the formats are {_join_names(formats)}. For example, use `--report {_build_example(formats)}`",
         )
     return ReportFile(form, Path(name))
 
 
-def _example(forms: Collection[str]) -> str:
-    form = "sarif" if "sarif" in forms else "html"
+def _build_example(formats: Collection[str]) -> str:
+    form = "sarif" if "sarif" in formats else "html"
     return f"{form}:report.{form}"
 
 
-def _listed(words: Iterable[str]) -> str:
-    *others, last = words
+def _join_names(names: Iterable[str]) -> str:
+    *others, last = names
     return f"{', '.join(others)} and {last}"
 
 
 def warn_truncated(omitted: int) -> None:
     """Warn on stderr that a JSON report is incomplete."""
-    complain(
+    print_diagnostic(
         f"the JSON report is incomplete: {omitted} items were omitted to fit the "
         f"{MAX_JSON_SIZE // 1_000_000} MB limit. The exit code still covers them",
         hint="check fewer paths per run to get complete reports",

@@ -12,40 +12,40 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Any, Final, TypeVar
 
-from lockwarden.core.review.exit_codes import BY_SIGNAL
+from lockwarden.core.review.exit_codes import SIGNAL_EXIT_BASE
 
 _Result = TypeVar("_Result")
 SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
-_OTHER_PROGRAM = threading.Event()
+_CHILD_IN_FOREGROUND = threading.Event()
 
 
 @contextmanager
-def another_program_has_the_keyboard() -> Iterator[None]:
+def ignore_keyboard_interrupts() -> Iterator[None]:
     """Ignore Ctrl+C while a child such as an editor runs. The terminal sends it to both processes."""
-    _OTHER_PROGRAM.set()
+    _CHILD_IN_FOREGROUND.set()
     try:
         yield
     finally:
-        _OTHER_PROGRAM.clear()
+        _CHILD_IN_FOREGROUND.clear()
 
 
-def leave_on_signals() -> None:
+def exit_on_signals() -> None:
     """Raise SystemExit on termination signals, except those that the parent process (such as nohup) ignores."""
-    for number in _heeded():
-        signal.signal(number, _leave)
+    for number in _get_active_signals():
+        signal.signal(number, _exit)
 
 
-def _heeded() -> tuple[signal.Signals, ...]:
+def _get_active_signals() -> tuple[signal.Signals, ...]:
     return tuple(number for number in SIGNALS if signal.getsignal(number) is not signal.SIG_IGN)
 
 
-def _leave(number: int, _frame: FrameType | None) -> None:
-    raise SystemExit(BY_SIGNAL + number)
+def _exit(number: int, _frame: FrameType | None) -> None:
+    raise SystemExit(SIGNAL_EXIT_BASE + number)
 
 
-def run_to_end(main: Coroutine[Any, Any, _Result]) -> _Result:
+def run_interruptible(main: Coroutine[Any, Any, _Result]) -> _Result:
     """Run a coroutine. On a signal, cancel it, wait for its cleanup and raise SystemExit."""
     import asyncio
 
@@ -56,32 +56,32 @@ def run_to_end(main: Coroutine[Any, Any, _Result]) -> _Result:
         loop = asyncio.get_running_loop()
 
         def cancel(number: int) -> None:
-            if number == signal.SIGINT and _OTHER_PROGRAM.is_set():
+            if number == signal.SIGINT and _CHILD_IN_FOREGROUND.is_set():
                 return
             # Cancel only once, so that a second signal cannot interrupt the cleanup.
             if not received and task is not None:
                 task.cancel()
             received.append(number)
 
-        for number in _heeded():
+        for number in _get_active_signals():
             loop.add_signal_handler(number, cancel, number)
         return await main
 
-    with _handlers_kept():
+    with _preserve_handlers():
         try:
             result = asyncio.run(run_with_handlers())
         except asyncio.CancelledError:
             if not received:
                 raise
     if received:
-        raise SystemExit(BY_SIGNAL + received[0])
+        raise SystemExit(SIGNAL_EXIT_BASE + received[0])
     return result
 
 
 @contextmanager
-def _handlers_kept() -> Iterator[None]:
+def _preserve_handlers() -> Iterator[None]:
     """Restore the signal handlers, which asyncio resets when it closes its loop."""
-    before = {number: signal.getsignal(number) for number in _heeded()}
+    before = {number: signal.getsignal(number) for number in _get_active_signals()}
     try:
         yield
     finally:

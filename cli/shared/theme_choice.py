@@ -7,45 +7,45 @@ from typing import Final
 
 import click
 
-from lockwarden.cli.shared.options import THEME_SAID
+from lockwarden.cli.shared.options import THEME_META_KEY
 from lockwarden.core.audit.user_settings import AUTO, UserSettings
-from lockwarden.core.system.environment import environment, state_folder
+from lockwarden.core.system.environment import get_environ, get_state_dir
 
 VARIABLE: Final = "LOCKWARDEN_THEME"
 SETTING: Final = "theme"
-_KEPT: Final = "theme"
-_LONGEST: Final = 64
+_STATE_FILE: Final = "theme"
+_MAX_NAME_BYTES: Final = 64
 
 
-def theme_said(settings: UserSettings) -> tuple[str, str]:
+def select_theme(settings: UserSettings) -> tuple[str, str]:
     """Return where the theme was set and its name. Both are empty if it should be auto-detected.
 
     Precedence: command line, environment, settings, last choice.
     """
     context = click.get_current_context(silent=True)
-    option = None if context is None else context.meta.get(THEME_SAID)
-    candidates = (("--theme", option or ""), (VARIABLE, environment().get(VARIABLE, "")), (SETTING, settings.theme))
+    option = None if context is None else context.meta.get(THEME_META_KEY)
+    candidates = (("--theme", option or ""), (VARIABLE, get_environ().get(VARIABLE, "")), (SETTING, settings.theme))
     origin, name = next((candidate for candidate in candidates if candidate[1]), ("", ""))
     if origin:
         return origin, "" if name == AUTO else name
-    return "", _kept()
+    return "", _read_saved_theme()
 
 
-def keep_theme(name: str, settings: UserSettings) -> str:
+def remember_theme(name: str, settings: UserSettings) -> str:
     """Save the theme for future sessions and return a status message."""
-    origin, _ = theme_said(settings)
+    origin, _ = select_theme(settings)
     if origin:
         return f"for this session only (the theme is set by {settings.path if origin == SETTING else origin})"
     try:
-        directory = state_folder()
+        directory = get_state_dir()
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)
-        (directory / _KEPT).write_text(f"{name}\n", encoding="utf-8")
+        (directory / _STATE_FILE).write_text(f"{name}\n", encoding="utf-8")
     except OSError as error:
         return f"for this session only (could not save it: {error.strerror})"
     return "saved for future sessions"
 
 
-def _kept() -> str:
-    with contextlib.suppress(OSError), (state_folder() / _KEPT).open("rb") as file:
-        return file.read(_LONGEST).decode("utf-8", "replace").strip()
+def _read_saved_theme() -> str:
+    with contextlib.suppress(OSError), (get_state_dir() / _STATE_FILE).open("rb") as file:
+        return file.read(_MAX_NAME_BYTES).decode("utf-8", "replace").strip()
     return ""

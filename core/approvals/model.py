@@ -16,9 +16,9 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import SignatureScheme
 from lockwarden.core.values.versions import Version
 
-WITHOUT_END: Final = timedelta(days=365)
+DEFAULT_VALIDITY: Final = timedelta(days=365)
 """Lifetime of an approval that has no `until` date."""
-_AHEAD: Final = timedelta(days=1)
+_MAX_CLOCK_SKEW: Final = timedelta(days=1)
 MAX_BYTES: Final = 4 * 1024 * 1024
 """Maximum file size. One record takes a few hundred bytes."""
 APPROVALS_FILE: Final = ".lockwarden/approvals.hcl"
@@ -42,7 +42,7 @@ class ApprovalSignature(Struct, frozen=True, kw_only=True):
     """Locations of the policy rules or allowed signers lines that trust the key."""
 
     @property
-    def who(self) -> str:
+    def signer_label(self) -> str:
         return f"{self.owner} ({self.signer})" if self.owner else self.signer
 
 
@@ -73,22 +73,22 @@ class Approval(Struct, frozen=True, kw_only=True):
     def __str__(self) -> str:
         return f"{self.path} line {self.line}"
 
-    def holds(self, today: date) -> bool:
-        return today <= self.ends and not self.is_to_come(today)
+    def is_valid_on(self, today: date) -> bool:
+        return today <= self.expires_on and not self.is_future_dated(today)
 
-    def is_to_come(self, today: date) -> bool:
+    def is_future_dated(self, today: date) -> bool:
         """Return whether the record is dated in the future, which would extend its lifetime arbitrarily."""
-        return self.at.date() - today > _AHEAD
+        return self.at.date() - today > _MAX_CLOCK_SKEW
 
-    def is_of(self, platforms: frozenset[Platform]) -> bool:
+    def matches_platforms(self, platforms: frozenset[Platform]) -> bool:
         """Return whether the record can apply to a hash of `platforms`. An empty set means unknown."""
         return self.platform is None or not platforms or self.platform in platforms
 
     @property
-    def ends(self) -> date:
+    def expires_on(self) -> date:
         """The last valid day. Defaults to one year, because approvals are rarely revisited."""
         created_on = self.at.date()
-        return self.until or (created_on + WITHOUT_END if created_on.year < date.max.year else date.max)
+        return self.until or (created_on + DEFAULT_VALIDITY if created_on.year < date.max.year else date.max)
 
 
 class Approvals(Struct, frozen=True, kw_only=True, dict=True):
@@ -102,7 +102,7 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
     signer: str = ""
     """The principal to look up in the allowed signers file. May be empty."""
 
-    def of(
+    def find_valid(
         self,
         address: ProviderAddress,
         version: Version,
@@ -115,10 +115,12 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
 
         `platforms` are the platforms that the hash is known to belong to.
         """
-        matches = [approval for approval in self._about(address, version, hash_, platforms) if approval.holds(today)]
+        matches = [
+            approval for approval in self._find_all(address, version, hash_, platforms) if approval.is_valid_on(today)
+        ]
         return min(matches, key=lambda approval: approval.signature is None, default=None)
 
-    def expired(
+    def find_expired(
         self,
         address: ProviderAddress,
         version: Version,
@@ -128,14 +130,16 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
         platforms: frozenset[Platform] = frozenset(),
     ) -> Approval | None:
         """Return the last expired or future-dated approval of the hash, unless a valid one exists."""
-        matches = self._about(address, version, hash_, platforms)
-        return None if any(approval.holds(today) for approval in matches) else next(reversed(matches), None)
+        matches = self._find_all(address, version, hash_, platforms)
+        return None if any(approval.is_valid_on(today) for approval in matches) else next(reversed(matches), None)
 
-    def _about(
+    def _find_all(
         self, address: ProviderAddress, version: Version, hash_: Hash, platforms: frozenset[Platform]
     ) -> tuple[Approval, ...]:
         return tuple(
-            approval for approval in self._by_hash.get((address, version, hash_), ()) if approval.is_of(platforms)
+            approval
+            for approval in self._by_hash.get((address, version, hash_), ())
+            if approval.matches_platforms(platforms)
         )
 
     @cached_property

@@ -29,8 +29,8 @@ from datetime import UTC, date, datetime
 from typing import Final, TypeVar
 
 from lockwarden.core.approvals.model import MAX_BYTES, Approval, Approvals
-from lockwarden.core.hcl.blocks import BlockKind, BlockReader, PlacedText, read_blocks
-from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, shown_name
+from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, LocatedString, read_blocks
+from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, InputError
 from lockwarden.core.values.fingerprints import read_fingerprint
@@ -40,14 +40,14 @@ from lockwarden.core.values.versions import Version
 
 APPROVAL: Final = "approval"
 DOCUMENT: Final = "document"
-LONGEST_SIGNER: Final = 256
+MAX_SIGNER_LENGTH: Final = 256
 
-_KINDS: Final[Mapping[str, BlockKind]] = {
-    APPROVAL: BlockKind(
+_KINDS: Final[Mapping[str, BlockSchema]] = {
+    APPROVAL: BlockSchema(
         label="the provider address",
         settings=("version", "hashes", "verdict", "signed_by", "by", "at", "reason", "until", "platform"),
     ),
-    DOCUMENT: BlockKind(label="", settings=("serial", "signer")),
+    DOCUMENT: BlockSchema(label="", settings=("serial", "signer")),
 }
 _TIME: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(?:Z|[+-][0-9]{2}:[0-9]{2})")
 _DAY: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
@@ -67,52 +67,52 @@ def read_approvals(data: bytes, *, path: str) -> Approvals:
     try:
         for block in read_blocks(data, _KINDS, diagnostics, limit=MAX_BYTES):
             if block.name == DOCUMENT:
-                serial, signer = _document(block, documents)
+                serial, signer = _parse_document_block(block, documents)
                 documents.append(block)
                 continue
-            record = _Reader(block, path).record()
+            record = _ApprovalParser(block, path).parse()
             records += [] if record is None else [record]
     except TooManyDiagnostics:
         pass
     if diagnostics.diagnostics:
-        raise ApprovalsError(path=path, diagnostics=diagnostics.in_order)
+        raise ApprovalsError(path=path, diagnostics=diagnostics.sorted_diagnostics)
     return Approvals(path=path, data=data, records=tuple(records), serial=serial, signer=signer)
 
 
-def _document(block: BlockReader, before: list[BlockReader]) -> tuple[int, str]:
-    if before:
+def _parse_document_block(block: BlockReader, earlier_blocks: list[BlockReader]) -> tuple[int, str]:
+    if earlier_blocks:
         block.diagnostics.add(
             block.line,
-            f"duplicate `document` block (first defined on line {before[0].line})",
+            f"duplicate `document` block (first defined on line {earlier_blocks[0].line})",
             hint="remove one of the blocks",
         )
-    serial, signer = block.whole("serial", required=True), block.text("signer")
-    if signer is not None and (len(signer.value) > LONGEST_SIGNER or not signer.value.isprintable()):
-        block.diagnostics.add(signer.line, f"`signer` must be at most {LONGEST_SIGNER} printable characters")
+    serial, signer = block.read_integer("serial", required=True), block.read_string("signer")
+    if signer is not None and (len(signer.value) > MAX_SIGNER_LENGTH or not signer.value.isprintable()):
+        block.diagnostics.add(signer.line, f"`signer` must be at most {MAX_SIGNER_LENGTH} printable characters")
     return serial or 0, signer.value if signer else ""
 
 
-class _Reader:
+class _ApprovalParser:
     def __init__(self, block: BlockReader, path: str) -> None:
         self._block = block
         self._path = path
 
-    def record(self) -> Approval | None:
+    def parse(self) -> Approval | None:
         """Return the approval, or None if the block is invalid."""
         block = self._block
-        address = self._one(PlacedText(block.label, block.line), _address)
-        version = self._one(block.text("version", required=True), Version.parse)
-        hashes = self._each(block.texts("hashes", required=True), _hash)
-        verdict = block.text("verdict", required=True)
-        signers = self._each(block.texts("signed_by"), read_fingerprint)
-        by = block.text("by", required=True)
-        at = self._one(block.text("at", required=True), _time)
-        reason = block.text("reason", required=True)
-        until = self._one(block.text("until"), _day)
-        platform = self._one(block.text("platform"), read_platform)
+        address = self._parse_value(LocatedString(block.label, block.line), _parse_address)
+        version = self._parse_value(block.read_string("version", required=True), Version.parse)
+        hashes = self._parse_values(block.read_strings("hashes", required=True), _parse_hash)
+        verdict = block.read_string("verdict", required=True)
+        signers = self._parse_values(block.read_strings("signed_by"), read_fingerprint)
+        by = block.read_string("by", required=True)
+        at = self._parse_value(block.read_string("at", required=True), _parse_timestamp)
+        reason = block.read_string("reason", required=True)
+        until = self._parse_value(block.read_string("until"), _parse_date)
+        platform = self._parse_value(block.read_string("platform"), read_platform)
         if at is not None and until is not None and until < at.date():
             block.diagnostics.add(
-                block.line_of("until"),
+                block.get_line("until"),
                 f"the approval expires on {until}, before it was created",
                 hint="correct `until` or remove the approval",
             )
@@ -133,11 +133,11 @@ class _Reader:
             platform=platform,
         )
 
-    def _one(self, text: PlacedText | None, read: Callable[[str], _T]) -> _T | None:
-        values = self._each(() if text is None else (text,), read)
+    def _parse_value(self, text: LocatedString | None, read: Callable[[str], _T]) -> _T | None:
+        values = self._parse_values(() if text is None else (text,), read)
         return values[0] if values else None
 
-    def _each(self, texts: Iterable[PlacedText] | None, read: Callable[[str], _T]) -> tuple[_T, ...]:
+    def _parse_values(self, texts: Iterable[LocatedString] | None, read: Callable[[str], _T]) -> tuple[_T, ...]:
         values: list[_T] = []
         for text in texts or ():
             try:
@@ -147,40 +147,40 @@ class _Reader:
         return tuple(values)
 
 
-def _address(text: str) -> ProviderAddress:
+def _parse_address(text: str) -> ProviderAddress:
     address = ProviderAddress.parse(text)
     if text.count("/") < 2:
         raise InputError(
-            f"{shown_name(text)} has no registry hostname", hint=f"use the full provider address, for example {address}"
+            f"{quote_name(text)} has no registry hostname", hint=f"use the full provider address, for example {address}"
         )
     return address
 
 
-def _hash(text: str) -> Hash:
+def _parse_hash(text: str) -> Hash:
     hash_ = Hash.parse(text)
     if hash_.flaw:
         raise InputError(hash_.flaw, hint="copy the full hash from the lock file")
     return hash_
 
 
-def _time(text: str) -> datetime:
+def _parse_timestamp(text: str) -> datetime:
     try:
         if _TIME.fullmatch(text):
             return datetime.fromisoformat(text).astimezone(UTC)
     except (ValueError, OverflowError):
         pass
     raise InputError(
-        f"{shown_name(text)} is not a valid timestamp", hint="use RFC 3339 format, for example 2026-11-28T05:00:00Z"
+        f"{quote_name(text)} is not a valid timestamp", hint="use RFC 3339 format, for example 2026-11-28T05:00:00Z"
     )
 
 
-def _day(text: str) -> date:
+def _parse_date(text: str) -> date:
     try:
         if _DAY.fullmatch(text):
             return date.fromisoformat(text)
     except ValueError:
         pass
     raise InputError(
-        f"{shown_name(text)} is not a valid date",
+        f"{quote_name(text)} is not a valid date",
         hint="give the last valid day (UTC) as YYYY-MM-DD, for example 2027-01-31",
     )

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, Approval, Approvals
 from lockwarden.core.approvals.read import APPROVAL, read_approvals
-from lockwarden.core.hcl.writing import NamedValue, appended, block_text
+from lockwarden.core.hcl.writing import NamedValue, append_hcl_block, format_hcl_block
 from lockwarden.core.values.errors import ApprovalsError, OwnFileEditError
 
 HEADER: Final = """\
@@ -21,7 +21,7 @@ HEADER: Final = """\
 """
 
 
-def with_approval(approvals: Approvals, approval: Approval) -> bytes:
+def append_approval(approvals: Approvals, approval: Approval) -> bytes:
     """Return the file's content with `approval` appended, ignoring its `path` and `line`.
 
     The timestamp is truncated to seconds. Raises OwnFileEditError if the result does not parse as expected.
@@ -39,8 +39,8 @@ def with_approval(approvals: Approvals, approval: Approval) -> bytes:
         *([] if approval.until is None else [("until", approval.until.isoformat())]),
         *([] if approval.platform is None else [("platform", str(approval.platform))]),
     ]
-    block = block_text(APPROVAL, str(approval.address), settings)
-    data = appended(approvals.data, block if approvals.data else f"{HEADER}\n{block}")
+    block = format_hcl_block(APPROVAL, str(approval.address), settings)
+    data = append_hcl_block(approvals.data, block if approvals.data else f"{HEADER}\n{block}")
     try:
         before = read_approvals(approvals.data, path=path)
         after = read_approvals(data, path=path)

@@ -9,14 +9,14 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, Approval, Approvals
 from lockwarden.core.approvals.read import DOCUMENT, read_approvals
-from lockwarden.core.hcl.writing import NamedValue, block_text
+from lockwarden.core.hcl.writing import NamedValue, format_hcl_block
 from lockwarden.core.values.errors import ApprovalsError, OwnFileEditError
 
 _BLOCK: Final = re.compile(rb"^document[ \t]*\{[^{}#]*\}[ \t]*(?:\r?\n|\Z)", re.MULTILINE)
-_LEADING: Final = re.compile(rb"(?:[ \t]*(?:(?:#|//)[^\n]*)?\r?\n)*")
+_LEADING_COMMENTS: Final = re.compile(rb"(?:[ \t]*(?:(?:#|//)[^\n]*)?\r?\n)*")
 
 
-def with_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
+def set_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
     """Return the file's content with `serial` and `signer` set. An empty signer is omitted.
 
     Raises OwnFileEditError if the edit would change anything else.
@@ -24,15 +24,15 @@ def with_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
     path = approvals.path or APPROVALS_FILE
     settings: list[NamedValue] = [("serial", serial), *([("signer", signer)] if signer else [])]
     crlf = approvals.data.count(b"\r\n") * 2 > approvals.data.count(b"\n")
-    block = block_text(DOCUMENT, "", settings).encode().replace(b"\n", b"\r\n" if crlf else b"\n")
-    data = _placed(approvals, block, b"\r\n" if crlf else b"\n")
+    block = format_hcl_block(DOCUMENT, "", settings).encode().replace(b"\n", b"\r\n" if crlf else b"\n")
+    data = _write_document_block(approvals, block, b"\r\n" if crlf else b"\n")
     try:
         before, after = (read_approvals(content, path=path) for content in (approvals.data, data))
     except ApprovalsError as error:
         raise OwnFileEditError(
             f"cannot set the serial number in {path}: {error.diagnostics[0].message}", hint=error.diagnostics[0].hint
         ) from error
-    records_preserved = [*map(_anywhere, before.records)] == [*map(_anywhere, after.records)]
+    records_preserved = [*map(_clear_line_number, before.records)] == [*map(_clear_line_number, after.records)]
     if not records_preserved or (after.serial, after.signer) != (serial, signer):
         raise OwnFileEditError(
             f"cannot safely set the serial number in {path} to {serial}",
@@ -41,16 +41,16 @@ def with_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
     return data
 
 
-def _placed(approvals: Approvals, block: bytes, line_end: bytes) -> bytes:
+def _write_document_block(approvals: Approvals, block: bytes, line_end: bytes) -> bytes:
     """Replace the existing `document` block, or insert `block` before the first record."""
     data = approvals.data
     if approvals.serial:
         match = _BLOCK.search(data)
         return data if match is None else data[: match.start()] + block + data[match.end() :]
-    leading = _LEADING.match(data)
+    leading = _LEADING_COMMENTS.match(data)
     offset = 0 if leading is None else leading.end()
     return data[:offset] + block + line_end + data[offset:]
 
 
-def _anywhere(record: Approval) -> Approval:
+def _clear_line_number(record: Approval) -> Approval:
     return replace(record, line=0)

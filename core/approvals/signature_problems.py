@@ -14,11 +14,11 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState
 
-SIGN: Final[str] = Hint("`lockwarden approve-sign`", Action.SIGN_APPROVALS)
-_MOST_LINES: Final = 3
+SIGN_COMMAND: Final[str] = Hint("`lockwarden approve-sign`", Action.SIGN_APPROVALS)
+_MAX_LISTED_LINES: Final = 3
 
 
-def signature_problems(verdict: DocumentVerdict, approvals: Approvals, policy: Policy) -> Iterator[Problem]:
+def report_approval_signature(verdict: DocumentVerdict, approvals: Approvals, policy: Policy) -> Iterator[Problem]:
     """Yield the reason a signature was rejected, and any ignored allowed signers lines that may explain it."""
     path = approvals.path or APPROVALS_FILE
     if verdict.replayed:
@@ -26,7 +26,7 @@ def signature_problems(verdict: DocumentVerdict, approvals: Approvals, policy: P
             code=ProblemCode.APPROVALS_REPLAYED,
             severity=Severity.ERROR,
             message=f"the signature on {path} is not accepted: {verdict.replayed}",
-            hint="merge the base branch, review the approvals, then sign them again with " + SIGN,
+            hint="merge the base branch, review the approvals, then sign them again with " + SIGN_COMMAND,
         )
     elif verdict.age_unknown:
         yield Problem(
@@ -35,24 +35,24 @@ def signature_problems(verdict: DocumentVerdict, approvals: Approvals, policy: P
             message=f"the signature on {path} is not accepted: {verdict.age_unknown}",
             hint="run `git fetch --unshallow`. In CI, check out the full history",
         )
-    elif not verdict.counts:
-        yield _not_good(verdict, path)
-    if not verdict.counts:
-        yield from _void_lines(policy)
+    elif not verdict.is_accepted:
+        yield _report_rejection(verdict, path)
+    if not verdict.is_accepted:
+        yield from _report_ignored_lines(policy)
 
 
-def _not_good(verdict: DocumentVerdict, path: str) -> Problem:
-    signer_suffix = f" (signer: {verdict.who})" if verdict.who else ""
-    code, severity, summary, hint = _told(verdict)
+def _report_rejection(verdict: DocumentVerdict, path: str) -> Problem:
+    signer_suffix = f" (signer: {verdict.signer_label})" if verdict.signer_label else ""
+    code, severity, summary, hint = _describe_rejection(verdict)
     return Problem(
         code=code, severity=severity, message=f"{summary} {path}{signer_suffix}: {verdict.detail}", hint=hint
     )
 
 
-def _told(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
+def _describe_rejection(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
     match verdict.state:
         case EvidenceState.BAD:
-            hint = "have a trusted signer review the file and sign it again with " + SIGN
+            hint = "have a trusted signer review the file and sign it again with " + SIGN_COMMAND
             return ProblemCode.APPROVALS_SIGNATURE_BAD, Severity.ERROR, "bad signature on", hint
         case EvidenceState.UNSUPPORTED:
             code = ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED
@@ -74,16 +74,16 @@ def _told(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
             return code, Severity.WARNING, "a key that is not currently valid signed", "sign the file with a valid key"
         case _:
             code = ProblemCode.APPROVALS_SIGNATURE_UNUSABLE
-            return code, Severity.ERROR, "unusable signature on", "sign the file again with " + SIGN
+            return code, Severity.ERROR, "unusable signature on", "sign the file again with " + SIGN_COMMAND
 
 
-def _void_lines(policy: Policy) -> Iterator[Problem]:
-    for layer in policy.each:
-        ignored = layer.allowed_signers.void
+def _report_ignored_lines(policy: Policy) -> Iterator[Problem]:
+    for layer in policy.layers:
+        ignored = layer.allowed_signers.ignored
         if not ignored:
             continue
-        details = "; ".join(f"line {line.line}: {line.why}" for line in ignored[:_MOST_LINES])
-        more = f"; and {len(ignored) - _MOST_LINES} more" if len(ignored) > _MOST_LINES else ""
+        details = "; ".join(f"line {line.line}: {line.reason}" for line in ignored[:_MAX_LISTED_LINES])
+        more = f"; and {len(ignored) - _MAX_LISTED_LINES} more" if len(ignored) > _MAX_LISTED_LINES else ""
         yield Problem(
             code=ProblemCode.ALLOWED_SIGNERS_VOID,
             severity=Severity.NOTE,
@@ -92,24 +92,24 @@ def _void_lines(policy: Policy) -> Iterator[Problem]:
         )
 
 
-def signed_note(verdict: DocumentVerdict, approvals: Approvals, base: str) -> Problem:
+def report_signed_approvals(verdict: DocumentVerdict, approvals: Approvals, base: str) -> Problem:
     """Report that the change's own approvals apply because a trusted key signed them."""
     return Problem(
         code=ProblemCode.APPROVALS_SIGNED,
         severity=Severity.NOTE,
         message=f"the approvals in this change apply: {approvals.path} (serial {verdict.serial}) is signed by "
-        f"{verdict.who}, which the policy at {base} trusts",
+        f"{verdict.signer_label}, which the policy at {base} trusts",
         hint="review the approvals. Each applies only to the hashes it lists",
     )
 
 
-def unsigned_warning(approvals: Approvals, ignored: int, policy: Policy) -> Problem:
+def report_unsigned_approvals(approvals: Approvals, ignored: int, policy: Policy) -> Problem:
     """Report approvals that are ignored because the policy requires a signature."""
-    rule = next((layer.path for layer in policy.each if layer.approvals_signed), policy.path)
+    rule = next((layer.path for layer in policy.layers if layer.approvals_signed), policy.path)
     records = "1 approval" if ignored == 1 else f"{ignored} approvals"
     return Problem(
         code=ProblemCode.APPROVALS_NOT_SIGNED,
         severity=Severity.WARNING,
         message=f"ignored {records} in {approvals.path}: {rule} requires a signature from a trusted key",
-        hint="have a trusted signer sign the file with " + SIGN,
+        hint="have a trusted signer sign the file with " + SIGN_COMMAND,
     )

@@ -26,11 +26,11 @@ class DocumentVerdict(Struct, frozen=True, kw_only=True):
     """Why a replay cannot be ruled out. Treated like a replay."""
 
     @property
-    def counts(self) -> bool:
+    def is_accepted(self) -> bool:
         """Whether the signature is good, every applicable policy trusts the key, and a replay is ruled out."""
         return self.state is EvidenceState.GOOD and not self.replayed and not self.age_unknown
 
     @property
-    def who(self) -> str:
+    def signer_label(self) -> str:
         """The signer's display name, or an empty string if unknown."""
         return f"{self.owner} ({self.signer})" if self.owner else self.signer

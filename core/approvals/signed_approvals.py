@@ -24,35 +24,35 @@ from lockwarden.core.signing.ssh.minisign import (
     read_minisign_signature,
 )
 from lockwarden.core.signing.ssh.ssh_signature import BEGIN, NAMESPACE, SshSignature, read_ssh_signature
-from lockwarden.core.signing.ssh.verification import is_good_minisign, is_good_ssh, touched
+from lockwarden.core.signing.ssh.verification import has_user_presence, is_good_minisign, is_good_ssh
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 
 
-class _Trust(Struct, frozen=True, kw_only=True):
+class _SignerRule(Struct, frozen=True, kw_only=True):
     """One rule that lets a key sign approvals."""
 
-    place: str
+    location: str
     signer: str
     owner: str
     providers: tuple[ProviderPattern, ...] | None
     """None means all providers."""
 
-    def speaks_of(self, address: ProviderAddress) -> bool:
+    def applies_to(self, address: ProviderAddress) -> bool:
         return self.providers is None or any(provider.matches(address) for provider in self.providers)
 
 
-class _RefusedError(Exception):
+class _RejectedSignatureError(Exception):
     def __init__(self, state: EvidenceState, detail: str, *, signer: str = "") -> None:
         super().__init__(detail)
         self.state, self.detail, self.signer = state, detail, signer
 
 
-_Read = SshSignature | MinisignSignature
+_ParsedSignature = SshSignature | MinisignSignature
 
 
-def judge_signature(
+def verify_approvals_signature(
     approvals: Approvals, signature: bytes | None, policy: Policy, now: datetime
 ) -> tuple[Approvals, DocumentVerdict | None]:
     """Verify `signature` and attach it to the records it covers. The verdict is None without a signature.
@@ -61,38 +61,40 @@ def judge_signature(
     """
     if signature is None:
         return approvals, None
-    parsed: _Read | None = None
+    parsed: _ParsedSignature | None = None
     try:
-        parsed = _read(signature)
-        _look_into(parsed, approvals.data)
-        rules = tuple(_trusts(parsed, approvals, layer, now) for layer in policy.each)
+        parsed = _parse_signature(signature)
+        _verify_with_embedded_key(parsed, approvals.data)
+        rules = tuple(_match_rules(parsed, approvals, layer, now) for layer in policy.layers)
         if not approvals.serial:
             reason = "the file has no serial number, so it could be a replay of an older version"
-            raise _RefusedError(EvidenceState.SOMETHING_ELSE, reason)
+            raise _RejectedSignatureError(EvidenceState.SOMETHING_ELSE, reason)
     except MalformedError as error:
-        return approvals, _verdict(parsed, EvidenceState.MALFORMED, error.message, approvals)
+        return approvals, _build_verdict(parsed, EvidenceState.MALFORMED, error.message, approvals)
     except UnsupportedError as error:
-        return approvals, _verdict(parsed, EvidenceState.UNSUPPORTED, error.message, approvals)
-    except _RefusedError as rejection:
-        verdict = _verdict(parsed, rejection.state, rejection.detail, approvals)
+        return approvals, _build_verdict(parsed, EvidenceState.UNSUPPORTED, error.message, approvals)
+    except _RejectedSignatureError as rejection:
+        verdict = _build_verdict(parsed, rejection.state, rejection.detail, approvals)
         return approvals, replace(verdict, signer=rejection.signer) if rejection.signer else verdict
     owner = next((rule.owner for layer_rules in rules for rule in layer_rules if rule.owner), "")
-    verdict = replace(_verdict(parsed, EvidenceState.GOOD, "", approvals), signer=rules[0][0].signer, owner=owner)
-    records = tuple(_marked(record, verdict, rules) for record in approvals.records)
+    verdict = replace(_build_verdict(parsed, EvidenceState.GOOD, "", approvals), signer=rules[0][0].signer, owner=owner)
+    records = tuple(_attach_signature(record, verdict, rules) for record in approvals.records)
     return replace(approvals, records=records), verdict
 
 
-def _verdict(read: _Read | None, state: EvidenceState, detail: str, approvals: Approvals) -> DocumentVerdict:
-    if isinstance(read, SshSignature):
-        scheme, signer = SignatureScheme.SSHSIG, read.key.fingerprint
-    elif read is not None:
-        scheme, signer = SignatureScheme(read.scheme), f"key ID {MinisignKey(read.id, b'').number}"
+def _build_verdict(
+    parsed: _ParsedSignature | None, state: EvidenceState, detail: str, approvals: Approvals
+) -> DocumentVerdict:
+    if isinstance(parsed, SshSignature):
+        scheme, signer = SignatureScheme.SSHSIG, parsed.key.fingerprint
+    elif parsed is not None:
+        scheme, signer = SignatureScheme(parsed.scheme), f"key ID {MinisignKey(parsed.id, b'').display_id}"
     else:
         return DocumentVerdict(state=state, detail=detail, serial=approvals.serial)
     return DocumentVerdict(state=state, scheme=scheme, signer=signer, detail=detail, serial=approvals.serial)
 
 
-def _read(signature: bytes) -> _Read:
+def _parse_signature(signature: bytes) -> _ParsedSignature:
     try:
         text = signature.decode()
     except UnicodeDecodeError as error:
@@ -104,107 +106,130 @@ def _read(signature: bytes) -> _Read:
     raise MalformedError("not an SSH, minisign or signify signature")
 
 
-def _look_into(read: _Read, document: bytes) -> None:
+def _verify_with_embedded_key(parsed: _ParsedSignature, document: bytes) -> None:
     """Run the checks that need no policy. Raises _RejectedSignatureError."""
-    if not isinstance(read, SshSignature):
+    if not isinstance(parsed, SshSignature):
         return
-    if read.namespace != NAMESPACE:
-        reason = f"the signature namespace is “{read.namespace}”, expected “{NAMESPACE}”"
-        raise _RefusedError(EvidenceState.SOMETHING_ELSE, reason)
-    if not is_good_ssh(read, document):
-        raise _RefusedError(EvidenceState.BAD, "the file does not match the signature")
-    if not touched(read):
-        raise _RefusedError(EvidenceState.UNSUPPORTED, "the security key signed without confirming user presence")
+    if parsed.namespace != NAMESPACE:
+        reason = f"the signature namespace is “{parsed.namespace}”, expected “{NAMESPACE}”"
+        raise _RejectedSignatureError(EvidenceState.SOMETHING_ELSE, reason)
+    if not is_good_ssh(parsed, document):
+        raise _RejectedSignatureError(EvidenceState.BAD, "the file does not match the signature")
+    if not has_user_presence(parsed):
+        raise _RejectedSignatureError(
+            EvidenceState.UNSUPPORTED, "the security key signed without confirming user presence"
+        )
 
 
-def _trusts(read: _Read, approvals: Approvals, policy: Policy, now: datetime) -> tuple[_Trust, ...]:
+def _match_rules(
+    parsed: _ParsedSignature, approvals: Approvals, policy: Policy, now: datetime
+) -> tuple[_SignerRule, ...]:
     """Return the policy's rules that accept the signature. Raises _RejectedSignatureError if there are none."""
-    if isinstance(read, SshSignature):
-        return _ssh_trusts(read, approvals.signer, policy, now)
-    return _minisign_trusts(read, approvals.data, policy, now)
+    if isinstance(parsed, SshSignature):
+        return _match_ssh_rules(parsed, approvals.signer, policy, now)
+    return _match_minisign_rules(parsed, approvals.data, policy, now)
 
 
-def _ssh_trusts(read: SshSignature, signer: str, policy: Policy, now: datetime) -> tuple[_Trust, ...]:
-    fingerprint = read.key.fingerprint
+def _match_ssh_rules(parsed: SshSignature, signer: str, policy: Policy, now: datetime) -> tuple[_SignerRule, ...]:
+    fingerprint = parsed.key.fingerprint
     if fingerprint in policy.revoked_signers:
-        raise _RefusedError(EvidenceState.KEY_REVOKED, f"the key is revoked in {policy.path}")
+        raise _RejectedSignatureError(EvidenceState.KEY_REVOKED, f"the key is revoked in {policy.path}")
     keys = [key for key in policy.other_keys if key.scheme is SignatureScheme.SSHSIG and key.fingerprint == fingerprint]
-    accepted: list[_Trust] = []
-    rejections: list[_RefusedError] = []
+    accepted: list[_SignerRule] = []
+    rejections: list[_RejectedSignatureError] = []
     for key in keys:
-        _sort(_in_time(key, now), _trust_of(key), accepted, rejections)
-    for line in policy.allowed_signers.of(read.key):
+        _record_result(_check_expiry(key, now), _build_signer_rule(key), accepted, rejections)
+    for line in policy.allowed_signers.find_by_key(parsed.key):
         location = f"{policy.allowed_signers.path} line {line.line}"
-        rule = _Trust(place=location, signer=fingerprint, owner=signer, providers=None)
-        _sort(_allowed(line, location, signer, now), rule, accepted, rejections)
-    return _at_least_one(accepted, rejections, policy)
+        rule = _SignerRule(location=location, signer=fingerprint, owner=signer, providers=None)
+        _record_result(_check_allowed_signer(line, location, signer, now), rule, accepted, rejections)
+    return _require_match(accepted, rejections, policy)
 
 
-def _minisign_trusts(read: MinisignSignature, document: bytes, policy: Policy, now: datetime) -> tuple[_Trust, ...]:
-    keys = [key for key in policy.other_keys if key.scheme == read.scheme]
-    candidates = [key for key in keys if read_minisign_key(key.fingerprint).id == read.id]
-    verified = [key for key in candidates if is_good_minisign(read, document, read_minisign_key(key.fingerprint))]
+def _match_minisign_rules(
+    parsed: MinisignSignature, document: bytes, policy: Policy, now: datetime
+) -> tuple[_SignerRule, ...]:
+    keys = [key for key in policy.other_keys if key.scheme == parsed.scheme]
+    candidates = [key for key in keys if read_minisign_key(key.fingerprint).id == parsed.id]
+    verified = [key for key in candidates if is_good_minisign(parsed, document, read_minisign_key(key.fingerprint))]
     if candidates and not verified:
-        raise _RefusedError(
+        raise _RejectedSignatureError(
             EvidenceState.BAD, f"verification failed with the key that has the same ID ({candidates[0].rule})"
         )
     if revoked := [key for key in verified if key.fingerprint in policy.revoked_signers]:
-        raise _RefusedError(
+        raise _RejectedSignatureError(
             EvidenceState.KEY_REVOKED, f"the key is revoked in {policy.path}", signer=revoked[0].fingerprint
         )
-    accepted: list[_Trust] = []
-    rejections: list[_RefusedError] = []
+    accepted: list[_SignerRule] = []
+    rejections: list[_RejectedSignatureError] = []
     for key in verified:
-        _sort(_in_time(key, now), _trust_of(key), accepted, rejections)
-    return _at_least_one(accepted, rejections, policy)
+        _record_result(_check_expiry(key, now), _build_signer_rule(key), accepted, rejections)
+    return _require_match(accepted, rejections, policy)
 
 
-def _sort(refusal: _RefusedError | None, trust: _Trust, found: list[_Trust], refusals: list[_RefusedError]) -> None:
-    if refusal is None:
-        found.append(trust)
+def _record_result(
+    rejection: _RejectedSignatureError | None,
+    rule: _SignerRule,
+    accepted: list[_SignerRule],
+    rejections: list[_RejectedSignatureError],
+) -> None:
+    if rejection is None:
+        accepted.append(rule)
     else:
-        refusals.append(refusal)
+        rejections.append(rejection)
 
 
-def _trust_of(key: OtherKey) -> _Trust:
-    return _Trust(place=str(key.rule), signer=key.fingerprint, owner=key.owner, providers=key.providers)
+def _build_signer_rule(key: OtherKey) -> _SignerRule:
+    return _SignerRule(location=str(key.rule), signer=key.fingerprint, owner=key.owner, providers=key.providers)
 
 
-def _at_least_one(found: list[_Trust], refusals: list[_RefusedError], policy: Policy) -> tuple[_Trust, ...]:
-    if found:
-        return tuple(found)
-    if refusals:
-        raise refusals[0]
-    raise _RefusedError(EvidenceState.NO_KNOWN_KEY, f"the key is not listed in {policy.path or 'any policy'}")
+def _require_match(
+    accepted: list[_SignerRule], rejections: list[_RejectedSignatureError], policy: Policy
+) -> tuple[_SignerRule, ...]:
+    if accepted:
+        return tuple(accepted)
+    if rejections:
+        raise rejections[0]
+    raise _RejectedSignatureError(EvidenceState.NO_KNOWN_KEY, f"the key is not listed in {policy.path or 'any policy'}")
 
 
-def _in_time(key: OtherKey, now: datetime) -> _RefusedError | None:
+def _check_expiry(key: OtherKey, now: datetime) -> _RejectedSignatureError | None:
     if key.not_after is None or now <= key.not_after:
         return None
-    return _RefusedError(EvidenceState.KEY_EXPIRED, f"the key expired on {key.not_after:%Y-%m-%d} ({key.rule})")
+    return _RejectedSignatureError(
+        EvidenceState.KEY_EXPIRED, f"the key expired on {key.not_after:%Y-%m-%d} ({key.rule})"
+    )
 
 
-def _allowed(line: AllowedSigner, place: str, signer: str, now: datetime) -> _RefusedError | None:
+def _check_allowed_signer(
+    line: AllowedSigner, location: str, signer: str, now: datetime
+) -> _RejectedSignatureError | None:
     """Return the reason an allowed signers line rejects the signature, or None if it accepts it."""
-    if not line.serves(NAMESPACE):
-        reason = f'{place} lists the key without `namespaces="{NAMESPACE}"`'
-        return _RefusedError(EvidenceState.NO_KNOWN_KEY, reason)
-    if not signer or not line.names(signer):
+    if not line.allows_namespace(NAMESPACE):
+        reason = f'{location} lists the key without `namespaces="{NAMESPACE}"`'
+        return _RejectedSignatureError(EvidenceState.NO_KNOWN_KEY, reason)
+    if not signer or not line.matches_principal(signer):
         principal = f"“{signer}”" if signer else "an approvals file without a `signer`"
-        return _RefusedError(EvidenceState.NO_KNOWN_KEY, f"{place} lists the key, but not for {principal}")
-    if line.begins_later(now):
-        return _RefusedError(
-            EvidenceState.KEY_NOT_YET_VALID, f"the key is not valid before {line.valid_after:%Y-%m-%d} ({place})"
+        return _RejectedSignatureError(EvidenceState.NO_KNOWN_KEY, f"{location} lists the key, but not for {principal}")
+    if line.is_not_yet_valid(now):
+        return _RejectedSignatureError(
+            EvidenceState.KEY_NOT_YET_VALID, f"the key is not valid before {line.valid_after:%Y-%m-%d} ({location})"
         )
-    if line.has_ended(now):
-        return _RefusedError(EvidenceState.KEY_EXPIRED, f"the key expired on {line.valid_before:%Y-%m-%d} ({place})")
+    if line.has_expired(now):
+        return _RejectedSignatureError(
+            EvidenceState.KEY_EXPIRED, f"the key expired on {line.valid_before:%Y-%m-%d} ({location})"
+        )
     return None
 
 
-def _marked(record: Approval, verdict: DocumentVerdict, trusts: tuple[tuple[_Trust, ...], ...]) -> Approval:
+def _attach_signature(
+    record: Approval, verdict: DocumentVerdict, rules_by_layer: tuple[tuple[_SignerRule, ...], ...]
+) -> Approval:
     """Attach the signature if every policy trusts the key for the record's provider."""
-    matches = [next((rule for rule in layer_rules if rule.speaks_of(record.address)), None) for layer_rules in trusts]
-    rules = [rule.place for rule in matches if rule is not None]
+    matches = [
+        next((rule for rule in layer_rules if rule.applies_to(record.address)), None) for layer_rules in rules_by_layer
+    ]
+    rules = [rule.location for rule in matches if rule is not None]
     if len(rules) < len(matches) or verdict.scheme is None:
         return record
     owner = next((rule.owner for rule in matches if rule is not None and rule.owner), "")

@@ -27,17 +27,17 @@ class PieceReader:
 
     def __init__(self, pieces: Iterator[bytes]) -> None:
         self._pieces = pieces
-        self._waiting = memoryview(b"")
+        self._buffer = memoryview(b"")
 
     def read(self, size: int) -> bytes:
         """Read exactly `size` bytes, or fewer at the end of the stream."""
         parts: list[memoryview] = []
         while size:
-            if not self._waiting:
-                self._waiting = memoryview(next(self._pieces, b""))
-                if not self._waiting:
+            if not self._buffer:
+                self._buffer = memoryview(next(self._pieces, b""))
+                if not self._buffer:
                     break
-            part, self._waiting = self._waiting[:size], self._waiting[size:]
+            part, self._buffer = self._buffer[:size], self._buffer[size:]
             parts.append(part)
             size -= len(part)
         return b"".join(parts)
@@ -50,7 +50,7 @@ _STREAMS: Final[Mapping[Compression, Callable[[], CompressedStream]]] = {
 }
 
 
-def decompressed(
+def decompress_streams(
     chunks: Iterable[bytes], compression: Compression, budget: UnpackBudget, *, what: str = "the archive"
 ) -> Iterator[bytes]:
     """Yield the content of concatenated streams. The caller must charge the output to the budget.
@@ -78,6 +78,10 @@ def decompressed(
                 raise ArchiveError(
                     f"{what} contains corrupt {compression} data", code=ArchiveFault.WRONG_DATA, hint=_HINT
                 ) from error
-            data = stream.behind
+            data = stream.unused_data
     if not stream.ended:
         raise ArchiveError(f"{what} contains truncated {compression} data", code=ArchiveFault.WRONG_DATA, hint=_HINT)
+
+
+# Aliases for backward compatibility.
+decompressed = decompress_streams

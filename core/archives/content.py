@@ -14,11 +14,11 @@ from typing import Final
 from isal import igzip_lib, isal_zlib
 
 from lockwarden.core.archives.directory import DEFLATED, ArchiveMember
-from lockwarden.core.archives.layout import Placed, descriptor_crc
-from lockwarden.core.archives.oddities import OddityCode, OddityLog, shown
+from lockwarden.core.archives.layout import LocatedMember, descriptor_crc
+from lockwarden.core.archives.oddities import AnomalyLog, OddityCode, format_member_name
 
-_READ: Final = 256 * 1024
-_WRITE: Final = 1024 * 1024
+_READ_SIZE: Final = 256 * 1024
+_MAX_OUTPUT_SIZE: Final = 1024 * 1024
 _MIB: Final = 1024 * 1024
 
 
@@ -64,29 +64,30 @@ class UnpackBudget:
             raise ReadingStoppedError
 
 
-def digest_of(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) -> bytes:
+def hash_member(file: int, placed: LocatedMember, budget: UnpackBudget, log: AnomalyLog) -> bytes:
     """Return the SHA-256 digest of a member's content. Raises the same errors as `read_member`."""
     digest = hashlib.sha256()
-    for chunk in content_of(file, placed, budget, log):
+    for chunk in read_member(file, placed, budget, log):
         digest.update(chunk)
     return digest.digest()
 
 
-def content_of(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) -> Iterator[bytes]:
+def read_member(file: int, placed: LocatedMember, budget: UnpackBudget, log: AnomalyLog) -> Iterator[bytes]:
     """Yield the content of a stored or deflated member. Its size and CRC are verified after the last chunk.
 
     Raises MemberError if the content does not match the headers, and ReadingStoppedError if cancelled.
     """
     member = placed.member
-    if member.names_a_folder:
+    if member.has_trailing_slash:
         if member.size:
             raise MemberError(
-                OddityCode.FOLDER_WITH_CONTENT, f"directory entry “{shown(member.name)}” contains file data"
+                OddityCode.FOLDER_WITH_CONTENT,
+                f"directory entry “{format_member_name(member.name)}” contains file data",
             )
         return
     crc = 0
     size = 0
-    chunks = _inflated(file, placed, budget, log) if member.method == DEFLATED else _raw(file, placed, budget)
+    chunks = _inflate(file, placed, budget, log) if member.method == DEFLATED else _read_raw(file, placed, budget)
     for chunk in chunks:
         size += len(chunk)
         budget.spend(len(chunk))
@@ -95,14 +96,16 @@ def content_of(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) 
         crc = isal_zlib.crc32(chunk, crc)
         yield chunk
     if size != member.size:
-        raise MemberError(OddityCode.WRONG_SIZE, f"“{shown(member.name)}” does not match its declared size")
+        raise MemberError(
+            OddityCode.WRONG_SIZE, f"“{format_member_name(member.name)}” does not match its declared size"
+        )
     _check_crc(file, placed, crc, log)
 
 
-def _raw(file: int, placed: Placed, budget: UnpackBudget) -> Iterator[bytes]:
+def _read_raw(file: int, placed: LocatedMember, budget: UnpackBudget) -> Iterator[bytes]:
     offset = placed.data_start
     while offset < placed.data_end:
-        chunk = os.pread(file, min(_READ, placed.data_end - offset), offset)
+        chunk = os.pread(file, min(_READ_SIZE, placed.data_end - offset), offset)
         if not chunk:
             return
         offset += len(chunk)
@@ -110,9 +113,9 @@ def _raw(file: int, placed: Placed, budget: UnpackBudget) -> Iterator[bytes]:
         yield chunk
 
 
-def _inflated(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) -> Iterator[bytes]:
+def _inflate(file: int, placed: LocatedMember, budget: UnpackBudget, log: AnomalyLog) -> Iterator[bytes]:
     decompressor = isal_zlib.decompressobj(wbits=-15)
-    source = _raw(file, placed, budget)
+    source = _read_raw(file, placed, budget)
     pending = b""
     ended = False
     while not decompressor.eof:
@@ -120,29 +123,37 @@ def _inflated(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) -
             pending = next(source, b"")
             ended = not pending
         try:
-            chunk = decompressor.decompress(pending, _WRITE)
+            chunk = decompressor.decompress(pending, _MAX_OUTPUT_SIZE)
         except igzip_lib.IsalError as error:  # type: ignore[misc]  # its stub declares an instance
-            raise _wrong_data(placed.member) from error
+            raise _build_corruption_error(placed.member) from error
         pending = decompressor.unconsumed_tail
         if chunk:
             yield chunk
         elif ended:
-            raise _wrong_data(placed.member)
+            raise _build_corruption_error(placed.member)
     if decompressor.unused_data or next(source, b""):
-        log.note(OddityCode.UNUSED_DATA, f"unexpected bytes after the compressed data of “{shown(placed.member.name)}”")
+        log.add(
+            OddityCode.UNUSED_DATA,
+            f"unexpected bytes after the compressed data of “{format_member_name(placed.member.name)}”",
+        )
 
 
-def _wrong_data(member: ArchiveMember) -> MemberError:
-    return MemberError(OddityCode.WRONG_DATA, f"the compressed data of “{shown(member.name)}” is corrupt")
+def _build_corruption_error(member: ArchiveMember) -> MemberError:
+    return MemberError(OddityCode.WRONG_DATA, f"the compressed data of “{format_member_name(member.name)}” is corrupt")
 
 
-def _check_crc(file: int, placed: Placed, crc: int, log: OddityLog) -> None:
+def _check_crc(file: int, placed: LocatedMember, crc: int, log: AnomalyLog) -> None:
     """Verify the CRC as Go does: a zero CRC is ignored unless the member has a data descriptor."""
     member = placed.member
     if member.has_descriptor:
         if descriptor_crc(file, placed.data_end) != member.crc or crc != member.crc:
-            raise MemberError(OddityCode.CHECKSUM, f"CRC checksum mismatch for “{shown(member.name)}”")
+            raise MemberError(OddityCode.CHECKSUM, f"CRC checksum mismatch for “{format_member_name(member.name)}”")
     elif member.crc == 0 and crc != 0:
-        log.note(OddityCode.MISSING_CHECKSUM, f"“{shown(member.name)}” has no checksum")
+        log.add(OddityCode.MISSING_CHECKSUM, f"“{format_member_name(member.name)}” has no checksum")
     elif crc != member.crc:
-        raise MemberError(OddityCode.CHECKSUM, f"CRC checksum mismatch for “{shown(member.name)}”")
+        raise MemberError(OddityCode.CHECKSUM, f"CRC checksum mismatch for “{format_member_name(member.name)}”")
+
+
+# Aliases for backward compatibility.
+digest_of = hash_member
+content_of = read_member

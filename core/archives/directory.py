@@ -11,21 +11,21 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.archives.end import EndRecord
-from lockwarden.core.archives.oddities import shown
+from lockwarden.core.archives.oddities import format_member_name
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
 STORED: Final = 0
 DEFLATED: Final = 8
 _CENTRAL: Final = b"PK\x01\x02"
-_CENTRAL_FORM: Final = struct.Struct("<4s6H3I5H2I")
+_CENTRAL_STRUCT: Final = struct.Struct("<4s6H3I5H2I")
 _ZIP64_EXTRA: Final = 1
 _UNKNOWN32: Final = 0xFFFFFFFF
 _ENCRYPTED: Final = 0x2041  # encrypted, strongly encrypted, or with masked headers
 _DESCRIPTOR: Final = 0x8
 _UNIX_CREATORS: Final = frozenset({3, 19})
 _DOS_CREATORS: Final = frozenset({0, 11, 14})
-_DOS_FOLDER: Final = 0x10
+_DOS_DIRECTORY: Final = 0x10
 _DOS_READ_ONLY: Final = 0x01
 
 
@@ -53,7 +53,7 @@ class ArchiveMember(Struct, frozen=True, kw_only=True):
         return bool(self.flags & _DESCRIPTOR)
 
     @property
-    def names_a_folder(self) -> bool:
+    def has_trailing_slash(self) -> bool:
         """Whether the name marks the member as a directory for every zip reader."""
         return self.name.endswith(b"/")
 
@@ -74,11 +74,14 @@ class ArchiveMember(Struct, frozen=True, kw_only=True):
     @property
     def is_folder(self) -> bool:
         """Whether Go extracts the member as a directory, based on its name or mode."""
-        if self.names_a_folder:
+        if self.has_trailing_slash:
             return True
         if self.unix_mode is not None:
             return stat.S_ISDIR(self.unix_mode)
-        return self.creator in _DOS_CREATORS and bool(self.attributes & _DOS_FOLDER)
+        return self.creator in _DOS_CREATORS and bool(self.attributes & _DOS_DIRECTORY)
+
+    # Aliases for backward compatibility.
+    names_a_folder = has_trailing_slash
 
 
 def read_directory(file: int, end: EndRecord) -> tuple[ArchiveMember, ...]:
@@ -87,7 +90,7 @@ def read_directory(file: int, end: EndRecord) -> tuple[ArchiveMember, ...]:
     Raises ArchiveError unless the entry count and directory size match the end record exactly.
     """
     data = os.pread(file, end.directory_size, end.directory_start)
-    members = tuple(_entries(data, end.members))
+    members = tuple(_parse_entries(data, end.members))
     if len(members) != end.members:
         raise ArchiveError(
             f"the zip end record declares {end.members} entries, but the central directory has {len(members)}",
@@ -96,14 +99,14 @@ def read_directory(file: int, end: EndRecord) -> tuple[ArchiveMember, ...]:
     return members
 
 
-def _entries(data: bytes, announced: int) -> Iterator[ArchiveMember]:
+def _parse_entries(data: bytes, declared_count: int) -> Iterator[ArchiveMember]:
     offset = 0
-    for _ in range(announced):
+    for _ in range(declared_count):
         if offset == len(data):
             return
-        if len(data) - offset < _CENTRAL_FORM.size or data[offset : offset + 4] != _CENTRAL:
+        if len(data) - offset < _CENTRAL_STRUCT.size or data[offset : offset + 4] != _CENTRAL:
             raise ArchiveError("the zip central directory is corrupt", code=ArchiveFault.DIRECTORY_DAMAGED)
-        member, offset = _entry(data, offset)
+        member, offset = _parse_entry(data, offset)
         yield member
     if offset != len(data):
         raise ArchiveError(
@@ -111,17 +114,17 @@ def _entries(data: bytes, announced: int) -> Iterator[ArchiveMember]:
         )
 
 
-def _entry(data: bytes, at: int) -> tuple[ArchiveMember, int]:
-    fields = _CENTRAL_FORM.unpack_from(data, at)
+def _parse_entry(data: bytes, start: int) -> tuple[ArchiveMember, int]:
+    fields = _CENTRAL_STRUCT.unpack_from(data, start)
     _, made_by, _, flags, method, _, _, crc, compressed, size, name_length, extra_length, comment_length, *rest = fields
     _, _, attributes, offset = rest
-    name_start = at + _CENTRAL_FORM.size
+    name_start = start + _CENTRAL_STRUCT.size
     extra_start = name_start + name_length
     end = extra_start + extra_length + comment_length
     if end > len(data):
         raise ArchiveError("the zip central directory is truncated", code=ArchiveFault.DIRECTORY_DAMAGED)
     name = data[name_start:extra_start]
-    size, compressed, offset = zip64_values(
+    size, compressed, offset = resolve_zip64_values(
         data[extra_start : extra_start + extra_length], (size, compressed, offset), name
     )
     return ArchiveMember(
@@ -137,7 +140,7 @@ def _entry(data: bytes, at: int) -> tuple[ArchiveMember, int]:
     ), end
 
 
-def zip64_values(extra: bytes, values: tuple[int, int, int], name: bytes) -> tuple[int, int, int]:
+def resolve_zip64_values(extra: bytes, values: tuple[int, int, int], name: bytes) -> tuple[int, int, int]:
     """Return the size, compressed size and offset, replacing each 0xFFFFFFFF with its Zip64 value.
 
     As in Go, an uncompressed size without a Zip64 value is taken literally. Raises ArchiveError if either of the other
@@ -155,11 +158,19 @@ def zip64_values(extra: bytes, values: tuple[int, int, int], name: bytes) -> tup
         if tag != _ZIP64_EXTRA:
             continue
         if len(field) < 8 * len(missing):
-            raise ArchiveError(f"the Zip64 field of “{shown(name)}” is too short", code=ArchiveFault.DIRECTORY_DAMAGED)
+            raise ArchiveError(
+                f"the Zip64 field of “{format_member_name(name)}” is too short", code=ArchiveFault.DIRECTORY_DAMAGED
+            )
         for slot, index in enumerate(missing):
             resolved[index] = struct.unpack_from("<Q", field, 8 * slot)[0]
         missing = []
     if missing and missing != [0]:
-        raise ArchiveError(f"the Zip64 field of “{shown(name)}” is missing", code=ArchiveFault.DIRECTORY_DAMAGED)
+        raise ArchiveError(
+            f"the Zip64 field of “{format_member_name(name)}” is missing", code=ArchiveFault.DIRECTORY_DAMAGED
+        )
     size, compressed, offset = resolved
     return size, compressed, offset
+
+
+# Aliases for backward compatibility.
+zip64_values = resolve_zip64_values

@@ -12,7 +12,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.archives.oddities import OddityCode, OddityLog
+from lockwarden.core.archives.oddities import AnomalyLog, OddityCode
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
@@ -21,10 +21,10 @@ _END64: Final = b"PK\x06\x06"
 _LOCATOR64: Final = b"PK\x06\x07"
 _CENTRAL: Final = b"PK\x01\x02"
 _LOCAL: Final = b"PK\x03\x04"
-_END_FORM: Final = struct.Struct("<4x4H2IH")
-_END64_FORM: Final = struct.Struct("<4xQ2H2I4Q")
-_LOCATOR64_FORM: Final = struct.Struct("<4xIQI")
-_TAIL: Final = 65 * 1024
+_END_STRUCT: Final = struct.Struct("<4x4H2IH")
+_END64_STRUCT: Final = struct.Struct("<4xQ2H2I4Q")
+_LOCATOR64_STRUCT: Final = struct.Struct("<4xIQI")
+_TAIL_SIZE: Final = 65 * 1024
 """Bytes to search for the end record: enough for the record and a 65,535-byte comment."""
 _NO_DISK: Final = (0, 0xFFFF)
 
@@ -36,27 +36,27 @@ class EndRecord(Struct, frozen=True, kw_only=True):
     """The declared entry count, not yet verified."""
 
 
-def read_end_record(file: int, size: int, log: OddityLog) -> EndRecord:
+def read_end_record(file: int, size: int, log: AnomalyLog) -> EndRecord:
     """Find and validate the end record of an open archive of `size` bytes.
 
     Logs duplicate end records and leading or trailing data. Raises ArchiveError if there is no usable record.
     """
-    tail_start = max(0, size - _TAIL)
+    tail_start = max(0, size - _TAIL_SIZE)
     tail = os.pread(file, size - tail_start, tail_start)
-    record_offset = tail.rfind(_END, 0, max(0, len(tail) - _END_FORM.size + len(_END)))
+    record_offset = tail.rfind(_END, 0, max(0, len(tail) - _END_STRUCT.size + len(_END)))
     if record_offset < 0:
-        raise _no_archive(os.pread(file, 512, 0), size)
-    disk, start_disk, disk_members, members, directory_size, offset, comment_length = _END_FORM.unpack_from(
+        raise _build_not_zip_error(os.pread(file, 512, 0), size)
+    disk, start_disk, disk_members, members, directory_size, offset, comment_length = _END_STRUCT.unpack_from(
         tail, record_offset
     )
     position = tail_start + record_offset
-    comment_end = position + _END_FORM.size + comment_length
+    comment_end = position + _END_STRUCT.size + comment_length
     if comment_end > size:
         raise ArchiveError("the zip comment extends past the end of the file", code=ArchiveFault.END_RECORD)
     if disk not in _NO_DISK or start_disk not in _NO_DISK:
         raise ArchiveError("multi-part zip archives are not supported", code=ArchiveFault.SEVERAL_DISKS)
     declared = (disk_members, members, directory_size, offset)
-    position, (disk_members, members, directory_size, offset) = _zip64(file, position, declared)
+    position, (disk_members, members, directory_size, offset) = _resolve_zip64_record(file, position, declared)
     if disk_members != members:
         raise ArchiveError("multi-part zip archives are not supported", code=ArchiveFault.SEVERAL_DISKS)
     start = position - directory_size
@@ -65,26 +65,28 @@ def read_end_record(file: int, size: int, log: OddityLog) -> EndRecord:
             "the zip central directory is not at its declared offset", code=ArchiveFault.DIRECTORY_MISPLACED
         )
     if start > offset:
-        start = _shifted(file, start, offset, log)
-    _note_other_end_records(tail, record_offset, max(0, start + directory_size - tail_start), log)
+        start = _locate_shifted_directory(file, start, offset, log)
+    _check_other_end_records(tail, record_offset, max(0, start + directory_size - tail_start), log)
     if comment_end < size:
-        log.note(OddityCode.TRAILING_BYTES, f"{size - comment_end} unexpected bytes after the end of the archive")
+        log.add(OddityCode.TRAILING_BYTES, f"{size - comment_end} unexpected bytes after the end of the archive")
     return EndRecord(directory_start=start, directory_size=directory_size, members=members)
 
 
-def _zip64(file: int, position: int, declared: tuple[int, int, int, int]) -> tuple[int, tuple[int, int, int, int]]:
+def _resolve_zip64_record(
+    file: int, position: int, declared: tuple[int, int, int, int]
+) -> tuple[int, tuple[int, int, int, int]]:
     """Return the position and fields of the Zip64 end record, or those of the ordinary record if there is none."""
-    locator_offset = position - _LOCATOR64_FORM.size
-    locator = os.pread(file, _LOCATOR64_FORM.size, locator_offset) if locator_offset >= 0 else b""
+    locator_offset = position - _LOCATOR64_STRUCT.size
+    locator = os.pread(file, _LOCATOR64_STRUCT.size, locator_offset) if locator_offset >= 0 else b""
     if locator[:4] != _LOCATOR64:
         return position, declared
-    disk, record_offset, disks = _LOCATOR64_FORM.unpack(locator)
+    disk, record_offset, disks = _LOCATOR64_STRUCT.unpack(locator)
     if disk != 0 or disks != 1:
         raise ArchiveError("multi-part zip archives are not supported", code=ArchiveFault.SEVERAL_DISKS)
-    record = os.pread(file, _END64_FORM.size, record_offset) if record_offset < locator_offset else b""
-    if len(record) != _END64_FORM.size or record[:4] != _END64:
+    record = os.pread(file, _END64_STRUCT.size, record_offset) if record_offset < locator_offset else b""
+    if len(record) != _END64_STRUCT.size or record[:4] != _END64:
         raise ArchiveError("the Zip64 end record is missing", code=ArchiveFault.END_RECORD)
-    length, _, _, _, _, *numbers = _END64_FORM.unpack(record)
+    length, _, _, _, _, *numbers = _END64_STRUCT.unpack(record)
     if record_offset + 12 + length != locator_offset:
         raise ArchiveError("the Zip64 end record has an invalid length", code=ArchiveFault.END_RECORD)
     for short, long, sentinel in zip(declared, numbers, (0xFFFF, 0xFFFF, 0xFFFFFFFF, 0xFFFFFFFF), strict=True):
@@ -99,27 +101,27 @@ def _zip64(file: int, position: int, declared: tuple[int, int, int, int]) -> tup
     return record_offset, (disk_members, members, directory_size, offset)
 
 
-def _shifted(file: int, start: int, offset: int, log: OddityLog) -> int:
+def _locate_shifted_directory(file: int, start: int, offset: int, log: AnomalyLog) -> int:
     """Locate the directory as Go does when its declared range stops short of the end record."""
     if os.pread(file, 4, offset) == _CENTRAL:
-        log.note(
+        log.add(
             OddityCode.UNLISTED_BYTES,
             f"{start - offset} unexpected bytes before the zip end record",
             fatal=True,
         )
         return offset
-    log.note(OddityCode.JUNK_PREFIX, f"{start - offset} unexpected bytes before the start of the archive", fatal=True)
+    log.add(OddityCode.JUNK_PREFIX, f"{start - offset} unexpected bytes before the start of the archive", fatal=True)
     return start
 
 
-def _note_other_end_records(tail: bytes, chosen: int, directory_end: int, log: OddityLog) -> None:
+def _check_other_end_records(tail: bytes, chosen: int, directory_end: int, log: AnomalyLog) -> None:
     """Log any other end record that a zip reader could select: one after the directory or at the end of the file."""
-    last = len(tail) - _END_FORM.size
+    last = len(tail) - _END_STRUCT.size
     offset = tail.find(_END)
     while 0 <= offset <= last:
-        comment_length = _END_FORM.unpack_from(tail, offset)[-1]
-        if offset != chosen and (offset >= directory_end or offset + _END_FORM.size + comment_length == len(tail)):
-            log.note(
+        comment_length = _END_STRUCT.unpack_from(tail, offset)[-1]
+        if offset != chosen and (offset >= directory_end or offset + _END_STRUCT.size + comment_length == len(tail)):
+            log.add(
                 OddityCode.SEVERAL_END_RECORDS,
                 "the archive has more than one end record, so zip tools may see different contents",
                 fatal=True,
@@ -127,7 +129,7 @@ def _note_other_end_records(tail: bytes, chosen: int, directory_end: int, log: O
         offset = tail.find(_END, offset + 1)
 
 
-def _no_archive(head: bytes, size: int) -> ArchiveError:
+def _build_not_zip_error(head: bytes, size: int) -> ArchiveError:
     """Build an error that identifies the file's type from its first bytes."""
     if size == 0:
         return ArchiveError(

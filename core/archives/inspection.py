@@ -11,17 +11,17 @@ import stat
 from collections.abc import Callable
 from pathlib import Path
 
-from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget, digest_of
+from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget, hash_member
 from lockwarden.core.archives.directory import ArchiveMember
 from lockwarden.core.archives.extraction import h1_after_extraction
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
-from lockwarden.core.archives.names import note_executables, root_executables
-from lockwarden.core.archives.oddities import Oddity, OddityCode, OddityLog
+from lockwarden.core.archives.names import check_executables, root_executables
+from lockwarden.core.archives.oddities import AnomalyLog, Oddity, OddityCode
 from lockwarden.core.archives.opening import open_archive
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import Hash, h1_of_members
+from lockwarden.core.values.hashes import Hash, compute_h1
 
 __all__ = ["ArchiveFacts", "ArchiveLimits", "Oddity", "OddityCode", "inspect_archive", "inspect_open_archive"]
 
@@ -59,51 +59,51 @@ def inspect_open_archive(
         raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED) from error
 
 
-def _inspect(file: int, size: int, bounds: ArchiveLimits, stop: Callable[[], bool]) -> ArchiveFacts:
-    log = OddityLog()
-    archive = open_archive(file, size, bounds, log)
+def _inspect(file: int, size: int, limits: ArchiveLimits, stop: Callable[[], bool]) -> ArchiveFacts:
+    log = AnomalyLog()
+    archive = open_archive(file, size, limits, log)
     members = archive.members
     if len(members) != archive.announced:
-        return _facts(log, members=archive.announced)
+        return _build_result(log, members=archive.announced)
     executables = root_executables(members)
-    note_executables(executables, log)
+    check_executables(executables, log)
     if log.fatal:
-        return _facts(log, members=len(members), executables=executables)
+        return _build_result(log, members=len(members), executables=executables)
     budget = UnpackBudget(
-        max_size=bounds.unpacked_size, max_ratio=bounds.ratio, ratio_floor=bounds.ratio_floor, stop=stop
+        max_size=limits.unpacked_size, max_ratio=limits.ratio, ratio_floor=limits.ratio_floor, stop=stop
     )
     try:
-        digests = [digest_of(file, located, budget, log) for located in archive.placed]
+        digests = [hash_member(file, located, budget, log) for located in archive.placed]
     except MemberError as error:
-        log.note(error.code, error.message, fatal=True)
-        return _facts(log, members=len(members), executables=executables, unpacked_size=budget.produced)
-    return _facts(
+        log.add(error.code, error.message, fatal=True)
+        return _build_result(log, members=len(members), executables=executables, unpacked_size=budget.produced)
+    return _build_result(
         log,
         members=len(members),
         executables=executables,
         unpacked_size=budget.produced,
-        h1_archive=_h1_as_stored(members, digests),
+        h1_archive=_compute_archive_h1(members, digests),
         h1_directory=h1_after_extraction(zip(members, digests, strict=True), log),
-        folders=sum(member.is_folder for member in members),
+        directories=sum(member.is_folder for member in members),
         repeated=len(members) - len({member.name for member in members}),
     )
 
 
-def _h1_as_stored(members: tuple[ArchiveMember, ...], digests: list[bytes]) -> Hash:
+def _compute_archive_h1(members: tuple[ArchiveMember, ...], digests: list[bytes]) -> Hash:
     """Hash the entries under their raw names. Every duplicate is listed with the content of the last one."""
     content = {member.name: digest for member, digest in zip(members, digests, strict=True)}
-    return h1_of_members((member.name, content[member.name]) for member in members)
+    return compute_h1((member.name, content[member.name]) for member in members)
 
 
-def _facts(
-    log: OddityLog,
+def _build_result(
+    log: AnomalyLog,
     *,
     members: int,
     executables: tuple[str, ...] = (),
     unpacked_size: int = 0,
     h1_archive: Hash | None = None,
     h1_directory: Hash | None = None,
-    folders: int = 0,
+    directories: int = 0,
     repeated: int = 0,
 ) -> ArchiveFacts:
     return ArchiveFacts(
@@ -111,8 +111,8 @@ def _facts(
         h1_directory=h1_directory,
         members=members,
         unpacked_size=unpacked_size,
-        oddities=log.oddities(),
+        oddities=log.get_anomalies(),
         executables=executables,
-        folders=folders,
+        folders=directories,
         repeated=repeated,
     )

@@ -13,19 +13,19 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.archives.directory import ArchiveMember, zip64_values
+from lockwarden.core.archives.directory import ArchiveMember, resolve_zip64_values
 from lockwarden.core.archives.end import EndRecord
-from lockwarden.core.archives.oddities import OddityCode, OddityLog, shown
+from lockwarden.core.archives.oddities import AnomalyLog, OddityCode, format_member_name
 from lockwarden.core.values.errors import ArchiveError
 
 _LOCAL: Final = b"PK\x03\x04"
-_LOCAL_FORM: Final = struct.Struct("<4s5H3I2H")
+_LOCAL_STRUCT: Final = struct.Struct("<4s5H3I2H")
 _DESCRIPTOR_SIGNATURE: Final = b"PK\x07\x08"
-_LONGEST_DESCRIPTOR: Final = 24
+_MAX_DESCRIPTOR_SIZE: Final = 24
 """The size of a data descriptor with a signature and Zip64 sizes."""
 
 
-class Placed(Struct, frozen=True, kw_only=True):
+class LocatedMember(Struct, frozen=True, kw_only=True):
     """A member and the byte range of its data."""
 
     member: ArchiveMember
@@ -35,14 +35,16 @@ class Placed(Struct, frozen=True, kw_only=True):
     data_end: int
 
 
-def place(file: int, members: Iterable[ArchiveMember], end: EndRecord, log: OddityLog) -> tuple[Placed, ...]:
+def locate_members(
+    file: int, members: Iterable[ArchiveMember], end: EndRecord, log: AnomalyLog
+) -> tuple[LocatedMember, ...]:
     """Locate each member's data in directory order, logging overlaps, gaps and header mismatches.
 
     A missing local header is fatal and gives an empty result.
     """
-    locations: list[Placed] = []
+    locations: list[LocatedMember] = []
     for member in members:
-        location = _placed(file, member, end.directory_start, log)
+        location = _locate_member(file, member, end.directory_start, log)
         if location is None:
             return ()
         locations.append(location)
@@ -50,20 +52,20 @@ def place(file: int, members: Iterable[ArchiveMember], end: EndRecord, log: Oddi
     return tuple(locations)
 
 
-def _placed(file: int, member: ArchiveMember, directory_start: int, log: OddityLog) -> Placed | None:
-    in_range = member.header_offset <= directory_start - _LOCAL_FORM.size
-    header = os.pread(file, _LOCAL_FORM.size, member.header_offset) if in_range else b""
-    if len(header) < _LOCAL_FORM.size or header[:4] != _LOCAL:
-        log.note(OddityCode.LOCAL_HEADER, f"“{shown(member.name)}” has no local header", fatal=True)
+def _locate_member(file: int, member: ArchiveMember, directory_start: int, log: AnomalyLog) -> LocatedMember | None:
+    in_range = member.header_offset <= directory_start - _LOCAL_STRUCT.size
+    header = os.pread(file, _LOCAL_STRUCT.size, member.header_offset) if in_range else b""
+    if len(header) < _LOCAL_STRUCT.size or header[:4] != _LOCAL:
+        log.add(OddityCode.LOCAL_HEADER, f"“{format_member_name(member.name)}” has no local header", fatal=True)
         return None
-    _, _, flags, method, _, _, crc, compressed, size, name_length, extra_length = _LOCAL_FORM.unpack(header)
-    rest = os.pread(file, name_length + extra_length, member.header_offset + _LOCAL_FORM.size)
-    data_start = member.header_offset + _LOCAL_FORM.size + name_length + extra_length
+    _, _, flags, method, _, _, crc, compressed, size, name_length, extra_length = _LOCAL_STRUCT.unpack(header)
+    rest = os.pread(file, name_length + extra_length, member.header_offset + _LOCAL_STRUCT.size)
+    data_start = member.header_offset + _LOCAL_STRUCT.size + name_length + extra_length
     name = rest[:name_length]
     try:
-        size, compressed, _ = zip64_values(rest[name_length:], (size, compressed, 0), name)
+        size, compressed, _ = resolve_zip64_values(rest[name_length:], (size, compressed, 0), name)
     except ArchiveError as error:
-        log.note(OddityCode.LOCAL_HEADER, error.message, fatal=True)
+        log.add(OddityCode.LOCAL_HEADER, error.message, fatal=True)
     local = ArchiveMember(
         name=name,
         creator=member.creator,
@@ -75,8 +77,8 @@ def _placed(file: int, member: ArchiveMember, directory_start: int, log: OddityL
         attributes=member.attributes,
         header_offset=member.header_offset,
     )
-    _compare(member, local, log)
-    return Placed(
+    _compare_headers(member, local, log)
+    return LocatedMember(
         member=member,
         start=member.header_offset,
         data_start=data_start,
@@ -84,11 +86,11 @@ def _placed(file: int, member: ArchiveMember, directory_start: int, log: OddityL
     )
 
 
-def _compare(member: ArchiveMember, local: ArchiveMember, log: OddityLog) -> None:
+def _compare_headers(member: ArchiveMember, local: ArchiveMember, log: AnomalyLog) -> None:
     if local.name != member.name:
-        log.note(
+        log.add(
             OddityCode.LOCAL_HEADER,
-            f"“{shown(member.name)}” is named “{shown(local.name)}” in its local header",
+            f"“{format_member_name(member.name)}” is named “{format_member_name(local.name)}” in its local header",
             fatal=True,
         )
     pairs = [
@@ -105,48 +107,56 @@ def _compare(member: ArchiveMember, local: ArchiveMember, log: OddityLog) -> Non
             pairs.append((field, central_value, local_value))
     for field, central_value, local_value in pairs:
         if central_value != local_value:
-            log.note(
+            log.add(
                 OddityCode.LOCAL_HEADER,
-                f"the {field} of “{shown(member.name)}” differs between its local header and the central directory",
+                f"the {field} of “{format_member_name(member.name)}” differs between its "
+                "local header and the central directory",
                 fatal=True,
             )
 
 
-def _check_ranges(file: int, placed: Iterable[Placed], directory_start: int, log: OddityLog) -> None:
+def _check_ranges(file: int, locations: Iterable[LocatedMember], directory_start: int, log: AnomalyLog) -> None:
     """Check that members are contiguous from the start of the file to the central directory."""
     offset = 0
     previous: ArchiveMember | None = None
-    for location in sorted(placed, key=lambda location: location.start):
+    for location in sorted(locations, key=lambda location: location.start):
         _check_gap(file, offset, location.start, previous, location.member, log)
         offset = max(offset, location.data_end)
         previous = location.member
     if offset > directory_start:
-        log.note(OddityCode.OVERLAP, "an entry's data overlaps the zip central directory", fatal=True)
+        log.add(OddityCode.OVERLAP, "an entry's data overlaps the zip central directory", fatal=True)
     else:
         _check_gap(file, offset, directory_start, previous, None, log)
 
 
 def _check_gap(
-    file: int, reached: int, start: int, before: ArchiveMember | None, after: ArchiveMember | None, log: OddityLog
+    file: int, previous_end: int, start: int, before: ArchiveMember | None, after: ArchiveMember | None, log: AnomalyLog
 ) -> None:
-    gap = start - reached
+    gap = start - previous_end
     if gap < 0 and after is not None:
-        log.note(OddityCode.OVERLAP, f"the data of “{shown(after.name)}” overlaps another entry", fatal=True)
+        log.add(
+            OddityCode.OVERLAP, f"the data of “{format_member_name(after.name)}” overlaps another entry", fatal=True
+        )
     elif gap > 0 and before is None:
-        log.note(OddityCode.JUNK_PREFIX, f"{gap} unexpected bytes before the first entry in the archive", fatal=True)
-    elif gap > 0 and before is not None and gap not in _descriptor_lengths(file, reached, before):
-        log.note(OddityCode.UNLISTED_BYTES, f"{gap} unexpected bytes after “{shown(before.name)}”")
+        log.add(OddityCode.JUNK_PREFIX, f"{gap} unexpected bytes before the first entry in the archive", fatal=True)
+    elif gap > 0 and before is not None and gap not in _get_descriptor_lengths(file, previous_end, before):
+        log.add(OddityCode.UNLISTED_BYTES, f"{gap} unexpected bytes after “{format_member_name(before.name)}”")
 
 
-def _descriptor_lengths(file: int, at: int, member: ArchiveMember) -> tuple[int, ...]:
+def _get_descriptor_lengths(file: int, offset: int, member: ArchiveMember) -> tuple[int, ...]:
     """Return the valid lengths of the member's data descriptor, for 32-bit and 64-bit sizes."""
     if not member.has_descriptor:
         return ()
-    has_signature = os.pread(file, 4, at) == _DESCRIPTOR_SIGNATURE
-    return (16, _LONGEST_DESCRIPTOR) if has_signature else (12, 20)
+    has_signature = os.pread(file, 4, offset) == _DESCRIPTOR_SIGNATURE
+    return (16, _MAX_DESCRIPTOR_SIZE) if has_signature else (12, 20)
 
 
 def descriptor_crc(file: int, at: int) -> int:
     """Read the CRC from the data descriptor at offset `at`. As in Go, the signature is optional."""
     data = os.pread(file, 8, at)
     return int.from_bytes(data[4:8] if data[:4] == _DESCRIPTOR_SIGNATURE else data[:4], "little")
+
+
+# Aliases for backward compatibility.
+Placed = LocatedMember
+place = locate_members

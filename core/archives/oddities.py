@@ -11,7 +11,7 @@ from typing import Final
 
 from msgspec import Struct
 
-_SHOWN_NAME: Final = 120
+_MAX_DISPLAY_LENGTH: Final = 120
 
 
 class OddityCode(StrEnum):
@@ -63,25 +63,25 @@ class Oddity(Struct, frozen=True, kw_only=True):
     """Whether the anomaly prevents computing an `h1`."""
 
 
-def shown(name: bytes) -> str:
+def format_member_name(name: bytes) -> str:
     """Format a raw name for messages, escaping invalid UTF-8 and truncating long names."""
     text = name.decode("utf-8", "backslashreplace")
-    return text if len(text) <= _SHOWN_NAME else f"{text[:_SHOWN_NAME]}…"
+    return text if len(text) <= _MAX_DISPLAY_LENGTH else f"{text[:_MAX_DISPLAY_LENGTH]}…"
 
 
-class OddityLog:
+class AnomalyLog:
     """Collects the anomalies of an archive, one per code."""
 
     def __init__(self) -> None:
         self._first: dict[OddityCode, tuple[str, bool]] = {}
-        self._more: dict[OddityCode, int] = {}
+        self._repeat_counts: dict[OddityCode, int] = {}
 
-    def note(self, code: OddityCode, message: str, *, fatal: bool = False) -> None:
+    def add(self, code: OddityCode, message: str, *, fatal: bool = False) -> None:
         """Record an anomaly. A code is fatal if any of its occurrences is."""
         if code not in self._first:
             self._first[code] = (message, fatal)
             return
-        self._more[code] = self._more.get(code, 0) + 1
+        self._repeat_counts[code] = self._repeat_counts.get(code, 0) + 1
         if fatal and not self._first[code][1]:
             self._first[code] = (message, True)
 
@@ -90,14 +90,23 @@ class OddityLog:
         """Whether any recorded anomaly prevents computing an `h1`."""
         return any(fatal for _, fatal in self._first.values())
 
-    def oddities(self) -> tuple[Oddity, ...]:
+    def get_anomalies(self) -> tuple[Oddity, ...]:
         """Return the anomalies in order of first occurrence, with fatal ones first."""
         anomalies = [
-            Oddity(code=code, message=f"{message}{self._suffix(code)}", fatal=fatal)
+            Oddity(code=code, message=f"{message}{self._format_repeats(code)}", fatal=fatal)
             for code, (message, fatal) in self._first.items()
         ]
         return tuple(sorted(anomalies, key=lambda anomaly: not anomaly.fatal))
 
-    def _suffix(self, code: OddityCode) -> str:
-        count = self._more.get(code, 0)
+    def _format_repeats(self, code: OddityCode) -> str:
+        count = self._repeat_counts.get(code, 0)
         return f" (and {count} more like it)" if count else ""
+
+    # Aliases for backward compatibility.
+    oddities = get_anomalies
+    note = add
+
+
+# Aliases for backward compatibility.
+shown = format_member_name
+OddityLog = AnomalyLog

@@ -23,7 +23,7 @@ class DamagedStreamError(Exception):
     """The compressed data is corrupt."""
 
 
-class _Reader(Protocol):
+class _Decompressor(Protocol):
     """The interface shared by the zlib, bz2 and lzma decompressors."""
 
     @property
@@ -38,15 +38,15 @@ class _Reader(Protocol):
 class CompressedStream(ABC):
     """Decompresses a single stream and retains any data that follows it."""
 
-    _reader: _Reader
-    _damage: type[Exception]
+    _reader: _Decompressor
+    _error_type: type[Exception]
 
     @property
     def ended(self) -> bool:
         return self._reader.eof
 
     @property
-    def behind(self) -> bytes:
+    def unused_data(self) -> bytes:
         """The input that follows the end of the stream."""
         return self._reader.unused_data
 
@@ -56,39 +56,42 @@ class CompressedStream(ABC):
         while pending is not None and not self.ended:
             try:
                 chunk = self._reader.decompress(pending, PIECE)
-            except self._damage as error:
+            except self._error_type as error:
                 raise DamagedStreamError from error
-            pending = self._left(chunk)
+            pending = self._get_pending_input(chunk)
             if chunk:
                 yield chunk
 
     @abstractmethod
-    def _left(self, piece: bytes) -> bytes | None:
+    def _get_pending_input(self, chunk: bytes) -> bytes | None:
         """Return the input for the next call, or None if more of the stream is needed."""
+
+    # Aliases for backward compatibility.
+    behind = unused_data
 
 
 class GzipStream(CompressedStream):
     """A member of a gzip file."""
 
-    _damage = igzip_lib.IsalError  # type: ignore[assignment]  # its stub declares an instance
+    _error_type = igzip_lib.IsalError  # type: ignore[assignment]  # its stub declares an instance
 
     def __init__(self) -> None:
-        self._reader = self._inflating = isal_zlib.decompressobj(wbits=_GZIP)
+        self._reader = self._decompressor = isal_zlib.decompressobj(wbits=_GZIP)
 
-    def _left(self, piece: bytes) -> bytes | None:
-        tail = self._inflating.unconsumed_tail
-        return tail if tail or len(piece) == PIECE else None
+    def _get_pending_input(self, chunk: bytes) -> bytes | None:
+        tail = self._decompressor.unconsumed_tail
+        return tail if tail or len(chunk) == PIECE else None
 
 
 class _StandardStream(CompressedStream):
     """Wraps a standard library decompressor, which buffers unconsumed input itself."""
 
-    def __init__(self, reader: bz2.BZ2Decompressor | lzma.LZMADecompressor, damage: type[Exception]) -> None:
-        self._reader = self._keeping = reader
-        self._damage = damage
+    def __init__(self, reader: bz2.BZ2Decompressor | lzma.LZMADecompressor, error_type: type[Exception]) -> None:
+        self._reader = self._decompressor = reader
+        self._error_type = error_type
 
-    def _left(self, piece: bytes) -> bytes | None:  # noqa: ARG002
-        return None if self._keeping.needs_input else b""
+    def _get_pending_input(self, chunk: bytes) -> bytes | None:  # noqa: ARG002
+        return None if self._decompressor.needs_input else b""
 
 
 def bzip2_stream() -> CompressedStream:

@@ -15,7 +15,7 @@ from typing import Final, Protocol
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.archives.oddities import shown
+from lockwarden.core.archives.oddities import format_member_name
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
@@ -23,7 +23,7 @@ _BLOCK: Final = 512
 _MAX_EXTENSION: Final = 1024 * 1024
 """Maximum size in bytes of a long name or pax header."""
 _MAX_NAME: Final = 4096
-_PIECE: Final = 1024 * 1024
+_CHUNK_SIZE: Final = 1024 * 1024
 _REGULAR: Final = frozenset({b"0", b"\0", b"7"})
 _HINT: Final = "report this to the package's publisher"
 
@@ -66,9 +66,9 @@ class _Extension:
     size: int | None = None
 
 
-def entries_of(source: TarSource) -> Iterator[TarEntry]:
+def hash_tar_entries(source: TarSource) -> Iterator[TarEntry]:
     """Yield each entry with its digest. Raises the same errors as `read_tar_entries`."""
-    for entry, content in members_of(source):
+    for entry, content in read_tar_entries(source):
         if entry.kind is not MemberKind.FILE:
             yield entry
             continue
@@ -78,84 +78,86 @@ def entries_of(source: TarSource) -> Iterator[TarEntry]:
         yield replace(entry, digest=digest.digest())
 
 
-def members_of(source: TarSource) -> Iterator[tuple[TarEntry, Iterator[bytes]]]:
+def read_tar_entries(source: TarSource) -> Iterator[tuple[TarEntry, Iterator[bytes]]]:
     """Yield each entry with an iterator over its content, which is valid until the next entry is read.
 
     Raises ArchiveError if the archive is invalid, truncated or ambiguous.
     """
     extension = _Extension()
-    while (header := _header(source)) is not None:
+    while (header := _read_header(source)) is not None:
         kind = header[156:157]
-        size = _number(header[124:136])
+        size = _parse_number(header[124:136])
         if kind == b"x":
-            _apply_pax(_extension(source, size), extension)
+            _apply_pax(_read_extension(source, size), extension)
         elif kind == b"g":
-            _check_global(_extension(source, size))
+            _check_global(_read_extension(source, size))
         elif kind == b"L":
-            extension.name = _extension(source, size).rstrip(b"\0")
+            extension.name = _read_extension(source, size).rstrip(b"\0")
         elif kind == b"K":
-            extension.target = _extension(source, size).rstrip(b"\0")
+            extension.target = _read_extension(source, size).rstrip(b"\0")
         else:
-            entry = _entry(header, extension)
+            entry = _parse_entry(header, extension)
             length = size if extension.size is None else extension.size
-            content = _content(source, length if entry.kind is MemberKind.FILE else 0, entry.name)
+            content = _read_content(source, length if entry.kind is MemberKind.FILE else 0, entry.name)
             yield entry, content
             for _ in content:
                 pass  # skip unread content
             extension = _Extension()
     if extension != _Extension():
-        raise _broken("an extended header is not followed by an entry")
+        raise _build_error("an extended header is not followed by an entry")
 
 
-def _header(source: TarSource) -> bytes | None:
+def _read_header(source: TarSource) -> bytes | None:
     """Return the next header, or None at the end of the archive."""
     block = source.read(_BLOCK)
     if not block or not block.strip(b"\0"):
         return None
     if len(block) < _BLOCK:
-        raise _broken("truncated header")
-    checksum = _number(block[148:156])
+        raise _build_error("truncated header")
+    checksum = _parse_number(block[148:156])
     blanked = block[:148] + b" " * 8 + block[156:]
     if checksum != sum(blanked) and checksum != sum(byte - 256 if byte > 127 else byte for byte in blanked):
-        raise _broken("header checksum mismatch")
+        raise _build_error("header checksum mismatch")
     return block
 
 
-def _entry(header: bytes, extension: _Extension) -> TarEntry:
-    name = _name(header) if extension.name is None else extension.name
+def _parse_entry(header: bytes, extension: _Extension) -> TarEntry:
+    name = _parse_name(header) if extension.name is None else extension.name
     type_flag = header[156:157]
-    target = _text(header[157:257]) if extension.target is None else extension.target
+    target = _parse_string(header[157:257]) if extension.target is None else extension.target
     if max(len(name), len(target)) > _MAX_NAME:
-        raise _broken(f"a name is longer than {_MAX_NAME} bytes")
-    mode = _number(header[100:108])
+        raise _build_error(f"a name is longer than {_MAX_NAME} bytes")
+    mode = _parse_number(header[100:108])
     if type_flag in _KINDS:
         # Links and directories have no content, regardless of the declared size.
         return TarEntry(name=name, kind=_KINDS[type_flag], target=target, mode=mode)
     if type_flag not in _REGULAR:
         raise ArchiveError(
-            f"“{shown(name)}” is not a regular file, directory or link", code=ArchiveFault.SPECIAL_FILE, hint=_HINT
+            f"“{format_member_name(name)}” is not a regular file, directory or link",
+            code=ArchiveFault.SPECIAL_FILE,
+            hint=_HINT,
         )
     is_directory = type_flag == b"\0" and name.endswith(b"/")
     return TarEntry(name=name, kind=MemberKind.FOLDER if is_directory else MemberKind.FILE, mode=mode)
 
 
-def _content(source: TarSource, size: int, name: bytes) -> Iterator[bytes]:
+def _read_content(source: TarSource, size: int, name: bytes) -> Iterator[bytes]:
     remaining = size
     while remaining:
-        chunk = source.read(min(remaining, _PIECE))
+        chunk = source.read(min(remaining, _CHUNK_SIZE))
         if not chunk:
-            raise _broken(f"“{shown(name)}” is truncated")
+            raise _build_error(f"“{format_member_name(name)}” is truncated")
         yield chunk
         remaining -= len(chunk)
     _skip_padding(source, size)
 
 
-def _extension(source: TarSource, size: int) -> bytes:
+def _read_extension(source: TarSource, size: int) -> bytes:
     if size > _MAX_EXTENSION:
-        raise _broken(f"a header of {size} bytes exceeds the limit of {_MAX_EXTENSION}")
+        raise _build_error(f"a header of {size} bytes exceeds the limit of {_MAX_EXTENSION}")
     data = source.read(size)
     if len(data) < size:
-        raise _broken("truncated header")
+        raise _build_error("truncated header")
     _skip_padding(source, size)
     return data
 
@@ -163,72 +165,77 @@ def _extension(source: TarSource, size: int) -> bytes:
 def _skip_padding(source: TarSource, size: int) -> None:
     padding = -size % _BLOCK
     if len(source.read(padding)) < padding:
-        raise _broken("truncated padding after an entry")
+        raise _build_error("truncated padding after an entry")
 
 
-def _name(header: bytes) -> bytes:
-    name = _text(header[:100])
-    prefix = _text(header[345:500]) if header[257:263] == b"ustar\0" else b""
+def _parse_name(header: bytes) -> bytes:
+    name = _parse_string(header[:100])
+    prefix = _parse_string(header[345:500]) if header[257:263] == b"ustar\0" else b""
     return prefix + b"/" + name if prefix else name
 
 
-def _text(field: bytes) -> bytes:
+def _parse_string(field: bytes) -> bytes:
     return field.partition(b"\0")[0]
 
 
-def _number(field: bytes) -> int:
+def _parse_number(field: bytes) -> int:
     """Parse an octal number, or the binary encoding that GNU tar uses for large numbers."""
     if field[0] & 0x80:
         if field[0] & 0x40:
-            raise _broken("negative number in a header")
+            raise _build_error("negative number in a header")
         return int.from_bytes(bytes([field[0] & 0x3F]) + field[1:], "big")
     digits = field.strip(b" \0")
     if digits.strip(b"01234567"):
-        raise _broken("invalid number in a header")
+        raise _build_error("invalid number in a header")
     return int(digits or b"0", 8)
 
 
-def _records(data: bytes) -> Iterator[tuple[bytes, bytes]]:
+def _parse_pax_records(data: bytes) -> Iterator[tuple[bytes, bytes]]:
     """Parse newline-terminated `LENGTH NAME=VALUE` records."""
     offset = 0
     while offset < len(data):
         length_text, space, _ = data[offset : offset + 20].partition(b" ")
         if not space or not length_text.isdigit():
-            raise _broken("malformed pax header")
+            raise _build_error("malformed pax header")
         end = offset + int(length_text)
         record = data[offset + len(length_text) + 1 : end]
         name, equals, value = record[:-1].partition(b"=")
         if end > len(data) or not record.endswith(b"\n") or not equals or not name:
-            raise _broken("malformed pax header")
+            raise _build_error("malformed pax header")
         yield name, value
         offset = end
 
 
 def _apply_pax(data: bytes, extension: _Extension) -> None:
-    for name, value in _records(data):
-        _refuse_sparse(name)
+    for name, value in _parse_pax_records(data):
+        _reject_sparse(name)
         if name == b"path":
             extension.name = value
         elif name == b"linkpath":
             extension.target = value
         elif name == b"size":
             if not value.isdigit() or len(value) > 19:
-                raise _broken("invalid size in a pax header")
+                raise _build_error("invalid size in a pax header")
             extension.size = int(value)
 
 
 def _check_global(data: bytes) -> None:
     """Reject a global header that sets names or sizes, because tar readers disagree about its effect."""
-    for name, _ in _records(data):
-        _refuse_sparse(name)
+    for name, _ in _parse_pax_records(data):
+        _reject_sparse(name)
         if name in {b"path", b"linkpath", b"size"}:
-            raise _broken("a global pax header sets a name or size")
+            raise _build_error("a global pax header sets a name or size")
 
 
-def _refuse_sparse(name: bytes) -> None:
+def _reject_sparse(name: bytes) -> None:
     if name.startswith(b"GNU.sparse."):
-        raise _broken("sparse files are not supported, because tar tools interpret them differently")
+        raise _build_error("sparse files are not supported, because tar tools interpret them differently")
 
 
-def _broken(why: str) -> ArchiveError:
-    return ArchiveError(f"invalid tar archive: {why}", code=ArchiveFault.BROKEN_TAR, hint=_HINT)
+def _build_error(reason: str) -> ArchiveError:
+    return ArchiveError(f"invalid tar archive: {reason}", code=ArchiveFault.BROKEN_TAR, hint=_HINT)
+
+
+# Aliases for backward compatibility.
+entries_of = hash_tar_entries
+members_of = read_tar_entries

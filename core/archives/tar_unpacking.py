@@ -12,17 +12,17 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.archives.compression import Compression, PieceReader, decompressed
+from lockwarden.core.archives.compression import Compression, PieceReader, decompress_streams
 from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget
 from lockwarden.core.archives.facts import ArchiveLimits
-from lockwarden.core.archives.oddities import OddityCode, shown
-from lockwarden.core.archives.tar import MemberKind, TarEntry, members_of
-from lockwarden.core.archives.unpacking import unpack
-from lockwarden.core.archives.writing import make_folders, path_within, write_file
+from lockwarden.core.archives.oddities import OddityCode, format_member_name
+from lockwarden.core.archives.tar import MemberKind, TarEntry, read_tar_entries
+from lockwarden.core.archives.unpacking import unpack_zip
+from lockwarden.core.archives.writing import make_directories, resolve_member_path, write_file
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
-_READ: Final = 64 * 1024
+_READ_SIZE: Final = 64 * 1024
 _ZIP: Final = "zip"
 _COMPRESSIONS: Final[Mapping[str, Compression]] = {
     "tar.gz": Compression.GZIP,
@@ -33,7 +33,7 @@ _COMPRESSIONS: Final[Mapping[str, Compression]] = {
     "txz": Compression.XZ,
 }
 """Keyed by Terraform's archive type names. Terraform and OpenTofu do not accept uncompressed tar."""
-_BEGINNINGS: Final = (
+_MAGIC_NUMBERS: Final = (
     (b"\x1f\x8b", Compression.GZIP),
     (b"BZh", Compression.BZIP2),
     (b"\xfd7zXZ\0", Compression.XZ),
@@ -62,29 +62,29 @@ def unpack_archive(
     compression = _COMPRESSIONS.get(kind)
     if not kind:
         header = os.pread(file, 6, 0)
-        compression = next((candidate for magic, candidate in _BEGINNINGS if header.startswith(magic)), None)
+        compression = next((candidate for magic, candidate in _MAGIC_NUMBERS if header.startswith(magic)), None)
     elif kind != _ZIP and compression is None:
         raise ArchiveError(f"a single compressed file ({kind}) is not a module package", code=ArchiveFault.NOT_UNPACKED)
     if compression is None:
-        return unpack(file, folder, limits=limits, stop=stop)
+        return unpack_zip(file, folder, limits=limits, stop=stop)
     return _unpack_tar(file, folder, compression, limits or ArchiveLimits(), stop)
 
 
 def _unpack_tar(
-    file: int, folder: Path, compression: Compression, limits: ArchiveLimits, stop: Callable[[], bool]
+    file: int, directory: Path, compression: Compression, limits: ArchiveLimits, stop: Callable[[], bool]
 ) -> int:
     budget = UnpackBudget(
         max_size=limits.unpacked_size, max_ratio=limits.ratio, ratio_floor=limits.ratio_floor, stop=stop
     )
     members = files = 0
     try:
-        for entry, content in members_of(PieceReader(_counted(file, compression, budget))):
+        for entry, content in read_tar_entries(PieceReader(_decompress_within_budget(file, compression, budget))):
             members += 1
             if members > limits.members:
                 raise ArchiveError(
                     f"the archive exceeds the limit of {limits.members} entries", code=ArchiveFault.TOO_MANY_MEMBERS
                 )
-            files += _put(os.fsencode(folder), entry, content)
+            files += _extract_entry(os.fsencode(directory), entry, content)
     except MemberError as error:
         raise ArchiveError(error.message, code=_OVER_BUDGET[error.code]) from error
     except ReadingStoppedError as error:
@@ -96,30 +96,31 @@ def _unpack_tar(
     return files
 
 
-def _counted(file: int, compression: Compression, budget: UnpackBudget) -> Iterator[bytes]:
-    for chunk in decompressed(_raw(file, budget), compression, budget):
+def _decompress_within_budget(file: int, compression: Compression, budget: UnpackBudget) -> Iterator[bytes]:
+    for chunk in decompress_streams(_read_raw(file, budget), compression, budget):
         budget.spend(len(chunk))
         yield chunk
 
 
-def _raw(file: int, budget: UnpackBudget) -> Iterator[bytes]:
+def _read_raw(file: int, budget: UnpackBudget) -> Iterator[bytes]:
     offset = 0
-    while chunk := os.pread(file, _READ, offset):
+    while chunk := os.pread(file, _READ_SIZE, offset):
         offset += len(chunk)
         budget.consumed += len(chunk)
         yield chunk
 
 
-def _put(folder: bytes, entry: TarEntry, content: Iterator[bytes]) -> int:
+def _extract_entry(directory: bytes, entry: TarEntry, content: Iterator[bytes]) -> int:
     """Extract an entry and return the number of files created."""
     is_directory = entry.kind is MemberKind.FOLDER
     if entry.mode & ~0o7777 not in {0, _KINDS[entry.kind]}:
         raise ArchiveError(
-            f"the entry type of “{shown(entry.name)}” contradicts its file mode", code=ArchiveFault.BROKEN_TAR
+            f"the entry type of “{format_member_name(entry.name)}” contradicts its file mode",
+            code=ArchiveFault.BROKEN_TAR,
         )
-    path = path_within(entry.name, is_folder=is_directory)
+    path = resolve_member_path(entry.name, is_folder=is_directory)
     if is_directory:
-        make_folders(folder, path)
+        make_directories(directory, path)
         return 0
-    write_file(folder, path, content, permissions=entry.mode & 0o777)
+    write_file(directory, path, content, permissions=entry.mode & 0o777)
     return 1

@@ -9,17 +9,17 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 
-from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget, content_of
+from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget, read_member
 from lockwarden.core.archives.facts import ArchiveLimits
-from lockwarden.core.archives.layout import Placed
-from lockwarden.core.archives.oddities import OddityLog
+from lockwarden.core.archives.layout import LocatedMember
+from lockwarden.core.archives.oddities import AnomalyLog
 from lockwarden.core.archives.opening import open_archive
-from lockwarden.core.archives.writing import make_folders, path_within, write_file
+from lockwarden.core.archives.writing import make_directories, resolve_member_path, write_file
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
 
-def unpack(
+def unpack_zip(
     file: int, folder: Path, *, limits: ArchiveLimits | None = None, stop: Callable[[], bool] = lambda: False
 ) -> int:
     """Extract an open zip archive and return the file count. This blocks, so call it in a thread.
@@ -28,11 +28,11 @@ def unpack(
     exceeds the limits or cannot be extracted, or if `stop` returns true. The caller must remove any partial output.
     """
     effective_limits = limits or ArchiveLimits()
-    log = OddityLog()
+    log = AnomalyLog()
     try:
         archive = open_archive(file, os.fstat(file).st_size, effective_limits, log)
         if log.fatal:
-            anomaly = log.oddities()[0]
+            anomaly = log.get_anomalies()[0]
             raise ArchiveError(anomaly.message, code=ArchiveFault.NOT_UNPACKED)
         if not archive.members:
             raise ArchiveError("empty archive", code=ArchiveFault.EMPTY_ARCHIVE)
@@ -43,7 +43,7 @@ def unpack(
             stop=stop,
         )
         for location in archive.placed:
-            _unpack(file, os.fsencode(folder), location, budget, log)
+            _extract_member(file, os.fsencode(folder), location, budget, log)
     except MemberError as error:
         raise ArchiveError(error.message, code=ArchiveFault.NOT_UNPACKED) from error
     except ReadingStoppedError as error:
@@ -53,12 +53,18 @@ def unpack(
     return sum(not member.is_folder for member in archive.members)
 
 
-def _unpack(file: int, folder: bytes, placed: Placed, budget: UnpackBudget, log: OddityLog) -> None:
-    member = placed.member
-    path = path_within(member.name, is_folder=member.is_folder)
+def _extract_member(
+    file: int, directory: bytes, location: LocatedMember, budget: UnpackBudget, log: AnomalyLog
+) -> None:
+    member = location.member
+    path = resolve_member_path(member.name, is_folder=member.is_folder)
     if member.is_folder:
-        make_folders(folder, path)
-        for _ in content_of(file, placed, budget, log):
+        make_directories(directory, path)
+        for _ in read_member(file, location, budget, log):
             pass  # read the content to detect corruption, as Terraform does
         return
-    write_file(folder, path, content_of(file, placed, budget, log), permissions=member.permissions)
+    write_file(directory, path, read_member(file, location, budget, log), permissions=member.permissions)
+
+
+# Aliases for backward compatibility.
+unpack = unpack_zip

@@ -10,28 +10,28 @@ import stat
 from collections.abc import Iterable
 from typing import Final
 
-from lockwarden.core.archives.names import clean_name, climbs
-from lockwarden.core.archives.oddities import shown
+from lockwarden.core.archives.names import clean_name, has_path_traversal
+from lockwarden.core.archives.oddities import format_member_name
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
-MOST_FOLDERS: Final = 256
+MAX_DIRECTORY_DEPTH: Final = 256
 """A depth of about a thousand overflows recursive tools, including those that delete directories."""
-_FOLDER_MODE: Final = 0o755
+_DIRECTORY_MODE: Final = 0o755
 _WRITING_MODE: Final = 0o600
 """Keeps a file private while it is being written."""
 
 
-def path_within(name: bytes, *, is_folder: bool) -> bytes:
+def resolve_member_path(name: bytes, *, is_folder: bool) -> bytes:
     """Return a member's path relative to the destination. Raises ArchiveError for an unsafe or invalid name."""
-    if climbs(name):
-        raise ArchiveError(f"entry contains “..”: “{shown(name)}”", code=ArchiveFault.CLIMBING_NAME)
+    if has_path_traversal(name):
+        raise ArchiveError(f"entry contains “..”: “{format_member_name(name)}”", code=ArchiveFault.CLIMBING_NAME)
     path = clean_name(name)
     if b"\0" in path or (not path and not is_folder):
-        raise ArchiveError(f"cannot unpack a file named “{shown(name)}”", code=ArchiveFault.UNNAMED_FILE)
-    if path.count(b"/") > MOST_FOLDERS:
+        raise ArchiveError(f"cannot unpack a file named “{format_member_name(name)}”", code=ArchiveFault.UNNAMED_FILE)
+    if path.count(b"/") > MAX_DIRECTORY_DEPTH:
         raise ArchiveError(
-            f"directories are nested more than {MOST_FOLDERS} levels deep: “{shown(name)}”",
+            f"directories are nested more than {MAX_DIRECTORY_DEPTH} levels deep: “{format_member_name(name)}”",
             code=ArchiveFault.NOT_UNPACKED,
         )
     return path
@@ -39,29 +39,35 @@ def path_within(name: bytes, *, is_folder: bool) -> bytes:
 
 def write_file(folder: bytes, path: bytes, pieces: Iterable[bytes], *, permissions: int) -> None:
     """Write a file, creating its parents and replacing any earlier duplicate. Raises OSError."""
-    make_folders(folder, path.rpartition(b"/")[0])
+    make_directories(folder, path.rpartition(b"/")[0])
     target = os.path.join(folder, path)  # noqa: PTH118 - names are bytes
     flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW | os.O_CLOEXEC
-    _writable_again(target)
+    _make_writable(target)
     with open(os.open(target, flags, _WRITING_MODE), "wb") as output:  # noqa: PTH123
         output.writelines(pieces)
         os.fchmod(output.fileno(), permissions)
 
 
-def make_folders(folder: bytes, path: bytes) -> None:
+def make_directories(folder: bytes, path: bytes) -> None:
     for part in filter(None, path.split(b"/")):
         folder = os.path.join(folder, part)  # noqa: PTH118 - names are bytes
         try:
-            os.mkdir(folder, _FOLDER_MODE)  # noqa: PTH102 - names are bytes
+            os.mkdir(folder, _DIRECTORY_MODE)  # noqa: PTH102 - names are bytes
         except FileExistsError:
             if not stat.S_ISDIR(os.lstat(folder).st_mode):
                 raise NotADirectoryError(20, "a path is both a file and a directory") from None
 
 
-def _writable_again(target: bytes) -> None:
+def _make_writable(target: bytes) -> None:
     """Allow a duplicate entry to overwrite an earlier read-only file."""
     try:
         if stat.S_ISREG(os.lstat(target).st_mode):
             os.chmod(target, _WRITING_MODE)  # noqa: PTH101 - names are bytes
     except FileNotFoundError:
         return
+
+
+# Aliases for backward compatibility.
+MOST_FOLDERS = MAX_DIRECTORY_DEPTH
+make_folders = make_directories
+path_within = resolve_member_path

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.signing.cosign.attestations import MAX_BUNDLES, GivenBundle, bundles_in
+from lockwarden.core.signing.cosign.attestations import MAX_BUNDLES, AttestationBundle, parse_attestation_bundles
 from lockwarden.core.signing.cosign.strict_json import EvidenceError
-from lockwarden.core.system.project_files import read_own_file
+from lockwarden.core.system.project_files import read_project_file
 from lockwarden.core.values.errors import InputError, OwnFileError
 
 MAX_BYTES: Final = 16 * 1024 * 1024
@@ -16,12 +16,14 @@ MAX_BYTES: Final = 16 * 1024 * 1024
 _OPTION: Final = "--attestations"
 
 
-def read_attestations(names: Iterable[str], *, directory: Path) -> tuple[GivenBundle, ...]:
+def read_attestations(names: Iterable[str], *, directory: Path) -> tuple[AttestationBundle, ...]:
     """Return the Sigstore bundles in the files, in order. Raises InputError if a file is unreadable or has none."""
-    bundles: list[GivenBundle] = []
+    bundles: list[AttestationBundle] = []
     for name in names:
         try:
-            data = read_own_file(directory / name, name=name, limit=MAX_BYTES, error=OwnFileError, follow_links=True)
+            data = read_project_file(
+                directory / name, name=name, limit=MAX_BYTES, error=OwnFileError, follow_links=True
+            )
         except OwnFileError as error:
             raise InputError(f"{_OPTION}: {error.message}", hint=error.hint) from error
         if data is None:
@@ -29,7 +31,7 @@ def read_attestations(names: Iterable[str], *, directory: Path) -> tuple[GivenBu
         if len(data) > MAX_BYTES:
             raise InputError(f"{_OPTION}: {name} is larger than the limit of {MAX_BYTES} bytes")
         try:
-            bundles += bundles_in(data, name)
+            bundles += parse_attestation_bundles(data, name)
         except EvidenceError as error:
             raise InputError(
                 f"{_OPTION}: {name} {error}", hint="specify a file that contains Sigstore bundles"

@@ -8,53 +8,55 @@ from collections.abc import Iterable, Mapping, Sequence
 from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.requested_platforms import policy_choice, wanted_platforms
-from lockwarden.core.audit.runner import AuditRunner, audit_runner
+from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
+from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
-from lockwarden.core.evidence.events import Report, ignore
+from lockwarden.core.evidence.events import Report, ignore_event
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Audit, SourceRef
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult, UsedConfiguration
-from lockwarden.core.review.batch_evaluation import Judging
-from lockwarden.core.review.context import NO_STANDARDS, Standards
-from lockwarden.core.review.misplaced_hashes import with_other_providers
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts.recorded_evidence import HOW_TO_VOUCH
+from lockwarden.core.review.verdicts.recorded_evidence import TRUST_BUNDLE_HINT
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
-from lockwarden.core.workspace.lock_files import Loaded
+from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 LockedRelease = tuple[ProviderAddress, Version]
 
 
-async def audit_files(loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report) -> RunResult:
+async def audit_files(
+    loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: Report
+) -> RunResult:
     """Audit every readable lock file. Raises ToolError if a required program is missing."""
     run = await _audit_by_client(loaded, options, runtime, report)
     files = _with_other_providers(run.files)
-    evidence = _as_judged(run.evidence, (file.review for file in files if file.review is not None))
+    evidence = _summarize_evidence(run.evidence, (file.review for file in files if file.review is not None))
     return replace(run, files=files, evidence=evidence)
 
 
 async def _audit_by_client(
-    loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report
+    loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: Report
 ) -> RunResult:
     """Audit each lock file with the sources and credentials of its own client."""
     clients = dict.fromkeys(file.lock_file.client for file in loaded if file.lock_file is not None)
     if runtime.configured is None or runtime.load_configuration is None or not clients:
-        return await _audit_with(runtime.sources_for(options), loaded, options, runtime, report)
+        return await _audit_with(runtime.resolve_sources(options), loaded, options, runtime, report)
     results = {file.path: FileResult(path=file.path, problems=file.problems) for file in loaded}
     sources: dict[str, SourceRef] = {}
     used = UsedConfiguration(settings=options.settings)
     for client in clients:
         selected = runtime.select_client(client)
-        specs = _avoid_id_clashes(selected.sources_for(options), sources)
+        specs = _avoid_id_clashes(selected.resolve_sources(options), sources)
         files = [file for file in loaded if file.lock_file is not None and file.lock_file.client is client]
         run = await _audit_with(specs, files, options, selected, report)
         results |= {file.path: file for file in run.files}
@@ -80,36 +82,45 @@ def _merge_configurations(first: UsedConfiguration, second: UsedConfiguration) -
 
 
 async def _audit_with(
-    specs: Sequence[SourceSpec], loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report
+    specs: Sequence[SourceSpec],
+    loaded: Sequence[LoadedLockFile],
+    options: AuditOptions,
+    runtime: Runtime,
+    report: Report,
 ) -> RunResult:
     """Audit lock files that share one CLI configuration."""
-    by_settings: defaultdict[ClientSettings, list[Loaded]] = defaultdict(list)
+    by_settings: defaultdict[ClientSettings, list[LoadedLockFile]] = defaultdict(list)
     for loaded_file in loaded:
         if loaded_file.lock_file is not None:
-            by_settings[runtime.settings_of(loaded_file.lock_file)].append(loaded_file)
+            by_settings[runtime.get_client_settings(loaded_file.lock_file)].append(loaded_file)
     results: dict[str, FileResult] = {}
     default_results = (FileResult(path=loaded_file.path, problems=loaded_file.problems) for loaded_file in loaded)
-    used = runtime.used_configuration(options)
+    used = runtime.summarize_configuration(options)
     evidence = None if runtime.evidence is None else runtime.evidence.recorded
     if not by_settings:
         return RunResult(
             sources=name_sources(specs), files=tuple(default_results), configuration=used, evidence=evidence
         )
-    async with audit_runner(options, runtime, report) as runner:
+    async with open_audit_runner(options, runtime, report) as runner:
         for settings, files in by_settings.items():
-            pairs = [(file.lock_file, file.standards) for file in files if file.lock_file is not None]
-            choice = policy_choice(options.platforms, (context for _, context in pairs))
-            audits = by_release(
-                await runner.audit(releases_of(pairs), specs=specs, platforms=choice, settings=settings)
+            pairs = [(file.lock_file, file.context) for file in files if file.lock_file is not None]
+            choice = add_policy_platforms(options.platforms, (context for _, context in pairs))
+            audits = index_by_release(
+                await runner.audit(plan_releases(pairs), specs=specs, platforms=choice, settings=settings)
             )
-            evaluator = Judging(settings)
-            earlier = await earlier_audits(runner, pairs, specs=specs, settings=settings)
+            evaluator = BatchEvaluator(settings)
+            earlier = await audit_previous_versions(runner, pairs, specs=specs, settings=settings)
             for loaded_file, (lock_file, context) in zip(files, pairs, strict=True):
-                file_platforms = policy_choice(options.platforms, [context])
-                review = reviewed(
-                    lock_file, audits, settings, file_platforms, context.with_audits(earlier), judging=evaluator
+                file_platforms = add_policy_platforms(options.platforms, [context])
+                review = build_review(
+                    lock_file,
+                    audits,
+                    settings,
+                    file_platforms,
+                    context.with_audits(earlier),
+                    shared_evaluator=evaluator,
                 )
-                problems = (*loaded_file.problems, *_about(review))
+                problems = (*loaded_file.problems, *_check_evidence_signed(review))
                 results[loaded_file.path] = FileResult(path=loaded_file.path, review=review, problems=problems)
     audited = tuple(results.get(file.path, file) for file in default_results)
     return RunResult(sources=name_sources(specs), files=audited, configuration=used, evidence=evidence)
@@ -117,13 +128,13 @@ async def _audit_with(
 
 def _with_other_providers(files: Iterable[FileResult]) -> tuple[FileResult, ...]:
     results = tuple(files)
-    reviews = iter(with_other_providers(file.review for file in results if file.review is not None))
+    reviews = iter(annotate_misplaced_hashes(file.review for file in results if file.review is not None))
     return tuple(file if file.review is None else replace(file, review=next(reviews)) for file in results)
 
 
-def _about(review: Review) -> tuple[FileProblem, ...]:
+def _check_evidence_signed(review: Review) -> tuple[FileProblem, ...]:
     """Return a warning if the review relies on an unauthenticated evidence bundle."""
-    recorded = next((evidence for evidence in _evidence_of(review) if not evidence.vouched), None)
+    recorded = next((evidence for evidence in _collect_evidence(review) if not evidence.vouched), None)
     if recorded is None:
         return ()
     message = (
@@ -131,28 +142,28 @@ def _about(review: Review) -> tuple[FileProblem, ...]:
         f"trusted: {recorded.doubt}"
     )
     code = ProblemCode.EVIDENCE_UNSIGNED
-    return (FileProblem(code=code, severity=Severity.WARNING, message=message, hint=HOW_TO_VOUCH),)
+    return (FileProblem(code=code, severity=Severity.WARNING, message=message, hint=TRUST_BUNDLE_HINT),)
 
 
-def _evidence_of(*reviews: Review) -> tuple[RecordedEvidence, ...]:
+def _collect_evidence(*reviews: Review) -> tuple[RecordedEvidence, ...]:
     """Return the evidence bundle behind each provider's audit, as evaluated under the policy."""
     audits = (provider.audit for review in reviews for provider in review.providers)
     return tuple(audit.recorded for audit in audits if audit is not None and audit.recorded is not None)
 
 
-def _as_judged(evidence: RecordedEvidence | None, reviews: Iterable[Review]) -> RecordedEvidence | None:
+def _summarize_evidence(evidence: RecordedEvidence | None, reviews: Iterable[Review]) -> RecordedEvidence | None:
     """Return the evaluated evidence if it is authenticated for every provider, otherwise `evidence`."""
-    evaluated = _evidence_of(*reviews)
+    evaluated = _collect_evidence(*reviews)
     return evaluated[0] if evaluated and all(recorded_evidence.vouched for recorded_evidence in evaluated) else evidence
 
 
-def by_release(audits: Iterable[Audit]) -> dict[LockedRelease, Audit]:
+def index_by_release(audits: Iterable[Audit]) -> dict[LockedRelease, Audit]:
     return {(audit.address, audit.version): audit for audit in audits}
 
 
-async def earlier_audits(
+async def audit_previous_versions(
     runner: AuditRunner,
-    pairs: Iterable[tuple[LockFile, Standards]],
+    pairs: Iterable[tuple[LockFile, ReviewContext]],
     *,
     specs: Sequence[SourceSpec],
     settings: ClientSettings,
@@ -165,51 +176,51 @@ async def earlier_audits(
         for lock_file, context in pairs
         for side in context.sides
         for entry in lock_file.providers
-        if (before := side.entry(entry.address)) is not None and before.version != entry.version
+        if (before := side.get_entry(entry.address)) is not None and before.version != entry.version
     }
     if not releases:
         return ()
-    no_platforms = PlatformChoice(wanted=frozenset())
+    no_platforms = PlatformChoice(requested=frozenset())
     return await runner.audit(
-        tuple(releases.values()), specs=specs, platforms=no_platforms, settings=settings, report=ignore
+        tuple(releases.values()), specs=specs, platforms=no_platforms, settings=settings, report=ignore_event
     )
 
 
-def releases_of(pairs: Iterable[tuple[LockFile, Standards]]) -> tuple[ReleasePlan, ...]:
+def plan_releases(pairs: Iterable[tuple[LockFile, ReviewContext]]) -> tuple[ReleasePlan, ...]:
     """Return one plan per provider version, covering every hash that the lock files contain or the change removed."""
     locked: dict[LockedRelease, frozenset[Hash]] = {}
     for lock_file, context in pairs:
         for entry in lock_file.entries:
             release = (entry.address, entry.version)
             existing = locked.get(release, frozenset())
-            locked[release] = existing | entry.hash_set | context.removed(entry)
+            locked[release] = existing | entry.hash_set | context.find_removed_hashes(entry)
     return tuple(
         ReleasePlan(address=address, version=version, locked=hashes) for (address, version), hashes in locked.items()
     )
 
 
-def reviewed(
+def build_review(
     lock_file: LockFile,
     audits: Mapping[LockedRelease, Audit],
     settings: ClientSettings,
     choice: PlatformChoice,
-    standards: Standards = NO_STANDARDS,
+    context: ReviewContext = EMPTY_CONTEXT,
     *,
-    judging: Judging | None = None,
+    shared_evaluator: BatchEvaluator | None = None,
 ) -> Review:
     """Build the review of a lock file from completed audits of all its providers."""
-    evaluator = judging or Judging(settings)
+    evaluator = shared_evaluator or BatchEvaluator(settings)
     audited_entries = ((entry, audits[entry.address, entry.version]) for entry in lock_file.entries)
     providers = tuple(
-        evaluator.review(entry, audit, platforms=wanted_platforms(choice, audit), standards=standards)
+        evaluator.review(entry, audit, platforms=resolve_platforms(choice, audit), context=context)
         for entry, audit in audited_entries
     )
     return Review(
-        lock_file=lock_file, settings=settings, platforms=choice.wanted, providers=providers, standards=standards
+        lock_file=lock_file, settings=settings, platforms=choice.requested, providers=providers, context=context
     )
 
 
-def audits_of(*reviews: Review) -> dict[LockedRelease, Audit]:
+def collect_audits(*reviews: Review) -> dict[LockedRelease, Audit]:
     """Return the distinct audits in the reviews, in lock file order."""
     audits = (provider.audit for review in reviews for provider in review.providers)
-    return by_release(audit for audit in audits if audit is not None)
+    return index_by_release(audit for audit in audits if audit is not None)

@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.cli_config.method_selection import Holds, folder_holds, serves
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.method_selection import ContainsProvider, contains_provider, serves_provider
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import (
     Direct,
     FilesystemMirror,
@@ -27,7 +27,7 @@ from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.origins import BY_DEFAULT
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.urls import redacted
+from lockwarden.core.values.urls import redact_url
 
 if TYPE_CHECKING:
     from lockwarden.core.values.oci_templates import RepositoryNames
@@ -36,20 +36,22 @@ ORIGINS: Final = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
 """The default source: each provider's origin registry."""
 
 
-def configured_sources(installation: ProviderInstallation, surroundings: Surroundings) -> tuple[SourceSpec, ...]:
+def list_configured_sources(
+    installation: ProviderInstallation, client_env: ClientEnvironment
+) -> tuple[SourceSpec, ...]:
     """Return one source per installation method, in order."""
-    return tuple(_spec(method, surroundings) for method in installation.methods)
+    return tuple(_build_spec(method, client_env) for method in installation.methods)
 
 
-def _spec(method: Method, surroundings: Surroundings) -> SourceSpec:
+def _build_spec(method: Method, client_env: ClientEnvironment) -> SourceSpec:
     match method:
         case Direct():
-            direct = replace(method, unless_in=_out_of_reach(method.unless_in, surroundings))
+            direct = replace(method, unless_in=_exclude_working_directory(method.unless_in, client_env))
             return ORIGINS if direct == Direct(origin=BY_DEFAULT) else replace(ORIGINS, method=direct)
         case FilesystemMirror():
-            kind, location = SourceKind.FILESYSTEM_MIRROR, str(surroundings.absolute(method.path))
+            kind, location = SourceKind.FILESYSTEM_MIRROR, str(client_env.make_absolute(method.path))
         case NetworkMirror():
-            kind, location = SourceKind.NETWORK_MIRROR, _shown(method)
+            kind, location = SourceKind.NETWORK_MIRROR, _redact_url(method)
         case OciMirror():
             kind, location = SourceKind.OCI_MIRROR, f"oci://{method.template.text}"
         case _:
@@ -57,27 +59,27 @@ def _spec(method: Method, surroundings: Surroundings) -> SourceSpec:
     return SourceSpec(kind=kind, location=location, method=method)
 
 
-def _out_of_reach(folders: Iterable[str], surroundings: Surroundings) -> tuple[str, ...]:
+def _exclude_working_directory(directories: Iterable[str], client_env: ClientEnvironment) -> tuple[str, ...]:
     """Drop implied mirrors under the working directory, so that they cannot replace the origin registry.
 
     The lock file's author could write those mirrors too, and comparing the two would prove nothing.
     """
-    cwd = Path(surroundings.directory)
+    cwd = Path(client_env.directory)
     return tuple(
-        directory for directory in folders if not Path(str(surroundings.absolute(directory))).is_relative_to(cwd)
+        directory for directory in directories if not Path(str(client_env.make_absolute(directory))).is_relative_to(cwd)
     )
 
 
-def _shown(mirror: NetworkMirror) -> str:
+def _redact_url(mirror: NetworkMirror) -> str:
     import httpx
 
     try:
-        return redacted(httpx.URL(mirror.base_url))
+        return redact_url(httpx.URL(mirror.base_url))
     except httpx.InvalidURL:
-        return mirror.shown
+        return mirror.redacted_url
 
 
-def repository_names(location: str, method: Method | None) -> RepositoryNames:
+def get_repository_template(location: str, method: Method | None) -> RepositoryNames:
     """Return an OCI mirror's repository template. Raises InputError if it is invalid."""
     if isinstance(method, OciMirror):
         return method.template
@@ -87,10 +89,14 @@ def repository_names(location: str, method: Method | None) -> RepositoryNames:
 
 
 def is_served(
-    spec: SourceSpec, address: ProviderAddress, *, reader: Client | None = None, holds: Holds = folder_holds
+    spec: SourceSpec,
+    address: ProviderAddress,
+    *,
+    reader: Client | None = None,
+    contains: ContainsProvider = contains_provider,
 ) -> bool:
     """Return whether the source serves the provider under `reader`'s rules. May block."""
-    return spec.method is None or serves(spec.method, address, reader=reader, holds=holds)
+    return spec.method is None or serves_provider(spec.method, address, reader=reader, contains=contains)
 
 
 def with_sources(
@@ -99,7 +105,7 @@ def with_sources(
     *,
     chained: bool = False,
     reader: Client | None = None,
-    holds: Holds = folder_holds,
+    contains: ContainsProvider = contains_provider,
 ) -> ReleasePlan:
     """Return the plan with the sources that serve its provider, or with a problem if none does. May block.
 
@@ -108,23 +114,23 @@ def with_sources(
     """
     chosen: dict[tuple[SourceKind, str], str] = {}
     for id_, spec in sources.items():
-        if is_served(spec, release.address, reader=reader, holds=holds):
+        if is_served(spec, release.address, reader=reader, contains=contains):
             chosen.setdefault((spec.kind, spec.location), id_)
-    problems = release.problems if chosen else (*release.problems, not_served(release.address, reader))
+    problems = release.problems if chosen else (*release.problems, build_no_source_problem(release.address, reader))
     chain = tuple(chosen.values()) if chained and len(chosen) > 1 else ()  # A single source needs no chain.
     return replace(release, sources=frozenset(chosen.values()), chain=chain, problems=problems)
 
 
-def are_the_clients(installation: ProviderInstallation, surroundings: Surroundings) -> bool:
+def matches_client_sources(installation: ProviderInstallation, client_env: ClientEnvironment) -> bool:
     """Return whether the audit uses exactly the sources that `init` would.
 
     They differ if an implied mirror under the working directory would make `init` skip the origin registry.
     """
     origins = (method for method in installation.methods if isinstance(method, Direct))
-    return all(_out_of_reach(origin.unless_in, surroundings) == origin.unless_in for origin in origins)
+    return all(_exclude_working_directory(origin.unless_in, client_env) == origin.unless_in for origin in origins)
 
 
-def not_served(address: ProviderAddress, reader: Client | None = None) -> Problem:
+def build_no_source_problem(address: ProviderAddress, reader: Client | None = None) -> Problem:
     subject = "Terraform and OpenTofu cannot" if reader is None else f"{CLIENT_NAMES[reader]} cannot"
     return Problem(
         code=ProblemCode.NO_SOURCE,
@@ -139,7 +145,7 @@ def not_served(address: ProviderAddress, reader: Client | None = None) -> Proble
     )
 
 
-def overridden(release: ReleasePlan, installation: ProviderInstallation) -> ReleasePlan:
+def apply_dev_override(release: ReleasePlan, installation: ProviderInstallation) -> ReleasePlan:
     """Add a note to the plan if `dev_overrides` replaces its provider with a local build."""
     override = installation.dev_overrides.get(release.address)
     if override is None:

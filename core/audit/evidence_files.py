@@ -13,7 +13,7 @@ from msgspec import Struct
 from lockwarden.core.audit.evidence_replay import OpenedEvidence
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.bundles.archive import MAX_SIZE, read_bundle
-from lockwarden.core.bundles.authentication import SUFFIX, in_time, vouching_for
+from lockwarden.core.bundles.authentication import SUFFIX, authenticate_bundle, check_bundle_age
 from lockwarden.core.bundles.replay import Replayer
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.signing.ssh.allowed_signers import MAX_BYTES, AllowedSigners, read_allowed_signers
@@ -23,7 +23,7 @@ from lockwarden.core.values.errors import InputError
 SIGNERS_OPTION: Final = "--evidence-signers"
 SIGNERS_VARIABLE: Final = "LOCKWARDEN_EVIDENCE_SIGNERS"
 _MAX_SIGNATURE: Final = 64 * 1024
-_MOST_DAYS: Final = 36_500
+_MAX_DAYS: Final = 36_500
 """100 years. The cap prevents date overflow."""
 
 
@@ -36,13 +36,13 @@ class EvidenceTrust(Struct, frozen=True, kw_only=True):
     """Older bundles are treated as unauthenticated. None means no limit."""
 
 
-def read_age(days: int | None) -> timedelta | None:
+def parse_max_age(days: int | None) -> timedelta | None:
     """Validate `--evidence-max-age`. Raises InputError."""
     if days is None:
         return None
-    if not 1 <= days <= _MOST_DAYS:
+    if not 1 <= days <= _MAX_DAYS:
         raise InputError(
-            f"--evidence-max-age: expected 1 to {_MOST_DAYS} days, got {days}",
+            f"--evidence-max-age: expected 1 to {_MAX_DAYS} days, got {days}",
             hint="omit the option to accept bundles of any age",
         )
     return timedelta(days=days)
@@ -54,42 +54,44 @@ def open_evidence(path: str, runtime: Runtime, trust: EvidenceTrust, *, director
     Raises InputError for an invalid bundle, a mismatched signature or an unusable allowed signers file. Success does
     not mean that the bundle is authenticated: check `recorded`.
     """
-    data = _content(path, MAX_SIZE)
+    data = _read_file(path, MAX_SIZE)
     if data is None:
         raise InputError(f"evidence bundle not found: {path}", hint="check the path")
-    signature, now = _content(f"{path}{SUFFIX}", _MAX_SIGNATURE), runtime.now()
-    authentication = vouching_for(data, signature, _signers(trust.signers, runtime, directory), name=path, now=now)
+    signature, now = _read_file(f"{path}{SUFFIX}", _MAX_SIGNATURE), runtime.now()
+    authentication = authenticate_bundle(
+        data, signature, _load_allowed_signers(trust.signers, runtime, directory), name=path, now=now
+    )
     replayer = Replayer(read_bundle(data, path), path)
-    authentication = in_time(authentication, replayer.made, now, max_age=trust.max_age)
+    authentication = check_bundle_age(authentication, replayer.created_at, now, max_age=trust.max_age)
     recorded = RecordedEvidence(
         digest=replayer.digest,
-        made=replayer.made,
-        age=now - replayer.made,
+        made=replayer.created_at,
+        age=now - replayer.created_at,
         tool=replayer.tool,
         signer=authentication.signer,
         fingerprint=authentication.fingerprint,
-        doubt=authentication.doubt,
+        doubt=authentication.untrusted_reason,
     )
     return OpenedEvidence(name=path, replayer=replayer, recorded=recorded)
 
 
-def _signers(option: str | None, runtime: Runtime, directory: Path) -> AllowedSigners | None:
+def _load_allowed_signers(option: str | None, runtime: Runtime, directory: Path) -> AllowedSigners | None:
     for path, chosen_by in ((option, SIGNERS_OPTION), (runtime.environ.get(SIGNERS_VARIABLE), SIGNERS_VARIABLE)):
         if path is None:
             continue
-        if path and runtime.reach.entered(path, directory) is not None:
+        if path and runtime.untrusted.locate(path, directory) is not None:
             raise InputError(
                 f"cannot trust {path} (from {chosen_by}): the change under review could add its own key to this file",
                 hint="with `--base`, use an allowed signers file outside the working tree",
             )
-        data = _content(path, MAX_BYTES)
+        data = _read_file(path, MAX_BYTES)
         if data is None:
             raise InputError(f"{chosen_by}: file not found: “{path}”", hint="check the path")
         return read_allowed_signers(data, path=path)
     return None
 
 
-def _content(path: str, limit: int) -> bytes | None:
+def _read_file(path: str, limit: int) -> bytes | None:
     """Read up to `limit + 1` bytes, or return None if the file is missing. Raises InputError."""
     try:
         with os.fdopen(open_to_read(Path(path), follow=True), "rb") as stream:

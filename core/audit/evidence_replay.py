@@ -8,25 +8,25 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.configured_sources import not_served
+from lockwarden.core.audit.configured_sources import build_no_source_problem
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.bundles.directories import RecordedFolder
-from lockwarden.core.bundles.model import FolderRecord, lock_file_digest
+from lockwarden.core.bundles.directories import ReplayedDirectory
+from lockwarden.core.bundles.model import DirectoryRecord, hash_lock_file
 from lockwarden.core.bundles.replay import Replayer
 from lockwarden.core.evidence.events import AuditEvent, ProviderAudited, Report
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Audit, SourceRef
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.verdicts.recorded_evidence import as_recorded
-from lockwarden.core.sources.local.reading import FolderReading
+from lockwarden.core.review.verdicts.recorded_evidence import mark_as_recorded
+from lockwarden.core.sources.local.reading import DirectoryReader
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.oci_references import OciRepository
 
 if TYPE_CHECKING:
-    from lockwarden.core.bundles.replay import Served
+    from lockwarden.core.bundles.replay import ReleaseSources
 
 
 class OpenedEvidence(Struct, frozen=True, kw_only=True):
@@ -36,26 +36,26 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
     replayer: Replayer
     recorded: RecordedEvidence
 
-    def hold(self, lock_files: Iterable[LockFile]) -> None:
+    def check_lock_files(self, lock_files: Iterable[LockFile]) -> None:
         """Raise InputError if a lock file's SHA-256 is not listed in the bundle.
 
         The bundle may lack responses for such a file, and a missing response could be mistaken for a result.
         """
         for file in lock_files:
-            if lock_file_digest(file.data) not in self.replayer.lock_files:
+            if hash_lock_file(file.data) not in self.replayer.lock_files:
                 raise InputError(
                     f"the evidence bundle {self.name} cannot verify {file.path} because it was recorded for "
                     "a different lock file",
                     hint="run `lockwarden bundle` again whenever the lock file changes",
                 )
 
-    def options(self, options: AuditOptions, *, platforms_named: bool) -> AuditOptions:
+    def build_replay_options(self, options: AuditOptions, *, platforms_named: bool) -> AuditOptions:
         """Return options with the bundle's sources and platforms instead of the user's settings.
 
         Explicitly requested platforms are preserved.
         """
         plan = self.replayer.plan
-        choice = PlatformChoice(wanted=plan.platforms, explain=plan.explain, every=plan.every)
+        choice = PlatformChoice(requested=plan.platforms, explain=plan.explain, all_platforms=plan.all_platforms)
         return replace(
             options,
             sources=tuple(
@@ -64,7 +64,7 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
             platforms=options.platforms if platforms_named else choice,
             settings=None,
             offline=False,
-            keep_cache=False,
+            use_cache=False,
         )
 
     @property
@@ -73,12 +73,12 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
         message = f"using evidence bundle {self.name}, recorded on {self.recorded.when}"
         return message if self.recorded.vouched else f"{message}; {self.recorded.doubt}"
 
-    def names(self, ref: SourceRef) -> RecordedNames:
+    def get_repository_names(self, ref: SourceRef) -> RecordedNames:
         return RecordedNames(ref.location.removeprefix("oci://"), self.replayer.plan.repositories[ref.id])
 
-    def folder(self, ref: SourceRef) -> FolderReading:
-        reader = self.replayer.folders.get(ref.id)
-        return reader or RecordedFolder(FolderRecord(source=ref.id, searches=[]))
+    def get_directory_reader(self, ref: SourceRef) -> DirectoryReader:
+        reader = self.replayer.directories.get(ref.id)
+        return reader or ReplayedDirectory(DirectoryRecord(source=ref.id, searches=[]))
 
 
 class RecordedNames(Struct, frozen=True):
@@ -94,11 +94,11 @@ class RecordedNames(Struct, frozen=True):
         return self.repositories[address]
 
 
-def as_planned(release: ReleasePlan, served: Served | None) -> ReleasePlan:
+def restore_recorded_sources(release: ReleasePlan, served: ReleaseSources | None) -> ReleasePlan:
     """Restrict the plan to its recorded sources. A release that was not recorded uses all sources."""
     if served is None:
         return release
-    problems = release.problems if served.sources else (*release.problems, not_served(release.address))
+    problems = release.problems if served.sources else (*release.problems, build_no_source_problem(release.address))
     return replace(release, sources=served.sources, chain=served.chain, problems=problems)
 
 
@@ -107,8 +107,8 @@ async def run_recorded(plan: AuditPlan, report: Report, recorded: RecordedEviden
 
     def report_recorded(event: AuditEvent) -> None:
         if isinstance(event, ProviderAudited):
-            event = replace(event, audit=as_recorded(event.audit, recorded))
+            event = replace(event, audit=mark_as_recorded(event.audit, recorded))
         report(event)
 
     audits = await run_audit(plan, report_recorded)
-    return tuple(as_recorded(audit, recorded) for audit in audits)
+    return tuple(mark_as_recorded(audit, recorded) for audit in audits)

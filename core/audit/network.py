@@ -13,27 +13,27 @@ from typing import TYPE_CHECKING, Final
 import httpx
 
 from lockwarden.core import __version__
-from lockwarden.core.audit.client_configuration import within
+from lockwarden.core.audit.client_configuration import clamp_retries
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cli_config.parser.settings import Direct, Method, NetworkMirror
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.host_tokens import CredentialsLookup, no_credentials
-from lockwarden.core.http.interceptor import LIVE, Tape
+from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
+from lockwarden.core.http.interceptor import LIVE, RequestInterceptor
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
 from lockwarden.core.sources.interface import Source
-from lockwarden.core.sources.protocols.probing import Probes
+from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.sources.registry.source import RegistrySource
-from lockwarden.core.sources.token_hosts import TellsTokens
+from lockwarden.core.sources.token_hosts import TokenTrackingSource
 from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.urls import host_of
+from lockwarden.core.values.urls import get_url_host
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.runtime import Runtime
-    from lockwarden.core.oci.registry import Registries
+    from lockwarden.core.oci.registry import OciClient
     from lockwarden.core.values.oci_references import OciRepository
     from lockwarden.core.values.oci_templates import RepositoryNames
 
@@ -45,99 +45,99 @@ class Network:
 
     def __init__(self, *, options: AuditOptions, runtime: Runtime, http: HttpClient, store: PackageStore) -> None:
         self._options = options
-        self._place = runtime
+        self._runtime = runtime
         self.http = http
         self._store = store
         self._verifiers: dict[Client, SignatureVerifier] = {}
 
-    def registry(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
+    def create_registry_source(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
         """Create the source for origin registries. Raises ToolError if gpg is missing."""
         source = RegistrySource(
-            self._http_for(method, settings.client),
+            self._select_http_client(method, settings.client),
             self._store,
-            self._verifier_for(settings.client),
+            self._get_verifier(settings.client),
             settings,
             id=ref.id,
-            services=self.services(settings.client),
+            services=self.get_service_overrides(settings.client),
             probes=self._probes,
         )
-        return TellsTokens(source, lambda address: self.http.token_hosts(address.hostname.ascii))
+        return TokenTrackingSource(source, lambda address: self.http.list_token_recipients(address.hostname.ascii))
 
-    def network_mirror(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
+    def create_network_mirror(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
         from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 
         mirror = method if isinstance(method, NetworkMirror) else None
         url = ref.location if mirror is None else mirror.base_url
         trusted = mirror is not None and mirror.trust_all_hashes
-        if self._place.evidence is not None:
+        if self._runtime.evidence is not None:
             trusted = any(
-                record.id == ref.id and record.trusted for record in self._place.evidence.replayer.plan.sources
+                record.id == ref.id and record.trusted for record in self._runtime.evidence.replayer.plan.sources
             )
-        http, probes = self._http_for(method, settings.client), self._probes
+        http, probes = self._select_http_client(method, settings.client), self._probes
         try:
             source = NetworkMirrorSource(http, self._store, url, settings, id=ref.id, trusted=trusted, probes=probes)
         except httpx.InvalidURL:
             from lockwarden.core.sources.offline import OfflineSource
 
-            return OfflineSource(ref, why="invalid mirror URL", hint="correct the URL in the CLI configuration")
-        host = host_of(httpx.URL(url))
-        return TellsTokens(source, lambda _: self.http.token_hosts(host))
+            return OfflineSource(ref, reason="invalid mirror URL", hint="correct the URL in the CLI configuration")
+        host = get_url_host(httpx.URL(url))
+        return TokenTrackingSource(source, lambda _: self.http.list_token_recipients(host))
 
-    def oci_mirror(self, ref: SourceRef, names: RepositoryNames, settings: ClientSettings) -> Source:
+    def create_oci_mirror(self, ref: SourceRef, names: RepositoryNames, settings: ClientSettings) -> Source:
         from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
 
         return OciMirrorSource(self.oci_registries, self._store, names, settings, id=ref.id)
 
-    async def repositories(self, names: RepositoryNames) -> tuple[OciRepository, ...]:
+    async def list_repositories(self, names: RepositoryNames) -> tuple[OciRepository, ...]:
         """List the registry's repositories that match a template. Catalog errors propagate."""
-        from lockwarden.core.oci.catalog import fitting_repositories
+        from lockwarden.core.oci.catalog import list_matching_repositories
 
-        return await fitting_repositories(self.oci_registries, names)
+        return await list_matching_repositories(self.oci_registries, names)
 
     @cached_property
     def http_with_netrc(self) -> HttpClient:
         """Both clients use netrc credentials for modules. Only Terraform uses them to install providers."""
-        configured = self._place.configured
+        configured = self._runtime.configured
         return self.http if configured is None else self.http.with_logins(configured.netrc.find_login)
 
-    def _http_for(self, method: Method | None, client: Client) -> HttpClient:
+    def _select_http_client(self, method: Method | None, client: Client) -> HttpClient:
         http = self.http_with_netrc if client is Client.TERRAFORM else self.http
         retries = method.download_retry_count if isinstance(method, Direct | NetworkMirror) else None
-        return http if retries is None else http.with_package_retries(within(retries))
+        return http if retries is None else http.with_package_retries(clamp_retries(retries))
 
-    def services(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
+    def get_service_overrides(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
         """Return the service URLs that override service discovery, by host."""
-        if self._place.evidence is not None:
-            return self._place.evidence.replayer.plan.services_to(client)
-        configured = self._place.configured
-        return {} if configured is None else configured.services(client)
+        if self._runtime.evidence is not None:
+            return self._runtime.evidence.replayer.plan.get_services(client)
+        configured = self._runtime.configured
+        return {} if configured is None else configured.get_service_overrides(client)
 
     @cached_property
-    def oci_registries(self) -> Registries:
+    def oci_registries(self) -> OciClient:
         """Shared OCI registry clients, so that each token is requested once."""
-        from lockwarden.core.oci.registry import Registries, RegistryRules
+        from lockwarden.core.oci.registry import OciClient, RegistryRules
 
         options = self._options
         rules = RegistryRules(plain_http_hosts=options.insecure_hosts, token_hosts=options.token_hosts)
-        return Registries(self.http, self._place.oci_credentials, rules=rules)
+        return OciClient(self.http, self._runtime.oci_credentials, rules=rules)
 
     @cached_property
-    def _probes(self) -> Probes:
+    def _probes(self) -> ProtocolProber:
         """Shared protocol detection, so that each host is probed once."""
-        return Probes(self.http)
+        return ProtocolProber(self.http)
 
-    def _verifier_for(self, client: Client) -> SignatureVerifier:
+    def _get_verifier(self, client: Client) -> SignatureVerifier:
         if client not in self._verifiers:
-            gpg, lax = find_gpg(self._place.environ), client is Client.OPENTOFU
-            self._verifiers[client] = SignatureVerifier(gpg, clock=self._place.now, lax_armor=lax)
+            gpg, lax = find_gpg(self._runtime.environ), client is Client.OPENTOFU
+            self._verifiers[client] = SignatureVerifier(gpg, clock=self._runtime.now, lax_armor=lax)
         return self._verifiers[client]
 
 
-class _Nobody(httpx.AsyncBaseTransport):
+class _NullTransport(httpx.AsyncBaseTransport):
     """A transport that cannot send requests, used during replay."""
 
 
-def _tape(runtime: Runtime) -> Tape:
+def _select_interceptor(runtime: Runtime) -> RequestInterceptor:
     return (
         (LIVE if runtime.recorder is None else runtime.recorder)
         if runtime.evidence is None
@@ -146,7 +146,7 @@ def _tape(runtime: Runtime) -> Tape:
 
 
 @asynccontextmanager
-async def opened_network(
+async def open_network(
     options: AuditOptions, runtime: Runtime, store: PackageStore, report: Report
 ) -> AsyncIterator[Network]:
     """Yield a `Network` and close its connections on exit."""
@@ -157,18 +157,20 @@ async def opened_network(
         offline=options.offline or runtime.evidence is not None,
         proxies={} if runtime.evidence is not None else runtime.proxies(),
     )
-    tokens: CredentialsLookup = no_credentials
+    tokens: CredentialsLookup = find_no_credentials
     if runtime.configured is not None:
-        settings, tokens = runtime.configured.http(settings), runtime.configured.tokens
+        settings, tokens = runtime.configured.apply_http_settings(settings), runtime.configured.tokens
     async with AsyncExitStack() as stack:
         client = HttpClient(
             settings,
             now=lambda: runtime.now().timestamp(),
             report=report,
             credentials=tokens,
-            transport=runtime.transport if runtime.evidence is None else _Nobody(),
-            tape=_tape(runtime),
-            elsewhere=None if runtime.workers is None else await stack.enter_async_context(runtime.workers(settings)),
+            transport=runtime.transport if runtime.evidence is None else _NullTransport(),
+            interceptor=_select_interceptor(runtime),
+            remote_fetcher=None
+            if runtime.workers is None
+            else await stack.enter_async_context(runtime.workers(settings)),
         )
         http = await stack.enter_async_context(client)
         yield Network(options=options, runtime=runtime, http=http, store=store)

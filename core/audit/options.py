@@ -15,17 +15,17 @@ from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import InputError, InvalidAddressError, InvalidPlatformError
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.urls import host_from
+from lockwarden.core.values.urls import normalise_host
 
 if TYPE_CHECKING:
-    from lockwarden.core.signing.cosign.attestations import GivenBundle
+    from lockwarden.core.signing.cosign.attestations import AttestationBundle
 
 AUTO: Final = "auto"
-EVERY: Final = "all"
-MOST_JOBS: Final = 64
+ALL_PLATFORMS: Final = "all"
+MAX_JOBS: Final = 64
 """Limit on concurrent downloads. More would only add server load."""
 DEFAULT_TIMEOUT: Final = AuditLimits().seconds
-MOST_SECONDS: Final = 24 * 3600
+MAX_TIMEOUT_SECONDS: Final = 24 * 3600
 
 
 class AuditOptions(Struct, frozen=True, kw_only=True):
@@ -35,7 +35,7 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     """Distinct sources in command-line order. Empty to use the CLI configuration."""
     platforms: PlatformChoice
     offline: bool = False
-    keep_cache: bool = True
+    use_cache: bool = True
     """Whether to read and write the user's package and metadata cache."""
     fresh: bool = False
     """Whether to download and hash packages again even if they are cached."""
@@ -46,7 +46,7 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     """Hosts for which plain HTTP is allowed."""
     token_hosts: frozenset[str] = frozenset()
     """Token servers that may receive credentials for OCI registries on other hosts."""
-    attestations: tuple[GivenBundle, ...] = ()
+    attestations: tuple[AttestationBundle, ...] = ()
     """Sigstore bundles from `--attestations`."""
     policy: str | None = None
     """An explicit policy file, or None to search for one."""
@@ -58,7 +58,7 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     """The user's settings, if they supplied the sources or platforms."""
 
 
-class GivenOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """Unvalidated command-line options. Field names match the click parameters."""
 
     source: tuple[str, ...] = ()
@@ -79,41 +79,41 @@ class GivenOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
     evidence_max_age: int | None = None
 
 
-def given_options(words: Mapping[str, object]) -> GivenOptions:
+def build_raw_options(params: Mapping[str, object]) -> RawOptions:
     """Convert click parameters. Raises msgspec.ValidationError for an unknown name."""
-    return convert(words, GivenOptions)
+    return convert(params, RawOptions)
 
 
-def read_options(given: GivenOptions, *, directory: Path, current: Platform) -> AuditOptions:
+def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Platform) -> AuditOptions:
     """Validate the options, raising InputError for the first invalid one.
 
     Relative paths are resolved against `directory`. `current` is this machine's platform.
     """
-    hosts = insecure_hosts(given.insecure_http)
-    specs = (parse_source_spec(text, directory=directory, insecure_hosts=hosts) for text in given.source)
+    hosts = parse_insecure_hosts(raw_options.insecure_http)
+    specs = (parse_source_spec(text, directory=directory, insecure_hosts=hosts) for text in raw_options.source)
     sources = tuple(dict.fromkeys(specs))
     try:
-        platforms = platform_choice(given.platform or (AUTO,), current=current)
+        platforms = parse_platform_choice(raw_options.platform or (AUTO,), current=current)
     except InvalidPlatformError as error:
         raise InvalidPlatformError(f"--platform: {error.message}", hint=error.hint) from error
     return AuditOptions(
         sources=sources,
         platforms=platforms,
-        offline=given.offline,
-        keep_cache=not given.no_cache,
-        fresh=given.fresh,
-        jobs=_jobs(given.jobs),
-        timeout=_timeout(given.timeout),
+        offline=raw_options.offline,
+        use_cache=not raw_options.no_cache,
+        fresh=raw_options.fresh,
+        jobs=_parse_jobs(raw_options.jobs),
+        timeout=_parse_timeout(raw_options.timeout),
         insecure_hosts=hosts,
-        token_hosts=token_hosts(given.token_host),
-        attestations=_attestations(given.attestations, directory),
-        policy=given.policy,
-        base=_base(given.base),
-        client=given.client,
+        token_hosts=parse_token_hosts(raw_options.token_host),
+        attestations=_load_attestations(raw_options.attestations, directory),
+        policy=raw_options.policy,
+        base=_parse_base(raw_options.base),
+        client=raw_options.client,
     )
 
 
-def _attestations(names: tuple[str, ...], directory: Path) -> tuple[GivenBundle, ...]:
+def _load_attestations(names: tuple[str, ...], directory: Path) -> tuple[AttestationBundle, ...]:
     if not names:
         return ()
     from lockwarden.core.audit.attestation_files import read_attestations
@@ -121,39 +121,39 @@ def _attestations(names: tuple[str, ...], directory: Path) -> tuple[GivenBundle,
     return read_attestations(names, directory=directory)
 
 
-def insecure_hosts(named: tuple[str, ...]) -> frozenset[str]:
+def parse_insecure_hosts(values: tuple[str, ...]) -> frozenset[str]:
     """Normalize `--insecure-http` values. Raises InputError."""
-    return frozenset(_host("--insecure-http", text, example="mirror.example.test") for text in named)
+    return frozenset(_parse_host("--insecure-http", text, example="mirror.example.test") for text in values)
 
 
-def token_hosts(named: tuple[str, ...]) -> frozenset[str]:
+def parse_token_hosts(values: tuple[str, ...]) -> frozenset[str]:
     """Normalize `--token-host` values. Raises InputError."""
-    return frozenset(_host("--token-host", text, example="auth.example.test") for text in named)
+    return frozenset(_parse_host("--token-host", text, example="auth.example.test") for text in values)
 
 
-def platform_choice(words: tuple[str, ...], *, current: Platform) -> PlatformChoice:
+def parse_platform_choice(values: tuple[str, ...], *, current: Platform) -> PlatformChoice:
     """Parse `--platform` values. Raises InvalidPlatformError.
 
     `auto` selects the current platform and any others needed to explain the locked hashes. `all` selects every platform
     of the release. Otherwise, only the listed platforms are selected.
     """
-    explicit = frozenset(_platform(value) for value in words if value not in {AUTO, EVERY})
-    automatic = {current} if AUTO in words or not explicit else set()
-    return PlatformChoice(wanted=explicit | automatic, explain=AUTO in words, every=EVERY in words)
+    explicit = frozenset(_parse_platform(value) for value in values if value not in {AUTO, ALL_PLATFORMS})
+    automatic = {current} if AUTO in values or not explicit else set()
+    return PlatformChoice(requested=explicit | automatic, explain=AUTO in values, all_platforms=ALL_PLATFORMS in values)
 
 
-def _platform(word: str) -> Platform:
+def _parse_platform(value: str) -> Platform:
     try:
-        return Platform.parse(word)
+        return Platform.parse(value)
     except InvalidPlatformError as error:
         raise InvalidPlatformError(
-            error.message, hint=f"{error.hint}. You can also use `{EVERY}` or `{AUTO}` (the default)"
+            error.message, hint=f"{error.hint}. You can also use `{ALL_PLATFORMS}` or `{AUTO}` (the default)"
         ) from error
 
 
-def _host(option: str, text: str, *, example: str) -> str:
+def _parse_host(option: str, text: str, *, example: str) -> str:
     try:
-        return host_from(text)
+        return normalise_host(text)
     except InvalidAddressError as error:
         raise InputError(
             f"{option}: {error.message}",
@@ -161,28 +161,28 @@ def _host(option: str, text: str, *, example: str) -> str:
         ) from error
 
 
-def _base(base: str | None) -> str:
+def _parse_base(base: str | None) -> str:
     if base is not None and not base.strip():
         raise InputError("--base: the revision is empty", hint="specify a revision, for example `--base origin/main`")
     return base or ""
 
 
-def _jobs(jobs: int | None) -> int:
+def _parse_jobs(jobs: int | None) -> int:
     if jobs is None:
         return DEFAULT_JOBS
-    if not 1 <= jobs <= MOST_JOBS:
+    if not 1 <= jobs <= MAX_JOBS:
         raise InputError(
-            f"--jobs: expected a number from 1 to {MOST_JOBS}, got {jobs}", hint=f"the default is {DEFAULT_JOBS}"
+            f"--jobs: expected a number from 1 to {MAX_JOBS}, got {jobs}", hint=f"the default is {DEFAULT_JOBS}"
         )
     return jobs
 
 
-def _timeout(seconds: int | None) -> float:
+def _parse_timeout(seconds: int | None) -> float:
     if seconds is None:
         return DEFAULT_TIMEOUT
-    if not 1 <= seconds <= MOST_SECONDS:
+    if not 1 <= seconds <= MAX_TIMEOUT_SECONDS:
         raise InputError(
-            f"--timeout: expected 1 to {MOST_SECONDS} seconds, got {seconds}",
+            f"--timeout: expected 1 to {MAX_TIMEOUT_SECONDS} seconds, got {seconds}",
             hint=f"the default is {DEFAULT_TIMEOUT:g}",
         )
     return float(seconds)

@@ -8,59 +8,59 @@ from typing import Self
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.cache.package_files import RELEASES
-from lockwarden.core.cache.releases import KnownRelease, KnownReleases
+from lockwarden.core.cache.package_files import RELEASES_DIRECTORY
+from lockwarden.core.cache.releases import CachedRelease, ReleaseCache
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.changes.other_versions import LockedElsewhere, signers_of, vouched_for
+from lockwarden.core.review.changes.other_versions import VersionHashes, collect_origin_hashes, collect_origin_signers
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.versions import Version
 
 
-class SeenReleases:
+class CachedReleaseHistory:
     """Releases seen in earlier runs, read once per provider. All methods perform blocking I/O."""
 
-    def __init__(self, kept: KnownReleases) -> None:
-        self._kept = kept
-        self._read: dict[ProviderAddress, tuple[KnownRelease, ...]] = {}
+    def __init__(self, cache: ReleaseCache) -> None:
+        self._cache = cache
+        self._by_provider: dict[ProviderAddress, tuple[CachedRelease, ...]] = {}
 
     @classmethod
-    def at(cls, folder: Path | None, state: Path | None) -> Self | None:
+    def open(cls, directory: Path | None, state: Path | None) -> Self | None:
         """Open the history in a cache directory, authenticated by the key in `state`. Return None if there is none."""
-        if folder is None or state is None or not (folder / RELEASES).is_dir():
+        if directory is None or state is None or not (directory / RELEASES_DIRECTORY).is_dir():
             return None
-        key = UserKey.at(state / KEY_FILE)
-        return None if key is None else cls(KnownReleases(folder / RELEASES, key))
+        key = UserKey.load_or_create(state / KEY_FILE)
+        return None if key is None else cls(ReleaseCache(directory / RELEASES_DIRECTORY, key))
 
     @classmethod
-    def of_run(cls, options: AuditOptions, runtime: Runtime) -> Self | None:
+    def open_for_run(cls, options: AuditOptions, runtime: Runtime) -> Self | None:
         """Open the history, or return None with `--no-cache` or `--fresh`."""
-        return cls.at(runtime.cache_folder, runtime.state_folder) if options.keep_cache and not options.fresh else None
+        return cls.open(runtime.cache_dir, runtime.state_dir) if options.use_cache and not options.fresh else None
 
-    def of(self, lock_file: LockFile) -> Mapping[ProviderAddress, tuple[LockedElsewhere, ...]]:
+    def find_other_versions(self, lock_file: LockFile) -> Mapping[ProviderAddress, tuple[VersionHashes, ...]]:
         """Return all matching releases of each provider that locks a hash from another version."""
         matches = {}
         for entry in lock_file.providers:
-            if entry.address not in self._read:
-                self._read[entry.address] = self._kept.of(entry.address)
-            releases = [release for release in self._read[entry.address] if entry.hash_set & release.hashes]
+            if entry.address not in self._by_provider:
+                self._by_provider[entry.address] = self._cache.list_releases(entry.address)
+            releases = [release for release in self._by_provider[entry.address] if entry.hash_set & release.hashes]
             if any(release.version != entry.version for release in releases):
                 origin = entry.address.hostname.display
                 matches[entry.address] = tuple(
-                    LockedElsewhere.seen(
+                    VersionHashes.from_origin(
                         release.version, entry.hash_set & release.hashes, origin=origin, on=release.on.date()
                     )
                     for release in releases
                 )
         return matches
 
-    def keep(self, audits: Iterable[Audit], *, now: float) -> None:
+    def record(self, audits: Iterable[Audit], *, now: float) -> None:
         """Record the hashes that origin registries authenticated. `now` is a Unix timestamp."""
         for audit in audits:
-            signers = signers_of(audit)
-            self._kept.add(audit.address, audit.version, vouched_for(audit), now=now, signers=signers)
+            signers = collect_origin_signers(audit)
+            self._cache.add(audit.address, audit.version, collect_origin_hashes(audit), now=now, signers=signers)
 
-    def states(self, address: ProviderAddress, version: Version) -> tuple[KnownRelease, ...]:
+    def list_states(self, address: ProviderAddress, version: Version) -> tuple[CachedRelease, ...]:
         """Return every recorded state of a release, oldest first."""
-        return self._kept.states(address, version)
+        return self._cache.list_states(address, version)

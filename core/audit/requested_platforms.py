@@ -9,51 +9,51 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import PlatformChoice
-from lockwarden.core.evidence.platform_names import meant_platform
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceAnswer
-from lockwarden.core.review.context import Standards
+from lockwarden.core.evidence.platform_names import suggest_platform
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.platforms import Platform, by_popularity
 
-_SILENT: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
-_LATER: Final = "fix the problem reported for this platform, then run `lockwarden lock` again"
+_UNCHECKED_OUTCOMES: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
+_RETRY_HINT: Final = "fix the problem reported for this platform, then run `lockwarden lock` again"
 
 
-def policy_choice(choice: PlatformChoice, standards: Iterable[Standards]) -> PlatformChoice:
+def add_policy_platforms(choice: PlatformChoice, contexts: Iterable[ReviewContext]) -> PlatformChoice:
     """Add the platforms that the policies require, if the selection is automatic."""
     if not choice.explain:
         return choice
-    return replace(choice, wanted=choice.wanted.union(*(context.policy.platforms for context in standards)))
+    return replace(choice, requested=choice.requested.union(*(context.policy.platforms for context in contexts)))
 
 
-def wanted_platforms(choice: PlatformChoice, audit: Audit) -> frozenset[Platform]:
+def resolve_platforms(choice: PlatformChoice, audit: Audit) -> frozenset[Platform]:
     """Return the platforms that the lock file should cover, expanding `all` to every audited platform."""
-    if not choice.every:
-        return choice.wanted
-    return choice.wanted | {package.platform for result in audit.source_answers for package in result.packages}
+    if not choice.all_platforms:
+        return choice.requested
+    return choice.requested | {package.platform for result in audit.source_answers for package in result.packages}
 
 
-class NotLocked(Struct, frozen=True, kw_only=True):
+class UnlockedPlatform(Struct, frozen=True, kw_only=True):
     """A requested platform for which a provider has no known locked hash."""
 
     address: ProviderAddress
     platform: Platform
-    heard: bool
+    has_response: bool
     """Whether any source responded for the package. If not, a locked hash may still match it."""
-    why: str
+    reason: str
     hint: str
 
 
-def named_ones(choice: PlatformChoice, current: Platform) -> frozenset[Platform]:
+def get_explicit_platforms(choice: PlatformChoice, current: Platform) -> frozenset[Platform]:
     """Return the explicitly requested platforms. With `auto`, the current platform is assumed to be implicit."""
-    return choice.wanted - {current} if choice.explain else choice.wanted
+    return choice.requested - {current} if choice.explain else choice.requested
 
 
-def not_locked(review: Review, named: Iterable[Platform]) -> Iterator[NotLocked]:
+def find_unlocked_platforms(review: Review, platforms: Iterable[Platform]) -> Iterator[UnlockedPlatform]:
     """Yield each provider and requested platform whose package matches no locked hash."""
-    requested = sorted(named, key=by_popularity)
+    requested = sorted(platforms, key=by_popularity)
     for provider in review.providers:
         source_results = () if provider.audit is None else provider.audit.source_answers
         available = frozenset[Platform]().union(*(result.platforms or () for result in source_results))
@@ -62,26 +62,26 @@ def not_locked(review: Review, named: Iterable[Platform]) -> Iterator[NotLocked]
             if any(package.hashes & provider.entry.hash_set for package in packages):
                 continue
             # If no source responds or has the release, there are no package results. Use the source results instead.
-            results: Sequence[SourceAnswer | PackageFacts] = packages or source_results
-            inconclusive = _SILENT if packages else _SILENT | {Outcome.NOT_THERE}
+            results: Sequence[SourceResult | PackageFacts] = packages or source_results
+            inconclusive = _UNCHECKED_OUTCOMES if packages else _UNCHECKED_OUTCOMES | {Outcome.NOT_THERE}
             has_response = not results or any(result.outcome not in inconclusive for result in results)
             details = [package.detail or package.client_refusal for package in packages]
             if not has_response and not packages:
                 details = [f"{result.source.id}: {result.detail}" for result in source_results if result.detail]
             hints = dict.fromkeys(result.hint for result in results if result.hint)
-            suggestion = meant_platform(platform, provider.audit)
-            yield NotLocked(
+            suggestion = suggest_platform(platform, provider.audit)
+            yield UnlockedPlatform(
                 address=provider.address,
                 platform=platform,
-                heard=has_response,
-                why="; ".join(dict.fromkeys(detail for detail in details if detail)),
-                hint=_hint(platform, available, suggestion) if has_response else join_hints(hints) or _LATER,
+                has_response=has_response,
+                reason="; ".join(dict.fromkeys(detail for detail in details if detail)),
+                hint=_build_hint(platform, available, suggestion) if has_response else join_hints(hints) or _RETRY_HINT,
             )
 
 
-def _hint(platform: Platform, known: frozenset[Platform], meant: str) -> str:
-    if platform in known:
-        return _LATER
-    if meant:
-        return f"did you mean {meant}?"
+def _build_hint(platform: Platform, available: frozenset[Platform], suggestion: str) -> str:
+    if platform in available:
+        return _RETRY_HINT
+    if suggestion:
+        return f"did you mean {suggestion}?"
     return f"omit {platform}, or choose a provider version that supports it"

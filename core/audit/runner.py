@@ -10,15 +10,20 @@ from typing import TYPE_CHECKING, assert_never
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.configured_sources import are_the_clients, overridden, repository_names, with_sources
+from lockwarden.core.audit.configured_sources import (
+    apply_dev_override,
+    get_repository_template,
+    matches_client_sources,
+    with_sources,
+)
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.release_history import SeenReleases
+from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
-from lockwarden.core.cache.package_files import RELEASES
+from lockwarden.core.cache.package_files import RELEASES_DIRECTORY
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.cache.releases import KnownReleases
+from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.cli_config.parser.settings import Method
 from lockwarden.core.evidence.events import Report
@@ -32,7 +37,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 if TYPE_CHECKING:
     from lockwarden.core.audit.evidence_recording import RecordedPlan
     from lockwarden.core.audit.network import Network
-    from lockwarden.core.sources.local.reading import FolderReading
+    from lockwarden.core.sources.local.reading import DirectoryReader
     from lockwarden.core.values.oci_references import OciRepository
     from lockwarden.core.values.oci_templates import RepositoryNames
 
@@ -48,14 +53,14 @@ class AuditRunner:
         network: Network | None,
         store: PackageStore,
         report: Report,
-        seen: SeenReleases | None = None,
+        history: CachedReleaseHistory | None = None,
     ) -> None:
         """`network` is None when offline. `history` is None when caching is disabled."""
-        self._seen = seen
+        self._history = history
         self._options = options
-        self._place = runtime
+        self._runtime = runtime
         self._report = report
-        self._asked = network
+        self._optional_network = network
         self._store = store
         self._recorded: RecordedPlan | None = None
         if runtime.recorder is not None:
@@ -78,122 +83,132 @@ class AuditRunner:
         """
         refs = name_sources(specs)
         specs_by_id = {ref.id: spec for ref, spec in zip(refs, specs, strict=True)}
-        planned = await asyncio.to_thread(self._served, releases, specs_by_id, settings)
+        planned = await asyncio.to_thread(self._assign_sources, releases, specs_by_id, settings)
         if self._recorded is not None:
-            self._recorded.sources(refs, specs_by_id)
-            self._recorded.releases(planned, refs, specs_by_id, settings.client)
+            self._recorded.record_sources(refs, specs_by_id)
+            self._recorded.record_releases(planned, refs, specs_by_id, settings.client)
         plan = AuditPlan(
             releases=planned,
-            sources=tuple(self._source(ref, specs_by_id[ref.id].method, settings) for ref in refs),
+            sources=tuple(self._create_source(ref, specs_by_id[ref.id].method, settings) for ref in refs),
             platforms=platforms,
             jobs=self._options.jobs,
             limits=AuditLimits(seconds=self._options.timeout),
             bundles=self._options.attestations,
         )
-        evidence = self._place.evidence
+        evidence = self._runtime.evidence
         if evidence is not None:
             from lockwarden.core.audit.evidence_replay import run_recorded
 
             return await run_recorded(plan, report or self._report, evidence.recorded)
         audits = await run_audit(plan, report or self._report)
-        if self._seen is not None:
-            await asyncio.to_thread(self._seen.keep, audits, now=self._place.now().timestamp())
+        if self._history is not None:
+            await asyncio.to_thread(self._history.record, audits, now=self._runtime.now().timestamp())
         return audits
 
-    async def repositories(self, names: RepositoryNames) -> tuple[OciRepository, ...]:
+    async def list_repositories(self, names: RepositoryNames) -> tuple[OciRepository, ...]:
         """List the OCI repositories that match a mirror's template.
 
         Raises a SourceError if the registry has no catalog, is unreachable or returns an invalid response.
         """
-        return await self._network.repositories(names)
+        return await self._network.list_repositories(names)
 
-    def _served(
+    def _assign_sources(
         self, releases: Sequence[ReleasePlan], specs: Mapping[str, SourceSpec], settings: ClientSettings
     ) -> tuple[ReleasePlan, ...]:
         """Attach to each release the sources that serve it. Performs blocking I/O."""
-        if self._place.evidence is not None:
-            recorded = self._place.evidence.replayer.plan.served
-            from lockwarden.core.audit.evidence_replay import as_planned
+        if self._runtime.evidence is not None:
+            recorded = self._runtime.evidence.replayer.plan.release_sources
+            from lockwarden.core.audit.evidence_replay import restore_recorded_sources
 
             return tuple(
-                as_planned(release, recorded.get((settings.client, release.address, release.version)))
+                restore_recorded_sources(release, recorded.get((settings.client, release.address, release.version)))
                 for release in releases
             )
-        configured = self._place.configured
+        configured = self._runtime.configured
         chained = (
             configured is not None
-            and not configured.passed_over
+            and not configured.skipped_mirrors
             and tuple(replace(spec, id="") for spec in specs.values()) == configured.sources
-            and are_the_clients(configured.installation, configured.surroundings)
+            and matches_client_sources(configured.installation, configured.client_env)
         )
         planned = (with_sources(release, specs, chained=chained, reader=settings.reader) for release in releases)
         if configured is None or self._options.sources:
             return tuple(planned)
-        return tuple(overridden(release, configured.installation) for release in planned)
+        return tuple(apply_dev_override(release, configured.installation) for release in planned)
 
     @property
     def _network(self) -> Network:
-        if self._asked is None:
+        if self._optional_network is None:
             raise NoAnswerError(
                 "network access is disabled by `--offline`", stage=Stage.DISCOVERY, code=ProblemCode.OFFLINE
             )
-        return self._asked
+        return self._optional_network
 
-    def _source(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
-        evidence = self._place.evidence
+    def _create_source(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
+        evidence = self._runtime.evidence
         match ref.kind:
             case SourceKind.DIRECT | SourceKind.NETWORK_MIRROR | SourceKind.OCI_MIRROR if self._options.offline:
                 from lockwarden.core.sources.offline import OfflineSource
 
                 return OfflineSource(ref)
             case SourceKind.DIRECT:
-                return self._network.registry(ref, method, settings)
+                return self._network.create_registry_source(ref, method, settings)
             case SourceKind.NETWORK_MIRROR:
-                return self._network.network_mirror(ref, method, settings)
+                return self._network.create_network_mirror(ref, method, settings)
             case SourceKind.FILESYSTEM_MIRROR:
                 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
-                from lockwarden.core.sources.local.reading import OnDisk
+                from lockwarden.core.sources.local.reading import DiskDirectoryReader
 
-                reader = self._reading(ref, OnDisk(Path(ref.location), self._store))
-                return FilesystemMirrorSource(Path(ref.location), self._store, id=ref.id, reading=reader)
+                reader = self._select_reader(ref, DiskDirectoryReader(Path(ref.location), self._store))
+                return FilesystemMirrorSource(Path(ref.location), self._store, id=ref.id, reader=reader)
             case SourceKind.PLUGIN_CACHE | SourceKind.INSTALLED:
-                from lockwarden.core.sources.local.reading import OnDisk
+                from lockwarden.core.sources.local.reading import DiskDirectoryReader
                 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
 
-                reader = self._reading(ref, OnDisk(Path(ref.location)))
-                return UnpackedProvidersSource(Path(ref.location), kind=ref.kind, id=ref.id, reading=reader)
+                reader = self._select_reader(ref, DiskDirectoryReader(Path(ref.location)))
+                return UnpackedProvidersSource(Path(ref.location), kind=ref.kind, id=ref.id, reader=reader)
             case SourceKind.OCI_MIRROR:
-                names = repository_names(ref.location, method) if evidence is None else evidence.names(ref)
-                return self._network.oci_mirror(ref, names, settings)
+                names = (
+                    get_repository_template(ref.location, method)
+                    if evidence is None
+                    else evidence.get_repository_names(ref)
+                )
+                return self._network.create_oci_mirror(ref, names, settings)
             case _:
                 assert_never(ref.kind)
 
-    def _reading(self, ref: SourceRef, folder: FolderReading) -> FolderReading:
+    def _select_reader(self, ref: SourceRef, reader: DirectoryReader) -> DirectoryReader:
         """Return the live, recording or replaying reader for a directory source."""
-        if self._place.evidence is not None:
-            return self._place.evidence.folder(ref)
-        return folder if self._recorded is None else self._recorded.reading(ref, folder)
+        if self._runtime.evidence is not None:
+            return self._runtime.evidence.get_directory_reader(ref)
+        return reader if self._recorded is None else self._recorded.wrap_reader(ref, reader)
 
 
 @asynccontextmanager
-async def audit_runner(options: AuditOptions, runtime: Runtime, report: Report) -> AsyncIterator[AuditRunner]:
+async def open_audit_runner(options: AuditOptions, runtime: Runtime, report: Report) -> AsyncIterator[AuditRunner]:
     """Yield a runner, then close its connections and remove its temporary files."""
     store_type = PackageStore
     if options.fresh:
         from lockwarden.core.cache.fresh_packages import FreshPackageStore
 
         store_type = FreshPackageStore
-    cache_dir = runtime.cache_folder if options.keep_cache else None
-    key = None if cache_dir is None or runtime.state_folder is None else UserKey.at(runtime.state_folder / KEY_FILE)
+    cache_dir = runtime.cache_dir if options.use_cache else None
+    key = (
+        None if cache_dir is None or runtime.state_dir is None else UserKey.load_or_create(runtime.state_dir / KEY_FILE)
+    )
     async with store_type(cache_dir, key=key, now=lambda: runtime.now().timestamp()) as store:
         if options.offline:
             yield AuditRunner(options=options, runtime=runtime, network=None, store=store, report=report)
             return
         # Imported lazily so that offline runs do not load the HTTP stack.
-        from lockwarden.core.audit.network import opened_network
+        from lockwarden.core.audit.network import open_network
 
-        history = None if key is None or cache_dir is None else SeenReleases(KnownReleases(cache_dir / RELEASES, key))
-        async with opened_network(options, runtime, store, report) as network:
+        history = (
+            None
+            if key is None or cache_dir is None
+            else CachedReleaseHistory(ReleaseCache(cache_dir / RELEASES_DIRECTORY, key))
+        )
+        async with open_network(options, runtime, store, report) as network:
             yield AuditRunner(
-                options=options, runtime=runtime, network=network, store=store, report=report, seen=history
+                options=options, runtime=runtime, network=network, store=store, report=report, history=history
             )

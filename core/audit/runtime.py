@@ -12,12 +12,12 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.client_configuration import Configured, ConfiguredOciCredentials
+from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.events import Report, ignore
-from lockwarden.core.git.untrusted_paths import NO_REACH, Reach
+from lockwarden.core.evidence.events import Report, ignore_event
+from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
     from lockwarden.core.audit.evidence_replay import OpenedEvidence
     from lockwarden.core.bundles.recording import Recorder
-    from lockwarden.core.http.remote_workers import PackagesElsewhere
+    from lockwarden.core.http.remote_workers import RemotePackageFetcher
     from lockwarden.core.http.transport.settings import HttpSettings
     from lockwarden.core.oci.credentials import OciCredentialsLookup
 
@@ -41,9 +41,9 @@ class Runtime(Struct, frozen=True, kw_only=True):
     environ: Mapping[str, str]
     now: Callable[[], datetime]
     """Returns the current UTC time."""
-    cache_folder: Path | None
+    cache_dir: Path | None
     """Location of cached packages and metadata. None disables caching."""
-    state_folder: Path | None = None
+    state_dir: Path | None = None
     """Location of the cache authentication key. Without it, metadata is not persisted."""
     proxies: Callable[[], Mapping[str, str]] = dict
     """Returns proxy URLs by scheme. The key `no` lists hosts that bypass the proxy."""
@@ -53,9 +53,9 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """Replaces the network if set."""
     oci_credentials: OciCredentialsLookup | None = None
     """None for anonymous access to OCI registries."""
-    configured: Configured | None = None
+    configured: ClientConfiguration | None = None
     """The CLI configuration. If None, origin registries are queried without tokens."""
-    load_configuration: Callable[[Client], Configured] | None = None
+    load_configuration: Callable[[Client], ClientConfiguration] | None = None
     """Returns a client's own CLI configuration. None if `configured` applies to every lock file."""
     diagnostics: tuple[Diagnostic, ...] = ()
     """Problems in the CLI configurations of the clients in this run."""
@@ -63,16 +63,16 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """Records every request and response if set."""
     evidence: OpenedEvidence | None = None
     """Replaces all sources with recorded responses if set."""
-    workers: Callable[[HttpSettings], AbstractAsyncContextManager[PackagesElsewhere]] | None = None
+    workers: Callable[[HttpSettings], AbstractAsyncContextManager[RemotePackageFetcher]] | None = None
     """Connects to remote workers that download and hash packages."""
-    reach: Reach = NO_REACH
+    untrusted: UntrustedPaths = NO_UNTRUSTED_PATHS
     """Paths that the change under review can modify."""
-    report: Report = ignore
+    report: Report = ignore_event
     """Receives events for module requests. Provider audits have their own callback."""
     notes: tuple[str, ...] = ()
     """Notices for the user, such as configuration that was ignored as untrusted."""
 
-    def answered_by(self, evidence: OpenedEvidence) -> Runtime:
+    def with_evidence(self, evidence: OpenedEvidence) -> Runtime:
         """Return a runtime that replays `evidence` and uses no CLI configuration or credentials."""
         return replace(
             self, evidence=evidence, configured=None, oci_credentials=None, notes=(*self.notes, evidence.note)
@@ -80,24 +80,24 @@ class Runtime(Struct, frozen=True, kw_only=True):
 
     def select_client(self, client: Client) -> Runtime:
         """Return the runtime with a client's CLI configuration and credentials. Raises InputError if it is unusable."""
-        if self.configured is None or self.load_configuration is None or self.configured.surroundings.client is client:
+        if self.configured is None or self.load_configuration is None or self.configured.client_env.client is client:
             return self
         configured = self.load_configuration(client)
         return replace(self, configured=configured, oci_credentials=ConfiguredOciCredentials(configured))
 
-    def sources_for(self, options: AuditOptions) -> tuple[SourceSpec, ...]:
+    def resolve_sources(self, options: AuditOptions) -> tuple[SourceSpec, ...]:
         """Return the explicit sources, or else those from the CLI configuration."""
         configured = (ORIGINS,) if self.configured is None else self.configured.sources
         return options.sources or configured
 
-    def used_configuration(self, options: AuditOptions) -> UsedConfiguration | None:
+    def summarize_configuration(self, options: AuditOptions) -> UsedConfiguration | None:
         """Return the CLI configuration and user settings in effect, or None if neither was loaded."""
         used = None if self.configured is None else self.configured.used
         if options.settings is None:
             return used
         return replace(used or UsedConfiguration(), settings=options.settings)
 
-    def settings_of(self, lock_file: LockFile) -> ClientSettings:
+    def get_client_settings(self, lock_file: LockFile) -> ClientSettings:
         """Return the client rules that apply to a lock file."""
         # Terraform is never the fallback, so it came from the header or from --client.
         is_explicit = lock_file.client is Client.TERRAFORM or client_named_in(lock_file.data) is not None

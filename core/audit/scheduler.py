@@ -17,10 +17,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited, Report
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.sources.interface import OpenRelease, Source
-from lockwarden.core.system.budget import AuditLimits, Total, begin_allowance
+from lockwarden.core.system.budget import AuditLimits, TotalUsage, start_budget
 from lockwarden.core.system.release_timeouts import ReleaseTimeouts, track_download
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, Hash
@@ -31,11 +31,11 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
 if TYPE_CHECKING:
-    from lockwarden.core.signing.cosign.attestations import GivenBundle
+    from lockwarden.core.signing.cosign.attestations import AttestationBundle
 
 DEFAULT_JOBS: Final = 8
 """Number of packages downloaded and hashed concurrently."""
-_RELEASES_AT_ONCE: Final = 16
+_MAX_CONCURRENT_RELEASES: Final = 16
 """Higher than the download limit because metadata requests mostly wait on the network."""
 _CANCELLED: Final = "not checked because the audit was cancelled"
 
@@ -57,11 +57,11 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
 class PlatformChoice(Struct, frozen=True, kw_only=True):
     """The platforms to audit."""
 
-    wanted: frozenset[Platform]
+    requested: frozenset[Platform]
     """Platforms that are always audited and that the lock file should cover."""
     explain: bool = False
     """Audit more platforms, most likely first, until every locked `h1` is explained."""
-    every: bool = False
+    all_platforms: bool = False
 
 
 class AuditPlan(Struct, frozen=True, kw_only=True):
@@ -73,7 +73,7 @@ class AuditPlan(Struct, frozen=True, kw_only=True):
     jobs: int = DEFAULT_JOBS
     limits: AuditLimits = msgspec.field(default_factory=AuditLimits)
     """Resource limits per release."""
-    bundles: tuple[GivenBundle, ...] = ()
+    bundles: tuple[AttestationBundle, ...] = ()
     """Sigstore bundles from `--attestations`, for any of the releases."""
 
 
@@ -83,9 +83,9 @@ async def run_audit(plan: AuditPlan, report: Report) -> tuple[Audit, ...]:
     Each audit is also reported when it finishes. On cancellation, partial results are reported.
     """
     report(AuditPlanned(releases=tuple((release.address, release.version) for release in plan.releases)))
-    release_slots = asyncio.Semaphore(_RELEASES_AT_ONCE)
+    release_slots = asyncio.Semaphore(_MAX_CONCURRENT_RELEASES)
     slots = asyncio.Semaphore(plan.jobs)
-    total = Total()
+    total = TotalUsage()
     timeouts = ReleaseTimeouts()
 
     async def audit_release(release: ReleasePlan) -> Audit:
@@ -105,10 +105,10 @@ class _ReleaseAudit(Struct, dict=True):
     release: ReleasePlan
     report: Report
     slots: asyncio.Semaphore
-    total: Total
+    total: TotalUsage
     opened: dict[str, OpenRelease] = msgspec.field(default_factory=dict)
-    asked: set[tuple[str, Platform]] = msgspec.field(default_factory=set)
-    out_of_time: bool = False
+    queried: set[tuple[str, Platform]] = msgspec.field(default_factory=set)
+    timed_out: bool = False
 
     @cached_property
     def sources(self) -> tuple[Source, ...]:
@@ -116,23 +116,25 @@ class _ReleaseAudit(Struct, dict=True):
         return tuple(source for source in self.plan.sources if chosen is None or source.ref.id in chosen)
 
     async def run(self, timeouts: ReleaseTimeouts) -> Audit:
-        begin_allowance(self.plan.limits, self.total)
+        start_budget(self.plan.limits, self.total)
         try:
             async with timeouts.limit(self.plan.limits.seconds):
                 await self._open_all()
-                await self._check((source, platform) for source in self.opened for platform in self._wanted(source))
+                await self._check(
+                    (source, platform) for source in self.opened for platform in self._get_requested_platforms(source)
+                )
                 if self.plan.platforms.explain:
                     await self._explain()
         except TimeoutError:
             # This is the release timeout. A source's own TimeoutError would arrive in an ExceptionGroup.
-            self.out_of_time = True
+            self.timed_out = True
         finally:
-            audit = self.audit()
+            audit = self.build_audit()
             self.report(ProviderAudited(audit=audit))
         return audit
 
     async def _open_all(self) -> None:
-        platforms = sorted(self.plan.platforms.wanted, key=by_popularity)
+        platforms = sorted(self.plan.platforms.requested, key=by_popularity)
 
         async def open_one(source: Source) -> None:
             release = self.release
@@ -144,14 +146,14 @@ class _ReleaseAudit(Struct, dict=True):
             for source in self.sources:
                 group.create_task(open_one(source))
 
-    def _wanted(self, source: str) -> frozenset[Platform]:
+    def _get_requested_platforms(self, source: str) -> frozenset[Platform]:
         choice = self.plan.platforms
-        available = self.opened[source].platforms if choice.every else None
-        return choice.wanted | (available or frozenset())
+        available = self.opened[source].platforms if choice.all_platforms else None
+        return choice.requested | (available or frozenset())
 
     async def _check(self, packages: Iterable[tuple[str, Platform]]) -> None:
         async def check_one(source: str, platform: Platform) -> None:
-            self.asked.add((source, platform))
+            self.queried.add((source, platform))
             async with track_download(self.slots):
                 await self.opened[source].check(platform)
 
@@ -162,71 +164,73 @@ class _ReleaseAudit(Struct, dict=True):
     async def _explain(self) -> None:
         """Check more platforms until every locked `h1` is explained or no platform remains."""
         round_size = 0
-        while unexplained := self._unexplained():
-            source = self._explainer()
+        while unexplained := self._find_unexplained():
+            source = self._select_reference_source()
             if source is None:
                 return
-            candidates = self._likely(source, unexplained)
+            candidates = self._rank_platforms(source, unexplained)
             if not candidates:
                 return
             round_size = max(len(unexplained), 2 * round_size)
             await self._check((source, platform) for platform in candidates[:round_size])
 
-    def _unexplained(self) -> frozenset[Hash]:
-        evidence = Evidence(self.audit(), self.plan.platforms.wanted)
+    def _find_unexplained(self) -> frozenset[Hash]:
+        evidence = Evidence(self.build_audit(), self.plan.platforms.requested)
         return frozenset(
             hash_
             for hash_ in self.release.locked
             if hash_.scheme == H1
             and hash_.usable
-            and not any(evidence.counts(hash_, observation) for observation in evidence.observations(hash_))
+            and not any(evidence.is_sufficient(hash_, observation) for observation in evidence.get_observations(hash_))
         )
 
-    def _explainer(self) -> str | None:
+    def _select_reference_source(self) -> str | None:
         """Return the origin registry unless it lacks the release, else the first source with unchecked platforms."""
         for source in self.sources:
-            if source.ref.is_origin and self.opened[source.ref.id].source_answer().outcome is not Outcome.NOT_THERE:
+            if source.ref.is_origin and self.opened[source.ref.id].build_result().outcome is not Outcome.NOT_THERE:
                 return source.ref.id
-        return next((source.ref.id for source in self.sources if self._left(source.ref.id)), None)
+        return next((source.ref.id for source in self.sources if self._get_remaining_platforms(source.ref.id)), None)
 
-    def _left(self, source: str) -> frozenset[Platform]:
+    def _get_remaining_platforms(self, source: str) -> frozenset[Platform]:
         platforms = self.opened[source].platforms or frozenset()
-        return frozenset(platform for platform in platforms if (source, platform) not in self.asked)
+        return frozenset(platform for platform in platforms if (source, platform) not in self.queried)
 
-    def _likely(self, source: str, unexplained: frozenset[Hash]) -> Sequence[Platform]:
+    def _rank_platforms(self, source: str, unexplained: frozenset[Hash]) -> Sequence[Platform]:
         claimed = self.opened[source].claimed
         return sorted(
-            self._left(source),
+            self._get_remaining_platforms(source),
             key=lambda platform: (not (claimed.get(platform, frozenset()) & unexplained), by_popularity(platform)),
         )
 
-    def audit(self) -> Audit:
+    def build_audit(self) -> Audit:
         """Return the results so far, in source order."""
         return Audit(
             address=self.release.address,
             version=self.release.version,
-            source_answers=tuple(self._with_given(self._finding(source)) for source in self.sources),
-            problems=(*self.release.problems, *([self._timeout_problem()] if self.out_of_time else [])),
+            source_answers=tuple(
+                self._attach_attestations(self._build_source_result(source)) for source in self.sources
+            ),
+            problems=(*self.release.problems, *([self._build_timeout_problem()] if self.timed_out else [])),
             chain=self.release.chain,
         )
 
-    def _with_given(self, answer: SourceAnswer) -> SourceAnswer:
+    def _attach_attestations(self, result: SourceResult) -> SourceResult:
         if not self.plan.bundles:
-            return answer
-        from lockwarden.core.signing.cosign.attestations import with_given
+            return result
+        from lockwarden.core.signing.cosign.attestations import attach_attestations
 
-        return with_given(answer, self.plan.bundles)
+        return attach_attestations(result, self.plan.bundles)
 
     @property
-    def _why_unasked(self) -> str:
+    def _skip_reason(self) -> str:
         seconds = f"{self.plan.limits.seconds:g} seconds"
-        return f"not checked because the audit timed out after {seconds}" if self.out_of_time else _CANCELLED
+        return f"not checked because the audit timed out after {seconds}" if self.timed_out else _CANCELLED
 
     @property
-    def _to_ask(self) -> str:
-        return Hint("increase `--timeout`", Action.RAISE_TIMEOUT) if self.out_of_time else "run the audit again"
+    def _skip_hint(self) -> str:
+        return Hint("increase `--timeout`", Action.RAISE_TIMEOUT) if self.timed_out else "run the audit again"
 
-    def _timeout_problem(self) -> Problem:
+    def _build_timeout_problem(self) -> Problem:
         unopened = [source.ref.id for source in self.sources if source.ref.id not in self.opened]
         unresponsive = f" (no response from {', '.join(unopened)})" if unopened else ""
         return Problem(
@@ -240,20 +244,28 @@ class _ReleaseAudit(Struct, dict=True):
             ),
         )
 
-    def _finding(self, source: Source) -> SourceAnswer:
-        cause = Cause(code=ProblemCode.AUDIT_OUT_OF_TIME if self.out_of_time else ProblemCode.INCOMPLETE)
+    def _build_source_result(self, source: Source) -> SourceResult:
+        cause = Cause(code=ProblemCode.AUDIT_OUT_OF_TIME if self.timed_out else ProblemCode.INCOMPLETE)
         release = self.opened.get(source.ref.id)
         if release is None:
-            return SourceAnswer(
-                source=source.ref, outcome=Outcome.NOT_ASKED, detail=self._why_unasked, hint=self._to_ask, cause=cause
+            return SourceResult(
+                source=source.ref,
+                outcome=Outcome.NOT_ASKED,
+                detail=self._skip_reason,
+                hint=self._skip_hint,
+                cause=cause,
             )
-        result = release.source_answer()
+        result = release.build_result()
         if result.outcome is not Outcome.ANSWERED:
             return result
-        missing = self._wanted(source.ref.id) - {package.platform for package in result.packages}
+        missing = self._get_requested_platforms(source.ref.id) - {package.platform for package in result.packages}
         skipped = tuple(
             PackageFacts(
-                platform=platform, outcome=Outcome.NOT_ASKED, detail=self._why_unasked, hint=self._to_ask, cause=cause
+                platform=platform,
+                outcome=Outcome.NOT_ASKED,
+                detail=self._skip_reason,
+                hint=self._skip_hint,
+                cause=cause,
             )
             for platform in sorted(missing, key=by_popularity)
         )

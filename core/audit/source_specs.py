@@ -11,7 +11,7 @@ from msgspec import Struct
 
 from lockwarden.core.cli_config.parser.settings import Method
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind, SourceRef
-from lockwarden.core.system.symlinks import absolute_folder
+from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.mirror_locations import (
     MAX_LENGTH,
@@ -22,7 +22,7 @@ from lockwarden.core.values.mirror_locations import (
 
 LOCAL_PREFIXES: Final = {"plugin-cache:": SourceKind.PLUGIN_CACHE, "installed:": SourceKind.INSTALLED}
 _INSTALLED: Final = (".terraform", "providers")
-_FORMS: Final = (
+_SYNTAX_HINT: Final = (
     "use `direct`, a network mirror's https:// URL, `oci://REGISTRY/{namespace}/{type}`, a filesystem "
     "mirror's directory, `plugin-cache:DIR` or `installed:DIR`"
 )
@@ -47,24 +47,24 @@ def parse_source_spec(text: str, *, directory: Path, insecure_hosts: frozenset[s
     `insecure_hosts` (normalized `host` or `host:port`).
     """
     if not text.strip() or "\0" in text or len(text) > MAX_LENGTH:
-        raise InputError("invalid source: the value is empty, too long or contains a NUL character", hint=_FORMS)
+        raise InputError("invalid source: the value is empty, too long or contains a NUL character", hint=_SYNTAX_HINT)
     if text == DIRECT:
         return SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
     for prefix, kind in LOCAL_PREFIXES.items():
         if text.startswith(prefix):
-            return SourceSpec(kind=kind, location=_folder(text.removeprefix(prefix), directory))
+            return SourceSpec(kind=kind, location=_resolve_directory(text.removeprefix(prefix), directory))
     if match := SCHEME.match(text):
         scheme = match["scheme"].lower()
         if scheme == "oci":
             return SourceSpec(kind=SourceKind.OCI_MIRROR, location=oci_mirror_location(text[match.end() :]))
-        location = network_mirror_location(text, scheme, insecure_hosts, forms=_FORMS)
+        location = network_mirror_location(text, scheme, insecure_hosts, forms=_SYNTAX_HINT)
         return SourceSpec(kind=SourceKind.NETWORK_MIRROR, location=location)
-    source_dir = _folder(text, directory)
+    source_dir = _resolve_directory(text, directory)
     installed = PurePath(source_dir).parts[-2:] == _INSTALLED
     return SourceSpec(kind=SourceKind.INSTALLED if installed else SourceKind.FILESYSTEM_MIRROR, location=source_dir)
 
 
-def _folder(text: str, directory: Path) -> str:
+def _resolve_directory(text: str, directory: Path) -> str:
     path = directory / text
     try:
         exists = path.is_dir()
@@ -72,9 +72,9 @@ def _folder(text: str, directory: Path) -> str:
         exists = False
     if not text or not exists:
         looks_like_url = "/" in text and "." in text.split("/", maxsplit=1)[0].strip(".")
-        hint = f"for a network mirror, use https://{text}" if looks_like_url else _FORMS
+        hint = f"for a network mirror, use https://{text}" if looks_like_url else _SYNTAX_HINT
         raise InputError(f"invalid source “{text}”: no such directory", hint=hint)
-    return str(absolute_folder(text, directory))
+    return str(make_absolute_directory(text, directory))
 
 
 def name_sources(specs: Sequence[SourceSpec]) -> tuple[SourceRef, ...]:
@@ -82,15 +82,15 @@ def name_sources(specs: Sequence[SourceSpec]) -> tuple[SourceRef, ...]:
     taken: set[str] = set()
     refs: list[SourceRef] = []
     for spec in specs:
-        id_ = next(name for name in _names(spec) if name not in taken)
+        id_ = next(name for name in _iter_candidate_ids(spec) if name not in taken)
         taken.add(id_)
         refs.append(SourceRef(id=id_, kind=spec.kind, location=spec.location))
     return tuple(refs)
 
 
-def _names(spec: SourceSpec) -> Iterator[str]:
+def _iter_candidate_ids(spec: SourceSpec) -> Iterator[str]:
     """Yield an endless sequence of possible IDs, shortest first."""
-    names = [spec.id] if spec.id else list(_natural_names(spec))
+    names = [spec.id] if spec.id else list(_iter_location_names(spec))
     yield from names
     number = 2
     while True:
@@ -98,7 +98,7 @@ def _names(spec: SourceSpec) -> Iterator[str]:
         number += 1
 
 
-def _natural_names(spec: SourceSpec) -> Iterator[str]:
+def _iter_location_names(spec: SourceSpec) -> Iterator[str]:
     match spec.kind:
         case SourceKind.NETWORK_MIRROR | SourceKind.OCI_MIRROR:
             parts = urlsplit(spec.location)

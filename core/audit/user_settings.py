@@ -18,15 +18,15 @@ from typing import Any, Final, TypeVar
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.audit.options import platform_choice
+from lockwarden.core.audit.options import parse_platform_choice
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import InputError, SettingsError
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.printable import reveal
-from lockwarden.core.values.terminals import Signs, When
+from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.terminals import ColourMode, GlyphSet
 from lockwarden.core.values.text_encoding import decode_text
 
 MAX_BYTES: Final = 64 * 1024
@@ -34,11 +34,11 @@ NAMES: Final = ("theme", "signs", "color", "editor", "sources", "platforms", "co
 AUTO: Final = "auto"
 COLUMNS: Final = ("platform", "signed-by", "registry", "local")
 """Optional columns of the hash table. The others are needed to make a decision."""
-_AT_LINE: Final = LatePattern(r" \(at (?:line (\d+), column \d+|end of document)\)$")
-_TYPOGRAPHIC: Final = LatePattern(r"[\u00a0\u200b\u2018\u2019\u201c\u201d]")
+_AT_LINE: Final = LazyPattern(r" \(at (?:line (\d+), column \d+|end of document)\)$")
+_TYPOGRAPHIC: Final = LazyPattern(r"[\u00a0\u200b\u2018\u2019\u201c\u201d]")
 _KEY: Final = r"""(?:[A-Za-z0-9_-]+|"[^"\n]*"|'[^'\n]*')"""
-_ENTRY: Final = LatePattern(rf"^\s*({_KEY}(?:\s*\.\s*{_KEY})*)\s*=")
-_TABLE: Final = LatePattern(rf"^\s*\[\s*({_KEY}(?:\s*\.\s*{_KEY})*)\s*\]")
+_ENTRY: Final = LazyPattern(rf"^\s*({_KEY}(?:\s*\.\s*{_KEY})*)\s*=")
+_TABLE: Final = LazyPattern(rf"^\s*\[\s*({_KEY}(?:\s*\.\s*{_KEY})*)\s*\]")
 _T = TypeVar("_T", bound=StrEnum)
 
 
@@ -51,8 +51,8 @@ class UserSettings(Struct, frozen=True, kw_only=True):
     """The file's digest, as `sha256:HEX`."""
     theme: str = ""
     """Empty to match the terminal."""
-    signs: Signs | None = None
-    color: When | None = None
+    signs: GlyphSet | None = None
+    color: ColourMode | None = None
     editor: str = ""
     sources: tuple[SourceSpec, ...] = ()
     """Empty to use the CLI configuration."""
@@ -63,68 +63,68 @@ class UserSettings(Struct, frozen=True, kw_only=True):
     lines: Mapping[str, int] = msgspec.field(default_factory=lambda: MappingProxyType({}))
     """Line numbers by setting name, such as `theme` or `keys.review.decide`."""
 
-    def fault(self, entry: str, message: str, *, hint: str = "") -> SettingsError:
+    def build_error(self, entry: str, message: str, *, hint: str = "") -> SettingsError:
         """Build the error for a setting that the caller validates."""
-        return SettingsError(path=self.path, diagnostics=(_diagnostic(self.lines, entry, message, hint),))
+        return SettingsError(path=self.path, diagnostics=(_build_diagnostic(self.lines, entry, message, hint),))
 
 
 def read_user_settings(
     data: bytes, *, path: Path, current: Platform, insecure_hosts: frozenset[str] = frozenset()
 ) -> UserSettings:
     """Parse settings, resolving paths against the file's directory. Raises SettingsError with every problem."""
-    reader = _Reader(data, path, current, insecure_hosts)
-    settings = reader.settings()
-    if reader.faults:
+    reader = _SettingsParser(data, path, current, insecure_hosts)
+    settings = reader.parse()
+    if reader.errors:
         raise SettingsError(
-            path=str(path), diagnostics=tuple(sorted(reader.faults, key=lambda diagnostic: diagnostic.line))
+            path=str(path), diagnostics=tuple(sorted(reader.errors, key=lambda diagnostic: diagnostic.line))
         )
     return settings
 
 
-def nearest(word: str, known: Collection[str]) -> str:
+def suggest_choice(value: str, choices: Collection[str]) -> str:
     """Return a hint with the closest valid choice, or with all choices if none is close."""
     from difflib import get_close_matches
 
-    matches = get_close_matches(word, known, n=1, cutoff=0.5)
-    return f"did you mean {matches[0]}?" if matches else f"expected one of: {', '.join(known)}"
+    matches = get_close_matches(value, choices, n=1, cutoff=0.5)
+    return f"did you mean {matches[0]}?" if matches else f"expected one of: {', '.join(choices)}"
 
 
-def _diagnostic(lines: Mapping[str, int], entry: str, message: str, hint: str) -> Diagnostic:
-    return Diagnostic(line=lines.get(entry, 0), message=f"{reveal(entry)}: {message}", hint=hint)
+def _build_diagnostic(lines: Mapping[str, int], entry: str, message: str, hint: str) -> Diagnostic:
+    return Diagnostic(line=lines.get(entry, 0), message=f"{escape_controls(entry)}: {message}", hint=hint)
 
 
-class _Reader:
+class _SettingsParser:
     """Parses one settings file and collects its errors."""
 
     def __init__(self, data: bytes, path: Path, current: Platform, insecure_hosts: frozenset[str]) -> None:
         self._path, self._current, self._insecure_hosts = path, current, insecure_hosts
         self._data = data
         self._lines: Mapping[str, int] = {}
-        self.faults: list[Diagnostic] = []
+        self.errors: list[Diagnostic] = []
 
-    def settings(self) -> UserSettings:
+    def parse(self) -> UserSettings:
         """Return the valid settings and add any problems to `errors`."""
-        document = self._document()
+        document = self._parse_toml()
         for name in document.keys() - set(NAMES):
-            self._object(name, "unknown setting", nearest(name, NAMES))
-        keys = self._table(document, "keys")
+            self._add_error(name, "unknown setting", suggest_choice(name, NAMES))
+        keys = self._read_table(document, "keys")
         return UserSettings(
             path=str(self._path),
             digest=f"sha256:{hashlib.sha256(self._data).hexdigest()}",
-            theme=theme if (theme := self._text(document, "theme")) != AUTO else "",
-            signs=self._word(document, "signs", Signs),
-            color=self._word(document, "color", When),
-            editor=self._text(document, "editor"),
-            sources=tuple(dict.fromkeys(self._sources(self._texts(document, "sources")))),
-            platforms=self._platforms(self._texts(document, "platforms")),
-            columns=self._columns(document),
+            theme=theme if (theme := self._read_string(document, "theme")) != AUTO else "",
+            signs=self._read_enum(document, "signs", GlyphSet),
+            color=self._read_enum(document, "color", ColourMode),
+            editor=self._read_string(document, "editor"),
+            sources=tuple(dict.fromkeys(self._parse_sources(self._read_strings(document, "sources")))),
+            platforms=self._parse_platforms(self._read_strings(document, "platforms")),
+            columns=self._read_columns(document),
             keys=MappingProxyType(keys),
             lines=MappingProxyType(dict(self._lines)),
         )
 
-    def _document(self) -> dict[str, Any]:
+    def _parse_toml(self) -> dict[str, Any]:
         if len(self._data) > MAX_BYTES:
-            self.faults.append(
+            self.errors.append(
                 Diagnostic(
                     message=f"the file is larger than the limit of {MAX_BYTES} bytes",
                     hint="check that this is a Lockwarden settings file",
@@ -138,121 +138,123 @@ class _Reader:
             document = tomllib.loads(text)
         except UnicodeDecodeError as error:
             line = self._data.count(b"\n", 0, error.start) + 1
-            self.faults.append(Diagnostic(line=line, message="the file is not valid UTF-8", hint="save it as UTF-8"))
+            self.errors.append(Diagnostic(line=line, message="the file is not valid UTF-8", hint="save it as UTF-8"))
             return {}
         except (tomllib.TOMLDecodeError, RecursionError) as error:
             match = _AT_LINE.search(str(error))
             line = 0 if match is None else int(match[1] or self._data.rstrip().count(b"\n") + 1)
-            reason = reveal(_AT_LINE.sub("", str(error)))
+            reason = escape_controls(_AT_LINE.sub("", str(error)))
             hint = "run `lockwarden settings` for an example"
             if pasted := _TYPOGRAPHIC.search("".join(text.split("\n")[line - 1 : line])):
                 reason += f" (the line contains a {unicodedata.name(pasted[0]).lower()})"
-            self.faults.append(Diagnostic(line=line, message=f"invalid TOML: {reason}", hint=hint))
+            self.errors.append(Diagnostic(line=line, message=f"invalid TOML: {reason}", hint=hint))
             return {}
-        self._lines = entry_lines(text)
+        self._lines = find_entry_lines(text)
         return document
 
-    def _object(self, entry: str, message: str, hint: str) -> None:
-        self.faults.append(_diagnostic(self._lines, entry, message, hint))
+    def _add_error(self, entry: str, message: str, hint: str) -> None:
+        self.errors.append(_build_diagnostic(self._lines, entry, message, hint))
 
-    def _text(self, document: Mapping[str, Any], name: str) -> str:
+    def _read_string(self, document: Mapping[str, Any], name: str) -> str:
         value = document.get(name, "")
         if isinstance(value, str):
             return value.strip()
-        self._object(name, f"expected a string, got {_kind(value)}", f'use `{name} = "…"`')
+        self._add_error(name, f"expected a string, got {_describe_type(value)}", f'use `{name} = "…"`')
         return ""
 
-    def _texts(self, document: Mapping[str, Any], name: str) -> tuple[str, ...]:
+    def _read_strings(self, document: Mapping[str, Any], name: str) -> tuple[str, ...]:
         value = document.get(name, [])
         if isinstance(value, list) and all(isinstance(element, str) for element in value):
             return tuple(value)
-        self._object(name, f"expected a list of strings, got {_kind(value)}", f'use `{name} = ["…"]`')
+        self._add_error(name, f"expected a list of strings, got {_describe_type(value)}", f'use `{name} = ["…"]`')
         return ()
 
-    def _table(self, document: Mapping[str, Any], name: str) -> dict[str, str]:
+    def _read_table(self, document: Mapping[str, Any], name: str) -> dict[str, str]:
         """Read and flatten a table, so that a dotted key such as `review.decide` works with or without quotes."""
         value = document.get(name, {})
         if not isinstance(value, dict):
-            self._object(name, f"expected a table, got {_kind(value)}", f"put the entries under a `[{name}]` header")
+            self._add_error(
+                name, f"expected a table, got {_describe_type(value)}", f"put the entries under a `[{name}]` header"
+            )
             return {}
-        entries = _flat(value)
+        entries = _flatten(value)
         for entry, text in entries.items():
             if not isinstance(text, str):
-                self._object(
+                self._add_error(
                     f"{name}.{entry}",
-                    f"expected a string, got {_kind(text)}",
+                    f"expected a string, got {_describe_type(text)}",
                     'use a quoted key name, such as "ctrl+d"',
                 )
         return {entry: text for entry, text in entries.items() if isinstance(text, str)}
 
-    def _word(self, document: Mapping[str, Any], name: str, kind: type[_T]) -> _T | None:
-        value = self._text(document, name)
+    def _read_enum(self, document: Mapping[str, Any], name: str, kind: type[_T]) -> _T | None:
+        value = self._read_string(document, name)
         if value in {"", AUTO}:
             return None
         choices = (AUTO, *(member.value for member in kind if member.value != AUTO))
         if value not in choices:
-            self._object(name, f"invalid value “{reveal(value)}”", nearest(value, choices))
+            self._add_error(name, f"invalid value “{escape_controls(value)}”", suggest_choice(value, choices))
             return None
         return kind(value)
 
-    def _sources(self, texts: Sequence[str]) -> Sequence[SourceSpec]:
+    def _parse_sources(self, texts: Sequence[str]) -> Sequence[SourceSpec]:
         def parse_source(text: str) -> SourceSpec:
             return parse_source_spec(text, directory=self._path.parent, insecure_hosts=self._insecure_hosts)
 
-        return self._each("sources", texts, parse_source)
+        return self._parse_values("sources", texts, parse_source)
 
-    def _platforms(self, texts: Sequence[str]) -> PlatformChoice | None:
+    def _parse_platforms(self, texts: Sequence[str]) -> PlatformChoice | None:
         def parse_platform(text: str) -> PlatformChoice:
-            return platform_choice((text,), current=self._current)
+            return parse_platform_choice((text,), current=self._current)
 
-        all_valid = len(self._each("platforms", texts, parse_platform)) == len(texts)
-        return platform_choice(tuple(texts), current=self._current) if texts and all_valid else None
+        all_valid = len(self._parse_values("platforms", texts, parse_platform)) == len(texts)
+        return parse_platform_choice(tuple(texts), current=self._current) if texts and all_valid else None
 
-    def _each(self, name: str, texts: Sequence[str], read: Callable[[str], Any]) -> list[Any]:
+    def _parse_values(self, name: str, texts: Sequence[str], read: Callable[[str], Any]) -> list[Any]:
         values = []
         for text in texts:
             try:
                 values.append(read(text))
             except InputError as error:
-                self._object(name, error.message, error.hint)
+                self._add_error(name, error.message, error.hint)
         return values
 
-    def _columns(self, document: Mapping[str, Any]) -> tuple[str, ...]:
+    def _read_columns(self, document: Mapping[str, Any]) -> tuple[str, ...]:
         if "columns" not in document:
             return COLUMNS
-        texts = self._texts(document, "columns")
+        texts = self._read_strings(document, "columns")
         for text in texts:
             if text not in COLUMNS:
-                self._object("columns", f"unknown column “{reveal(text)}”", nearest(text, COLUMNS))
+                self._add_error("columns", f"unknown column “{escape_controls(text)}”", suggest_choice(text, COLUMNS))
         return tuple(column for column in COLUMNS if column in texts)
 
 
-def _flat(table: Mapping[str, Any], before: str = "") -> dict[str, Any]:
+def _flatten(table: Mapping[str, Any], prefix: str = "") -> dict[str, Any]:
     flat: dict[str, Any] = {}
     for name, value in table.items():
-        flat |= _flat(value, f"{before}{name}.") if isinstance(value, dict) else {f"{before}{name}": value}
+        flat |= _flatten(value, f"{prefix}{name}.") if isinstance(value, dict) else {f"{prefix}{name}": value}
     return flat
 
 
-def _kind(value: object) -> str:
+def _describe_type(value: object) -> str:
     kinds = {bool: "a boolean", int: "a number", float: "a number", str: "a string", list: "a list", dict: "a table"}
     return kinds.get(type(value), "a date or time")
 
 
-def entry_lines(text: str) -> dict[str, int]:
+def find_entry_lines(text: str) -> dict[str, int]:
     """Map the keys of a valid TOML document to 1-based line numbers. Keys inside inline values are omitted."""
     lines: dict[str, int] = {}
     table = ""
     for number, line in enumerate(text.splitlines(), 1):
         if match := _TABLE.match(line):
-            table = f"{_joined(match[1])}."
+            table = f"{_normalize_key(match[1])}."
             lines.setdefault(table[:-1], number)
         elif match := _ENTRY.match(line):
-            name = f"{table}{_joined(match[1])}"
+            name = f"{table}{_normalize_key(match[1])}"
             lines.setdefault(name, number)
             lines.setdefault(name.partition(".")[0], number)
     return lines
 
 
-def _joined(key: str) -> str:
+def _normalize_key(key: str) -> str:
     return ".".join(part.strip().strip("\"'") for part in re.findall(_KEY, key))

@@ -11,21 +11,27 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final, Self
 
-from lockwarden.core.git.listing import tracked
-from lockwarden.core.git.paths import entry_of, inside
+from lockwarden.core.git.listing import list_tracked_files
+from lockwarden.core.git.paths import resolve_parent, to_git_path
 from lockwarden.core.git.repository import find_repository
-from lockwarden.core.registry_metadata.journal_lines import JournalLine, merged, read_journal, whole_part, written
-from lockwarden.core.system.atomic_writing import reason_of
+from lockwarden.core.registry_metadata.journal_lines import (
+    JournalLine,
+    encode_journal_line,
+    merge_journals,
+    read_journal,
+    strip_partial_line,
+)
+from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.errors import GitError, InputError, SaveError, ToolError
 
-_SYNCED_EVERY: Final = 64
+_SYNC_INTERVAL: Final = 64
 """Lines between fsync calls. Lines lost in a power failure are recomputed."""
 
 
 def read_journals(paths: Sequence[Path]) -> dict[str, JournalLine]:
     """Read and merge journals, treating a missing file as empty. Raises MetadataError or InputError."""
-    return merged({str(path): read_journal(_bytes(path), str(path)) for path in paths})
+    return merge_journals({str(path): read_journal(_read_bytes(path), str(path)) for path in paths})
 
 
 def clear_scratch(path: Path) -> None:
@@ -33,17 +39,17 @@ def clear_scratch(path: Path) -> None:
 
     Raises InputError if the journal is in use or the directory cannot be emptied.
     """
-    if scratch_of(path).is_dir() and not scratch_of(path).is_symlink():
-        with OpenJournal(path) as journal, journal.scratch():
+    if get_scratch_directory(path).is_dir() and not get_scratch_directory(path).is_symlink():
+        with JournalWriter(path) as journal, journal.create_scratch_directory():
             pass
 
 
-def scratch_of(path: Path) -> Path:
+def get_scratch_directory(path: Path) -> Path:
     """Return the temporary download directory next to a journal."""
     return path.with_name(f"{path.name}.scratch")
 
 
-def refuse_tracked(path: Path, environ: Mapping[str, str]) -> None:
+def reject_tracked_journal(path: Path, environ: Mapping[str, str]) -> None:
     """Raise InputError if Git tracks the journal, or if that cannot be determined. Blocks.
 
     The author of a committed journal would control which hashes are written.
@@ -53,17 +59,17 @@ def refuse_tracked(path: Path, environ: Mapping[str, str]) -> None:
     hint = "review the journal and pass it with `--journal` if you trust it, or delete it"
     try:
         repository = find_repository(path, environ)
-        relative_path = None if repository is None else inside(entry_of(path), repository.root)
+        relative_path = None if repository is None else to_git_path(resolve_parent(path), repository.root)
         if repository is None or relative_path is None:
             return
-        if all(entry.path != relative_path for entry in tracked(repository.git, relative_path.__eq__)):
+        if all(entry.path != relative_path for entry in list_tracked_files(repository.git, relative_path.__eq__)):
             return
     except (GitError, ToolError) as error:
         raise InputError(f"cannot determine whether Git tracks journal {path}: {error.message}", hint=hint) from error
     raise InputError(f"journal {path} is tracked by Git, so it is not trusted by default", hint=hint)
 
 
-def journaled(paths: Sequence[Path]) -> tuple[JournalLine, ...]:
+def read_journal_history(paths: Sequence[Path]) -> tuple[JournalLine, ...]:
     """Return all journal lines in order, including repeated entries for a package.
 
     Raises MetadataError if journals are corrupt or conflict, and InputError if one is missing or unreadable.
@@ -73,12 +79,12 @@ def journaled(paths: Sequence[Path]) -> tuple[JournalLine, ...]:
             raise InputError(
                 f"journal {path} not found", hint="set `--journal` to a file written by `lockwarden registry backfill`"
             )
-    lines = {str(path): read_journal(_bytes(path), str(path)) for path in paths}
-    merged(lines)
+    lines = {str(path): read_journal(_read_bytes(path), str(path)) for path in paths}
+    merge_journals(lines)
     return tuple(line for journal_lines in lines.values() for line in journal_lines)
 
 
-def _bytes(path: Path) -> bytes:
+def _read_bytes(path: Path) -> bytes:
     try:
         with os.fdopen(open_to_read(path, follow=True), "rb") as file:
             if stat.S_ISREG(os.fstat(file.fileno()).st_mode):
@@ -86,14 +92,14 @@ def _bytes(path: Path) -> bytes:
     except FileNotFoundError:
         return b""
     except OSError as error:
-        raise InputError(f"cannot read journal {path}: {reason_of(error)}") from error
+        raise InputError(f"cannot read journal {path}: {describe_os_error(error)}") from error
     raise InputError(
         f"journal {path} is not a regular file",
         hint="set `--journal` to a file written by `lockwarden registry backfill`",
     )
 
 
-class OpenJournal:
+class JournalWriter:
     """A context manager with exclusive write access to a journal."""
 
     def __init__(self, path: Path) -> None:
@@ -110,7 +116,7 @@ class OpenJournal:
             self._file = os.open(self.path, flags, 0o644)
             fcntl.flock(self._file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             data = self.path.read_bytes()
-            self.dropped = len(data) - len(whole_part(data))
+            self.dropped = len(data) - len(strip_partial_line(data))
             if self.dropped:
                 os.ftruncate(self._file, len(data) - self.dropped)
         except BlockingIOError as error:
@@ -122,7 +128,7 @@ class OpenJournal:
         except OSError as error:
             self._close()
             raise InputError(
-                f"cannot open journal {self.path}: {reason_of(error)}",
+                f"cannot open journal {self.path}: {describe_os_error(error)}",
                 hint="set `--journal` to a file in an existing, writable directory",
             ) from error
         return self
@@ -137,34 +143,34 @@ class OpenJournal:
 
     def add(self, line: JournalLine) -> None:
         """Append a line without buffering, so that it survives a killed process. Raises SaveError."""
-        rest = memoryview(written(line))
+        rest = memoryview(encode_journal_line(line))
         try:
             while rest:
                 rest = rest[os.write(self._file, rest) :]
             self._unsynced += 1
-            if self._unsynced >= _SYNCED_EVERY:
+            if self._unsynced >= _SYNC_INTERVAL:
                 os.fsync(self._file)
                 self._unsynced = 0
         except OSError as error:
             raise SaveError(
-                f"cannot write journal {self.path}: {reason_of(error)}",
+                f"cannot write journal {self.path}: {describe_os_error(error)}",
                 hint="free some disk space, then run the same command to resume",
             ) from error
 
     @contextmanager
-    def scratch(self) -> Iterator[Path]:
+    def create_scratch_directory(self) -> Iterator[Path]:
         """Yield an empty download directory next to the journal.
 
         Raises InputError if it cannot be created. A symlink is rejected because it may come from an untrusted checkout.
         """
-        directory = scratch_of(self.path)
+        directory = get_scratch_directory(self.path)
         try:
             if directory.is_dir() and not directory.is_symlink():
                 shutil.rmtree(directory, ignore_errors=True)
             directory.mkdir(mode=0o700)
         except OSError as error:
             raise InputError(
-                f"cannot create download directory {directory}: {reason_of(error)}",
+                f"cannot create download directory {directory}: {describe_os_error(error)}",
                 hint="remove that path, or set `--journal` to a file in a writable directory",
             ) from error
         try:

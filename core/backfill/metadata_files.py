@@ -13,21 +13,21 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.registry_metadata.model import MAX_SIZE, provider_of
-from lockwarden.core.system.atomic_writing import reason_of, sync_folder, written_beside
+from lockwarden.core.registry_metadata.model import MAX_SIZE, parse_metadata_path
+from lockwarden.core.system.atomic_writing import describe_os_error, stage_file, sync_directory
 from lockwarden.core.system.safe_open import open_to_read
-from lockwarden.core.system.walking import walked
+from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.values.errors import FileChangedError, InputError, MetadataError, SaveError
 
-_HOLDS_FILES: Final = re.compile(r"(?:.*/)?providers(?:/[^/]+){0,3}\Z", re.IGNORECASE | re.DOTALL)
+_METADATA_PATH: Final = re.compile(r"(?:.*/)?providers(?:/[^/]+){0,3}\Z", re.IGNORECASE | re.DOTALL)
 """Matches metadata files and the directories that can contain them."""
 
 
-class FoundMetadataFile(Struct, frozen=True, kw_only=True):
+class MetadataPath(Struct, frozen=True, kw_only=True):
     """The path of a metadata file, or of a directory that could not be searched."""
 
     path: Path
-    shown: str
+    display_path: str
     namespace: str = ""
     name: str = ""
     """`namespace` and `name` are empty for a directory that could not be searched."""
@@ -38,46 +38,46 @@ class FoundMetadataFile(Struct, frozen=True, kw_only=True):
         return f"{self.namespace}/{self.name}".lower()
 
 
-def metadata_files(folder: Path) -> tuple[FoundMetadataFile, ...]:
+def find_metadata_files(directory: Path) -> tuple[MetadataPath, ...]:
     """Return the provider metadata files under `directory`, sorted by path.
 
     Symlinks are not followed. They are returned along with unreadable directories, so that reading them reports an
     error and nothing is skipped silently. Raises InputError if there are no files.
     """
-    files = tuple(_found(folder))
+    files = tuple(_walk_metadata_files(directory))
     if not files:
-        reason = "no such directory" if not folder.is_dir() else "expected providers/LETTER/NAMESPACE/NAME.json"
+        reason = "no such directory" if not directory.is_dir() else "expected providers/LETTER/NAMESPACE/NAME.json"
         raise InputError(
-            f"no registry metadata in {folder}: {reason}",
+            f"no registry metadata in {directory}: {reason}",
             hint="pass a checkout of a registry repository, such as opentofu/registry",
         )
     return files
 
 
-def _found(folder: Path) -> Iterator[FoundMetadataFile]:
-    unreadable: list[FoundMetadataFile] = []
+def _walk_metadata_files(directory: Path) -> Iterator[MetadataPath]:
+    unreadable: list[MetadataPath] = []
 
     def record_error(error: OSError) -> None:
         path = Path(os.fsdecode(error.filename))
-        unreadable.append(FoundMetadataFile(path=path, shown=str(path)))
+        unreadable.append(MetadataPath(path=path, display_path=str(path)))
 
-    for parent, subdirectories, names in walked(folder, unread=record_error):
+    for parent, subdirectories, names in walk_directory(directory, on_error=record_error):
         subdirectories.sort()
         if ".git" in subdirectories:
             subdirectories.remove(".git")
         for name in subdirectories:
             path = Path(parent, name)
-            if os.path.islink(path) and _HOLDS_FILES.match(path.absolute().as_posix()):  # noqa: PTH114 - the method raises
-                yield FoundMetadataFile(path=path, shown=str(path))
+            if os.path.islink(path) and _METADATA_PATH.match(path.absolute().as_posix()):  # noqa: PTH114 - the method raises
+                yield MetadataPath(path=path, display_path=str(path))
         for name in sorted(names):
             path = Path(parent, name)
-            parts = provider_of(path.absolute().as_posix()) if name.lower().endswith(".json") else None
+            parts = parse_metadata_path(path.absolute().as_posix()) if name.lower().endswith(".json") else None
             if parts is not None:
-                yield FoundMetadataFile(path=path, shown=str(path), namespace=parts[0], name=parts[1])
-    yield from unreadable if folder.is_dir() else ()
+                yield MetadataPath(path=path, display_path=str(path), namespace=parts[0], name=parts[1])
+    yield from unreadable if directory.is_dir() else ()
 
 
-def read_file(path: Path) -> bytes:
+def read_metadata_bytes(path: Path) -> bytes:
     """Read a metadata file. Raises MetadataError if it is unreadable, too large or a symlink."""
     try:
         with os.fdopen(open_to_read(path, follow=False), "rb") as file:
@@ -88,34 +88,34 @@ def read_file(path: Path) -> bytes:
                 f"{path} is a symlink and was not followed",
                 hint="replace it with a regular file, because the registry's tools may follow the symlink",
             ) from error
-        raise MetadataError(f"cannot read {path}: {reason_of(error)}") from error
+        raise MetadataError(f"cannot read {path}: {describe_os_error(error)}") from error
     if len(data) > MAX_SIZE:
         raise MetadataError(f"{path} is larger than {MAX_SIZE} bytes")
     return data
 
 
-def replace_file(path: Path, data: bytes, *, expected: bytes) -> None:
+def replace_metadata_file(path: Path, data: bytes, *, expected: bytes) -> None:
     """Atomically replace a file whose content is still `expected`.
 
     Raises FileChangedError or SaveError, leaving the existing file intact.
     """
     try:
-        with _only_writer(path), written_beside(path, data, like=path.lstat()) as temporary:
-            if read_file(path) != expected:
+        with _lock_parent_directory(path), stage_file(path, data, like=path.lstat()) as temporary:
+            if read_metadata_bytes(path) != expected:
                 raise FileChangedError(f"{path} changed after it was read, so nothing was written")
             temporary.replace(path)
     except MetadataError as error:
         raise FileChangedError(f"{error.message}, so nothing was written") from error
     except OSError as error:
         raise SaveError(
-            f"cannot write {path} (the file is unchanged): {reason_of(error)}",
+            f"cannot write {path} (the file is unchanged): {describe_os_error(error)}",
             hint="check the directory's permissions and the free disk space",
         ) from error
-    sync_folder(path.parent)
+    sync_directory(path.parent)
 
 
 @contextlib.contextmanager
-def _only_writer(path: Path) -> Iterator[None]:
+def _lock_parent_directory(path: Path) -> Iterator[None]:
     """Lock the file's directory and remove temporary files left by a killed run.
 
     Does nothing on filesystems without locking.

@@ -15,24 +15,24 @@ from msgspec import Struct
 from lockwarden.core import __version__
 from lockwarden.core.archives.facts import ArchiveFacts
 from lockwarden.core.archives.oddities import OddityCode
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.package_streams import AnswerHead
+from lockwarden.core.http.package_streams import ResponseSummary
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
 from lockwarden.core.registry_metadata.model import EMPTY_H1
 from lockwarden.core.registry_metadata.plan import PlannedPackage
-from lockwarden.core.sources.package_task import PackageWork, package_evidence
+from lockwarden.core.sources.package_task import PackageTask, fetch_package_evidence
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of
+from lockwarden.core.values.urls import get_url_host
 
-_GONE: Final = frozenset({404, 410})
-_NO_ACCESS: Final = frozenset({401, 403})
-_OUR_LIMITS: Final = frozenset({OddityCode.TOO_LARGE, OddityCode.TOO_MANY_MEMBERS, OddityCode.RATIO})
-_PASSING: Final = frozenset({ArchiveFault.NOT_A_FILE, ArchiveFault.STOPPED, ArchiveFault.UNREADABLE})
+_MISSING_STATUSES: Final = frozenset({404, 410})
+_FORBIDDEN_STATUSES: Final = frozenset({401, 403})
+_LIMIT_ANOMALIES: Final = frozenset({OddityCode.TOO_LARGE, OddityCode.TOO_MANY_MEMBERS, OddityCode.RATIO})
+_TRANSIENT_ERRORS: Final = frozenset({ArchiveFault.NOT_A_FILE, ArchiveFault.STOPPED, ArchiveFault.UNREADABLE})
 
 
 class WorkOutcome(Struct, frozen=True, kw_only=True):
@@ -45,7 +45,7 @@ class WorkOutcome(Struct, frozen=True, kw_only=True):
     facts: ArchiveFacts | None = None
 
 
-async def looked_at(
+async def process_backfill_package(
     http: HttpClient,
     store: PackageStore,
     package: PlannedPackage,
@@ -55,9 +55,9 @@ async def looked_at(
     worker: str,
 ) -> JournalLine:
     """Download and hash a package. Server errors are recorded in the returned line. `now` returns Unix time."""
-    started = _moment(now())
-    heads: list[AnswerHead] = []
-    outcome = await _outcome(http, store, package, heads)
+    started = _format_timestamp(now())
+    heads: list[ResponseSummary] = []
+    outcome = await _download_with_retry(http, store, package, heads)
     last = heads[-1] if heads else None
     facts = outcome.facts
     return JournalLine(
@@ -76,13 +76,13 @@ async def looked_at(
         duplicates=0 if facts is None else facts.repeated,
         oddities=() if facts is None else tuple(str(anomaly.code) for anomaly in facts.oddities),
         redirects=() if last is None else last.redirects,
-        final_host="" if last is None else _host(last.url),
+        final_host="" if last is None else _parse_host(last.url),
         status=0 if last is None else last.status,
         content_type="" if last is None else last.content_type,
         etag="" if last is None else last.etag,
         last_modified="" if last is None else last.last_modified,
         started=started,
-        finished=_moment(now()),
+        finished=_format_timestamp(now()),
         attempt=len(heads),
         subjects=package.subjects,
         tool_version=__version__,
@@ -91,66 +91,76 @@ async def looked_at(
     )
 
 
-async def _outcome(
-    http: HttpClient, store: PackageStore, package: PlannedPackage, heads: list[AnswerHead]
+async def _download_with_retry(
+    http: HttpClient, store: PackageStore, package: PlannedPackage, heads: list[ResponseSummary]
 ) -> WorkOutcome:
     expected_zh = Hash(f"{ZH}:{package.shasum}")
-    work = PackageWork(url=package.url, zh=expected_zh)
+    work = PackageTask(url=package.url, zh=expected_zh)
     for last_try in (False, True):
         try:
-            evidence = await package_evidence(http, store, work, keep=False, on_answer=heads.append)
+            evidence = await fetch_package_evidence(http, store, work, keep=False, on_response=heads.append)
         except SourceError as error:
             last = heads[-1] if heads else None
             # A redirect URL may expire before it is used. Retrying gets a new one.
-            if last_try or last is None or not (last.redirects and last.status in _NO_ACCESS and not last.limited):
-                return _failure(error, last)
+            if (
+                last_try
+                or last is None
+                or not (last.redirects and last.status in _FORBIDDEN_STATUSES and not last.limited)
+            ):
+                return _classify_error(error, last)
         else:
             # An error page or truncated body may be transient, so retry a mismatch once.
             if last_try or evidence.package.zh == expected_zh:
-                return _of_bytes(evidence.package, expected_zh, package, heads[-1])
+                return _classify_download(evidence.package, expected_zh, package, heads[-1])
     raise AssertionError("unreachable")
 
 
-def _failure(error: SourceError, last: AnswerHead | None) -> WorkOutcome:
+def _classify_error(error: SourceError, response: ResponseSummary | None) -> WorkOutcome:
     state = State.FAILED
     if error.code == ProblemCode.TOO_LARGE:
         state = State.TOO_LARGE
-    elif error.code == ProblemCode.HOST_PAUSED or (last is not None and last.limited):
+    elif error.code == ProblemCode.HOST_PAUSED or (response is not None and response.limited):
         state = State.THROTTLED
-    elif error.code == ProblemCode.HTTP_STATUS and last is not None and last.status in _GONE:
+    elif error.code == ProblemCode.HTTP_STATUS and response is not None and response.status in _MISSING_STATUSES:
         state = State.MISSING
-    elif error.code == ProblemCode.HTTP_STATUS and last is not None and last.status in _NO_ACCESS:
+    elif error.code == ProblemCode.HTTP_STATUS and response is not None and response.status in _FORBIDDEN_STATUSES:
         state = State.FORBIDDEN
-    elif error.code in {ProblemCode.SHORT_BODY, ProblemCode.LONG_BODY} and last is not None and last.status == 200:
-        return WorkOutcome(state=State.CHANGED, reason=f"{error.message}; content type “{last.content_type}”")
+    elif (
+        error.code in {ProblemCode.SHORT_BODY, ProblemCode.LONG_BODY}
+        and response is not None
+        and response.status == 200
+    ):
+        return WorkOutcome(state=State.CHANGED, reason=f"{error.message}; content type “{response.content_type}”")
     return WorkOutcome(state=state, reason=error.message)
 
 
-def _of_bytes(known: KnownPackage, wanted: Hash, package: PlannedPackage, last: AnswerHead) -> WorkOutcome:
-    zh, size, facts = known.zh.value, known.size, known.facts
-    if known.zh != wanted:
-        reason = f"SHA-256 mismatch after a retry; content type “{last.content_type}”"
+def _classify_download(
+    download: InspectedPackage, expected_zh: Hash, package: PlannedPackage, response: ResponseSummary
+) -> WorkOutcome:
+    zh, size, facts = download.zh.value, download.size, download.facts
+    if download.zh != expected_zh:
+        reason = f"SHA-256 mismatch after a retry; content type “{response.content_type}”"
         return WorkOutcome(state=State.CHANGED, reason=reason, zh=zh, size=size)
     if facts is None or facts.h1_archive is None:
-        state, reason = _without_h1(known)
+        state, reason = _explain_missing_h1(download)
         return WorkOutcome(state=state, reason=reason, zh=zh, size=size, facts=facts)
     if facts.h1_archive.text == EMPTY_H1:
         return WorkOutcome(state=State.CORRUPT, reason="the archive contains no files", zh=zh, size=size, facts=facts)
-    conflicts = "; ".join(_differing(package, facts.h1_archive.text, size))
+    conflicts = "; ".join(_describe_conflicts(package, facts.h1_archive.text, size))
     state = State.CONFLICT if conflicts else State.DONE
     return WorkOutcome(state=state, reason=conflicts, zh=zh, size=size, facts=facts)
 
 
-def _without_h1(known: KnownPackage) -> tuple[State, str]:
-    error = known.archive_error
+def _explain_missing_h1(download: InspectedPackage) -> tuple[State, str]:
+    error = download.archive_error
     if error is not None:
-        return (State.FAILED if error.code in _PASSING else State.CORRUPT), error.message
-    fatal = [anomaly for anomaly in known.facts.oddities if anomaly.fatal] if known.facts is not None else []
-    state = State.TOO_LARGE if fatal and fatal[0].code in _OUR_LIMITS else State.CORRUPT
+        return (State.FAILED if error.code in _TRANSIENT_ERRORS else State.CORRUPT), error.message
+    fatal = [anomaly for anomaly in download.facts.oddities if anomaly.fatal] if download.facts is not None else []
+    state = State.TOO_LARGE if fatal and fatal[0].code in _LIMIT_ANOMALIES else State.CORRUPT
     return state, fatal[0].message if fatal else "the archive contents cannot be hashed"
 
 
-def _differing(package: PlannedPackage, h1: str, size: int) -> Iterator[str]:
+def _describe_conflicts(package: PlannedPackage, h1: str, size: int) -> Iterator[str]:
     for claimed_h1, claimed_size in package.claims:
         if claimed_h1 and claimed_h1 != h1:
             yield f"the metadata lists {claimed_h1}, but the package has {h1}"
@@ -158,12 +168,12 @@ def _differing(package: PlannedPackage, h1: str, size: int) -> Iterator[str]:
             yield f"the metadata lists {claimed_size} bytes, but the package has {size}"
 
 
-def _moment(seconds: float) -> str:
+def _format_timestamp(seconds: float) -> str:
     return datetime.fromtimestamp(int(seconds), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def _host(url: str) -> str:
+def _parse_host(url: str) -> str:
     try:
-        return host_of(httpx.URL(url))
+        return get_url_host(httpx.URL(url))
     except (httpx.InvalidURL, ValueError):
         return ""

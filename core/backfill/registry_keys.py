@@ -8,18 +8,18 @@ from pathlib import Path
 
 from lockwarden.core.registry_metadata.findings import MetadataFinding
 from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.system.atomic_writing import reason_of
-from lockwarden.core.system.walking import walked
+from lockwarden.core.system.atomic_writing import describe_os_error
+from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.values.errors import NoAnswerError, ToolError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeyState
 
-_LARGEST = 1024 * 1024
-_LINK = "this path is a symlink and was not followed"
+_MAX_KEY_BYTES = 1024 * 1024
+_SYMLINK_REASON = "this path is a symlink and was not followed"
 
 
-def key_findings(
+def check_registry_keys(
     root: Path, providers: Collection[str], verifier: SignatureVerifier | None
 ) -> Iterator[tuple[Path | None, MetadataFinding]]:
     """Yield findings about `keys/`, each with the affected file, if any.
@@ -28,27 +28,29 @@ def key_findings(
     """
     directory = root / "keys"
     key_owners: set[str] = set()
-    for path, skip_reason in _places(directory):
+    for path, skip_reason in _list_key_files(directory):
         parts = path.relative_to(directory).parts
         if skip_reason:
-            yield path, _found(Severity.ERROR, f"{skip_reason}, so its keys were not checked")
+            yield path, _create_finding(Severity.ERROR, f"{skip_reason}, so its keys were not checked")
         if skip_reason or len(parts) not in {3, 4}:
             continue
         owner = "/".join(parts[1:-1]).lower()
         key_owners.add(owner)
-        if not any(owner in {provider, provider.partition("/")[0]} for provider in map(_owned, providers)):
-            yield path, _found(Severity.WARNING, "unused key: its directory does not match any provider")
+        if not any(owner in {provider, provider.partition("/")[0]} for provider in map(_get_key_owner, providers)):
+            yield path, _create_finding(Severity.WARNING, "unused key: its directory does not match any provider")
         if verifier is not None:
-            yield from ((path, finding) for finding in _of_file(path, verifier))
+            yield from ((path, finding) for finding in _check_key_file(path, verifier))
     without_keys = [
-        provider for provider in map(_owned, providers) if not {provider, provider.partition("/")[0]} & key_owners
+        provider
+        for provider in map(_get_key_owner, providers)
+        if not {provider, provider.partition("/")[0]} & key_owners
     ]
     if without_keys:
         examples = ", ".join(sorted(without_keys)[:5])
         more = f" and {len(without_keys) - 5} more" if len(without_keys) > 5 else ""
         yield (
             None,
-            _found(
+            _create_finding(
                 Severity.NOTE,
                 f"{len(without_keys)} providers have no signing key, so their signatures cannot be verified: "
                 f"{examples}{more}",
@@ -56,47 +58,47 @@ def key_findings(
         )
 
 
-def _places(folder: Path) -> Iterator[tuple[Path, str]]:
+def _list_key_files(directory: Path) -> Iterator[tuple[Path, str]]:
     """Yield sorted paths, each with the reason it must be skipped, or an empty string."""
     entries: list[tuple[Path, str]] = []
 
     def record_error(error: OSError) -> None:
-        entries.append((Path(os.fsdecode(error.filename)), f"cannot read this directory ({reason_of(error)})"))
+        entries.append((Path(os.fsdecode(error.filename)), f"cannot read this directory ({describe_os_error(error)})"))
 
-    if folder.is_symlink():
-        entries.append((folder, _LINK))
+    if directory.is_symlink():
+        entries.append((directory, _SYMLINK_REASON))
     for parent, subdirectories, names in (
-        walked(folder, unread=record_error) if not entries and os.path.lexists(folder) else ()
+        walk_directory(directory, on_error=record_error) if not entries and os.path.lexists(directory) else ()
     ):
         for name in (*subdirectories, *names):
             path = Path(parent, name)
             if os.path.islink(path):  # noqa: PTH114 - the method raises
-                entries.append((path, _LINK))
+                entries.append((path, _SYMLINK_REASON))
             elif os.path.isfile(path):  # noqa: PTH113
                 entries.append((path, ""))
     yield from sorted(entries)
 
 
-def _owned(provider: str) -> str:
+def _get_key_owner(provider: str) -> str:
     """Map a provider to its key owner. The registry signs `hashicorp` providers with its own keys."""
     namespace, _, name = provider.partition("/")
     return f"{'opentofu' if namespace == 'hashicorp' else namespace}/{name}"
 
 
-def _of_file(path: Path, verifier: SignatureVerifier) -> Iterator[MetadataFinding]:
+def _check_key_file(path: Path, verifier: SignatureVerifier) -> Iterator[MetadataFinding]:
     try:
         with path.open("rb") as file:
-            armor = file.read(_LARGEST).decode("utf-8", "replace")
-        defect, keys = verifier.keys_now(armor)
+            armor = file.read(_MAX_KEY_BYTES).decode("utf-8", "replace")
+        defect, keys = verifier.inspect_keys(armor)
     except (OSError, ToolError, NoAnswerError) as error:
-        yield _found(Severity.WARNING, f"cannot inspect the key file: {error}")
+        yield _create_finding(Severity.WARNING, f"cannot inspect the key file: {error}")
         return
     if defect:
-        yield _found(Severity.ERROR, f"Terraform and OpenTofu cannot use this key file: {defect}")
+        yield _create_finding(Severity.ERROR, f"Terraform and OpenTofu cannot use this key file: {defect}")
     for key in keys:
         if key.state is not KeyState.VALID:
-            yield _found(Severity.WARNING, f"the key {key.fingerprint} is {key.state.label}")
+            yield _create_finding(Severity.WARNING, f"the key {key.fingerprint} is {key.state.label}")
 
 
-def _found(severity: Severity, message: str) -> MetadataFinding:
+def _create_finding(severity: Severity, message: str) -> MetadataFinding:
     return MetadataFinding(code=ProblemCode.METADATA_KEY, severity=severity, message=message)

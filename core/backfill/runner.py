@@ -9,14 +9,14 @@ from typing import Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.backfill.journals import OpenJournal
+from lockwarden.core.backfill.journals import JournalWriter
 from lockwarden.core.backfill.pipeline import MayBegin, OnLine
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
 from lockwarden.core.registry_metadata.plan import Plan, PlannedPackage
-from lockwarden.core.review.exit_codes import ExitCode, code_for
+from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 
 
-class Engine(Protocol):
+class BackfillEngine(Protocol):
     """A local pipeline or a cluster."""
 
     async def run(self, packages: Iterable[PlannedPackage], on_line: OnLine, may_begin: MayBegin) -> None:
@@ -38,54 +38,54 @@ class BackfillProgress:
 
     plan: Plan
     clock: Callable[[], float]
-    began: float
-    begun: int = 0
-    begun_bytes: int = 0
+    started_at: float
+    started_count: int = 0
+    in_flight_bytes: int = 0
     """Estimated size of the running downloads."""
     states: Counter[State] = field(default_factory=Counter)
-    received: int = 0
+    received_bytes: int = 0
     """Size of the completed downloads."""
-    spent: str = ""
+    exhausted_budget: str = ""
     """The budget that stopped the run, or an empty string."""
     first_reasons: dict[State, str] = field(default_factory=dict)
 
     @property
-    def ended(self) -> int:
+    def finished_count(self) -> int:
         return self.states.total()
 
     @property
-    def seconds(self) -> float:
-        return max(self.clock() - self.began, 1e-9)
+    def elapsed_seconds(self) -> float:
+        return max(self.clock() - self.started_at, 1e-9)
 
     @property
     def rate(self) -> float:
         """Packages per second."""
-        return self.ended / self.seconds
+        return self.finished_count / self.elapsed_seconds
 
     @property
     def seconds_left(self) -> float | None:
         """Time remaining, estimated from bytes or else from package counts. None before the first result."""
-        if not self.ended:
+        if not self.finished_count:
             return None
         total = self.plan.estimated_bytes
-        done = self.received if total and self.received else 0
-        share = min(done / total, 1.0) if done else self.ended / len(self.plan.packages)
-        return self.seconds * (1 - share) / share
+        done = self.received_bytes if total and self.received_bytes else 0
+        share = min(done / total, 1.0) if done else self.finished_count / len(self.plan.packages)
+        return self.elapsed_seconds * (1 - share) / share
 
     @property
     def exit_code(self) -> ExitCode:
         """Failed if a package needs attention, or incomplete if work remains."""
-        has_retryable = any(count for state, count in self.states.items() if not state.final)
-        return code_for(
-            objected=any(state.objects for state in self.states if self.states[state]),
-            incomplete=has_retryable or bool(self.spent) or self.ended < len(self.plan.packages),
+        has_retryable = any(count for state, count in self.states.items() if not state.is_final)
+        return select_exit_code(
+            failed=any(state.needs_attention for state in self.states if self.states[state]),
+            incomplete=has_retryable or bool(self.exhausted_budget) or self.finished_count < len(self.plan.packages),
         )
 
 
 async def run_backfill(
-    engine: Engine,
+    engine: BackfillEngine,
     progress: BackfillProgress,
-    journal: OpenJournal,
+    journal: JournalWriter,
     budget: RunBudget,
     report: Callable[[BackfillProgress], None],
 ) -> None:
@@ -97,32 +97,32 @@ async def run_backfill(
     estimates = {package.key: package.estimate for package in progress.plan.packages}
 
     def may_begin(package: PlannedPackage) -> bool:
-        progress.spent = _spent(progress, budget, package)
-        if progress.spent:
+        progress.exhausted_budget = _find_exhausted_budget(progress, budget, package)
+        if progress.exhausted_budget:
             return False
-        progress.begun += 1
-        progress.begun_bytes += package.estimate
+        progress.started_count += 1
+        progress.in_flight_bytes += package.estimate
         return True
 
     def on_line(line: JournalLine) -> None:
         journal.add(line)
-        progress.begun_bytes -= estimates.get(line.key, 0)
+        progress.in_flight_bytes -= estimates.get(line.key, 0)
         progress.states[line.state] += 1
-        progress.received += line.size
+        progress.received_bytes += line.size
         progress.first_reasons.setdefault(line.state, f"{line.url}: {line.reason}")
         report(progress)
 
-    progress.began = progress.clock()  # exclude time spent waiting for workers
+    progress.started_at = progress.clock()  # exclude time spent waiting for workers
     report(progress)
     await engine.run(progress.plan.packages, on_line, may_begin)
 
 
-def _spent(progress: BackfillProgress, budget: RunBudget, package: PlannedPackage) -> str:
-    if budget.packages is not None and progress.begun >= budget.packages:
+def _find_exhausted_budget(progress: BackfillProgress, budget: RunBudget, package: PlannedPackage) -> str:
+    if budget.packages is not None and progress.started_count >= budget.packages:
         return "packages"
-    expected = progress.received + progress.begun_bytes + package.estimate
-    if budget.bytes is not None and (expected > budget.bytes or progress.received >= budget.bytes):
+    expected = progress.received_bytes + progress.in_flight_bytes + package.estimate
+    if budget.bytes is not None and (expected > budget.bytes or progress.received_bytes >= budget.bytes):
         return "bytes"
-    if budget.seconds is not None and progress.clock() - progress.began >= budget.seconds:
+    if budget.seconds is not None and progress.clock() - progress.started_at >= budget.seconds:
         return "time"
     return ""

@@ -60,7 +60,7 @@ class WorkRuntime(Struct, frozen=True, kw_only=True):
     transport: httpx.AsyncBaseTransport | None = None
     """Replaces the network if set."""
 
-    def http(self, settings: WorkSettings) -> HttpSettings:
+    def build_http_settings(self, settings: WorkSettings) -> HttpSettings:
         """Build the HTTP settings. Credentials from the CLI configuration are never used."""
         defaults = HttpSettings.from_environment(
             self.environ, user_agent=f"lockwarden/{__version__} (registry backfill)", proxies=self.proxies()

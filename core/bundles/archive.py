@@ -14,21 +14,21 @@ from typing import Final
 
 import msgspec
 
-from lockwarden.core.archives.tar import MemberKind, members_of
+from lockwarden.core.archives.tar import MemberKind, read_tar_entries
 from lockwarden.core.bundles.model import Bundle, BundleRecord
 from lockwarden.core.values.errors import ArchiveError, InputError
 
 MAX_SIZE: Final = 64 * 1024 * 1024
 """Maximum bundle size in bytes. A lock file with thirty providers needs a few megabytes."""
 MAX_DOCUMENTS: Final = 20_000
-MAX_RECORD: Final = 16 * 1024 * 1024
-_RECORD: Final = "evidence.json"
-_FOLDER: Final = "documents/"
-_BLOCK: Final = 512
-_END: Final = bytes(2 * _BLOCK)
+MAX_RECORD_BYTES: Final = 16 * 1024 * 1024
+_RECORD_NAME: Final = "evidence.json"
+_DOCUMENT_PREFIX: Final = "documents/"
+_TAR_BLOCK_SIZE: Final = 512
+_END: Final = bytes(2 * _TAR_BLOCK_SIZE)
 _DOCUMENT: Final = re.compile(r"documents/[0-9a-f]{64}\Z")
 _HINT: Final = "recreate the bundle with `lockwarden bundle` and copy the complete file"
-_READER: Final = msgspec.json.Decoder(BundleRecord)
+_DECODER: Final = msgspec.json.Decoder(BundleRecord)
 """Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 
 
@@ -36,21 +36,21 @@ class BundleTooLargeError(InputError):
     """The evidence exceeds the bundle size limits."""
 
 
-def written(record: BundleRecord, documents: Mapping[str, bytes]) -> bytes:
+def encode_bundle(record: BundleRecord, documents: Mapping[str, bytes]) -> bytes:
     """Encode a bundle deterministically. `documents` maps SHA-256 digests to bodies. Raises BundleTooLargeError."""
     body = msgspec.json.encode(record, order="deterministic")
-    members = [(_RECORD, body), *((_FOLDER + digest, documents[digest]) for digest in sorted(documents))]
-    size = len(_END) + sum(_BLOCK + len(content) + -len(content) % _BLOCK for _, content in members)
-    if len(body) > MAX_RECORD or len(documents) > MAX_DOCUMENTS or size > MAX_SIZE:
+    members = [(_RECORD_NAME, body), *((_DOCUMENT_PREFIX + digest, documents[digest]) for digest in sorted(documents))]
+    size = len(_END) + sum(_TAR_BLOCK_SIZE + len(content) + -len(content) % _TAR_BLOCK_SIZE for _, content in members)
+    if len(body) > MAX_RECORD_BYTES or len(documents) > MAX_DOCUMENTS or size > MAX_SIZE:
         raise BundleTooLargeError(
             f"evidence bundle is too large: {size} bytes in {len(documents)} documents (limits: {MAX_SIZE} "
             f"bytes, {MAX_DOCUMENTS} documents)",
             hint="split the lock files across several bundles",
         )
-    return b"".join(_member(name, content) for name, content in members) + _END
+    return b"".join(_encode_member(name, content) for name, content in members) + _END
 
 
-def _member(name: str, content: bytes) -> bytes:
+def _encode_member(name: str, content: bytes) -> bytes:
     header = b"".join(
         (
             name.encode("ascii").ljust(100, b"\0"),
@@ -61,9 +61,9 @@ def _member(name: str, content: bytes) -> bytes:
             b"0".ljust(101, b"\0"),
             b"ustar\0" + b"00",
         )
-    ).ljust(_BLOCK, b"\0")
+    ).ljust(_TAR_BLOCK_SIZE, b"\0")
     checksum = f"{sum(header):06o}\0 ".encode()
-    return header[:148] + checksum + header[156:] + content + bytes(-len(content) % _BLOCK)
+    return header[:148] + checksum + header[156:] + content + bytes(-len(content) % _TAR_BLOCK_SIZE)
 
 
 def read_bundle(data: bytes, name: str) -> Bundle:
@@ -73,45 +73,45 @@ def read_bundle(data: bytes, name: str) -> Bundle:
     bundle or that its contents are true.
     """
     try:
-        members = _members(data)
-        body = members.pop(_RECORD, None)
+        members = _read_members(data)
+        body = members.pop(_RECORD_NAME, None)
         if body is None:
-            raise _UnusableError(f"{_RECORD} is missing")
-        record = _READER.decode(body)
-        documents = {member_name.removeprefix(_FOLDER): content for member_name, content in members.items()}
+            raise _InvalidBundleError(f"{_RECORD_NAME} is missing")
+        record = _DECODER.decode(body)
+        documents = {member_name.removeprefix(_DOCUMENT_PREFIX): content for member_name, content in members.items()}
         _check_documents(record, documents)
-        if written(record, documents) != data:
-            raise _UnusableError("the file was modified after it was created")
+        if encode_bundle(record, documents) != data:
+            raise _InvalidBundleError("the file was modified after it was created")
     except ArchiveError as error:
-        raise _refused(name, error.message) from error
-    except _UnusableError as error:
-        raise _refused(name, str(error)) from error
+        raise _build_error(name, error.message) from error
+    except _InvalidBundleError as error:
+        raise _build_error(name, str(error)) from error
     except (msgspec.DecodeError, RecursionError, UnicodeError) as error:  # msgspec raises the last for invalid UTF-8
-        raise _refused(name, f"{_RECORD} is truncated or was written by an incompatible version") from error
+        raise _build_error(name, f"{_RECORD_NAME} is truncated or was written by an incompatible version") from error
     return Bundle(record=record, documents=documents, digest=hashlib.sha256(data).hexdigest())
 
 
-class _UnusableError(Exception):
+class _InvalidBundleError(Exception):
     """The file is not a valid bundle. The message gives the reason."""
 
 
-def _refused(name: str, why: str) -> InputError:
-    return InputError(f"invalid evidence bundle {name}: {why}", hint=_HINT)
+def _build_error(name: str, reason: str) -> InputError:
+    return InputError(f"invalid evidence bundle {name}: {reason}", hint=_HINT)
 
 
-def _members(data: bytes) -> dict[str, bytes]:
+def _read_members(data: bytes) -> dict[str, bytes]:
     if len(data) > MAX_SIZE:
-        raise _UnusableError(f"the file exceeds the limit of {MAX_SIZE} bytes")
+        raise _InvalidBundleError(f"the file exceeds the limit of {MAX_SIZE} bytes")
     members: dict[str, bytes] = {}
-    for entry, content in members_of(io.BytesIO(data)):
+    for entry, content in read_tar_entries(io.BytesIO(data)):
         name = entry.name.decode("ascii", "replace")
-        if entry.kind is not MemberKind.FILE or (name != _RECORD and not _DOCUMENT.match(name)) or name in members:
-            raise _UnusableError("the archive has an unexpected or duplicate entry")
+        if entry.kind is not MemberKind.FILE or (name != _RECORD_NAME and not _DOCUMENT.match(name)) or name in members:
+            raise _InvalidBundleError("the archive has an unexpected or duplicate entry")
         if len(members) > MAX_DOCUMENTS:
-            raise _UnusableError(f"the archive exceeds the limit of {MAX_DOCUMENTS} documents")
+            raise _InvalidBundleError(f"the archive exceeds the limit of {MAX_DOCUMENTS} documents")
         members[name] = b"".join(content)
-        if name == _RECORD and len(members[name]) > MAX_RECORD:
-            raise _UnusableError(f"{_RECORD} exceeds the limit of {MAX_RECORD} bytes")
+        if name == _RECORD_NAME and len(members[name]) > MAX_RECORD_BYTES:
+            raise _InvalidBundleError(f"{_RECORD_NAME} exceeds the limit of {MAX_RECORD_BYTES} bytes")
     return members
 
 
@@ -119,13 +119,13 @@ def _check_documents(record: BundleRecord, documents: Mapping[str, bytes]) -> No
     """Check that each document matches its digest, and that none is missing or unreferenced."""
     for digest, content in documents.items():
         if hashlib.sha256(content).hexdigest() != digest:
-            raise _UnusableError(f"digest mismatch for document {digest[:12]}…")
-    referenced = set(bodies_of(record))
+            raise _InvalidBundleError(f"digest mismatch for document {digest[:12]}…")
+    referenced = set(iter_body_digests(record))
     if referenced != set(documents):
-        raise _UnusableError("documents are missing or unreferenced")
+        raise _InvalidBundleError("documents are missing or unreferenced")
 
 
-def bodies_of(record: BundleRecord) -> Iterable[str]:
+def iter_body_digests(record: BundleRecord) -> Iterable[str]:
     for document in record.documents:
         for outcome in document.heard:
             if outcome.answer is not None:

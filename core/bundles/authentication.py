@@ -12,37 +12,37 @@ from msgspec import Struct
 
 from lockwarden.core.signing.ssh.allowed_signers import AllowedSigner, AllowedSigners
 from lockwarden.core.signing.ssh.ssh_signature import read_ssh_signature
-from lockwarden.core.signing.ssh.verification import is_good_ssh, touched
+from lockwarden.core.signing.ssh.verification import has_user_presence, is_good_ssh
 from lockwarden.core.values.errors import InputError
 
 NAMESPACE: Final = "evidence@lockwarden"
 """The ssh-keygen namespace. Prevents reuse of signatures made for Git commits or approvals."""
 SUFFIX: Final = ".sig"
 """Appended to the bundle's file name, as ssh-keygen does."""
-_SKEW: Final = timedelta(minutes=5)
+_MAX_CLOCK_SKEW: Final = timedelta(minutes=5)
 UNSIGNED: Final = "the bundle is not signed"
 
 
-class Vouching(Struct, frozen=True, kw_only=True):
+class BundleAuthentication(Struct, frozen=True, kw_only=True):
     """The result of checking a bundle's signature."""
 
     fingerprint: str = ""
     """The key that made a valid signature, or an empty string."""
     signer: str = ""
     """The key's principals in the allowed signers file. Empty if the key is not allowed."""
-    doubt: str = UNSIGNED
+    untrusted_reason: str = UNSIGNED
     """Empty if an allowed signer signed the bundle."""
 
 
-def vouching_for(
+def authenticate_bundle(
     data: bytes, signature: bytes | None, signers: AllowedSigners | None, *, name: str, now: datetime
-) -> Vouching:
+) -> BundleAuthentication:
     """Verify a bundle's signature against `signers`, which is None if none are configured.
 
     Raises InputError if the signature is malformed, uses another namespace or does not match the data.
     """
     if signature is None:
-        return Vouching()
+        return BundleAuthentication()
     parsed = read_ssh_signature(signature.decode("ascii", "replace"))
     if parsed.namespace != NAMESPACE:
         raise InputError(
@@ -55,36 +55,47 @@ def vouching_for(
             hint="copy both files again from the machine that created them",
         )
     key = parsed.key.fingerprint
-    if not touched(parsed):
-        return Vouching(doubt=f"the bundle was signed by security key {key} without a touch to confirm user presence")
+    if not has_user_presence(parsed):
+        return BundleAuthentication(
+            untrusted_reason=f"the bundle was signed by security key {key} without a touch to confirm user presence"
+        )
     if signers is None:
-        return Vouching(fingerprint=key, doubt=f"the bundle is signed by {key}, but no allowed signers are configured")
-    entries = [signer for signer in signers.of(parsed.key) if signer.serves(NAMESPACE)]
+        return BundleAuthentication(
+            fingerprint=key, untrusted_reason=f"the bundle is signed by {key}, but no allowed signers are configured"
+        )
+    entries = [signer for signer in signers.find_by_key(parsed.key) if signer.allows_namespace(NAMESPACE)]
     if not entries:
-        return Vouching(
-            fingerprint=key, doubt=f"the bundle is signed by {key}, which {signers.path} does not allow for {NAMESPACE}"
-        )
-    valid_entries = [entry for entry in entries if not entry.begins_later(now) and not entry.has_ended(now)]
-    if not valid_entries:
-        return Vouching(
+        return BundleAuthentication(
             fingerprint=key,
-            doubt=f"the bundle is signed by {key}, whose entry in {signers.path} has expired or is not yet valid",
+            untrusted_reason=f"the bundle is signed by {key}, which {signers.path} does not allow for {NAMESPACE}",
         )
-    return Vouching(fingerprint=key, signer=_named(valid_entries[0]), doubt="")
+    valid_entries = [entry for entry in entries if not entry.is_not_yet_valid(now) and not entry.has_expired(now)]
+    if not valid_entries:
+        return BundleAuthentication(
+            fingerprint=key,
+            untrusted_reason=f"the bundle is signed by {key}, whose entry in "
+            f"{signers.path} has expired or is not yet valid",
+        )
+    return BundleAuthentication(fingerprint=key, signer=_format_principals(valid_entries[0]), untrusted_reason="")
 
 
-def in_time(vouching: Vouching, made: datetime, now: datetime, *, max_age: timedelta | None) -> Vouching:
+def check_bundle_age(
+    authentication: BundleAuthentication, created_at: datetime, now: datetime, *, max_age: timedelta | None
+) -> BundleAuthentication:
     """Withdraw trust from a bundle that is too old or dated in the future."""
-    if not vouching.fingerprint:
-        return vouching
-    if made > now + _SKEW:
-        return Vouching(doubt=f"the bundle's creation date, {made:%Y-%m-%d}, is in the future")
-    if max_age is not None and now - made > max_age:
-        return Vouching(
-            doubt=f"the bundle was created on {made:%Y-%m-%d} and exceeds the maximum age of {max_age.days} days"
+    if not authentication.fingerprint:
+        return authentication
+    if created_at > now + _MAX_CLOCK_SKEW:
+        return BundleAuthentication(
+            untrusted_reason=f"the bundle's creation date, {created_at:%Y-%m-%d}, is in the future"
         )
-    return vouching
+    if max_age is not None and now - created_at > max_age:
+        return BundleAuthentication(
+            untrusted_reason=f"the bundle was created on {created_at:%Y-%m-%d} and exceeds the "
+            f"maximum age of {max_age.days} days"
+        )
+    return authentication
 
 
-def _named(line: AllowedSigner) -> str:
-    return ", ".join(line.principals)
+def _format_principals(entry: AllowedSigner) -> str:
+    return ", ".join(entry.principals)

@@ -11,8 +11,9 @@ from typing import Final, Literal, Self
 
 from msgspec import Struct
 
-from lockwarden.core.cache.package_metadata import WrittenError, WrittenPackage
-from lockwarden.core.cache.unpacked_packages import FolderFacts
+from lockwarden.core.cache.package_metadata import ArchiveErrorRecord
+from lockwarden.core.cache.package_metadata import PackageRecord as PackageMetadataRecord
+from lockwarden.core.cache.unpacked_packages import DirectoryMetadata
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
@@ -42,18 +43,18 @@ class ErrorRecord(_Record, frozen=True, kw_only=True):
     code: ProblemCode | None = None
 
     @classmethod
-    def of(cls, error: SourceError, message: str, hint: str) -> Self:
+    def from_error(cls, error: SourceError, message: str, hint: str) -> Self:
         """Record an error. `message` and `hint` replace the originals, which may contain local paths."""
         kind: ErrorKind = "no answer"
         for name, type_ in _KINDS.items():
             kind = name if isinstance(error, type_) else kind
         return cls(kind=kind, stage=error.stage, message=message, hint=str(hint), code=error.code)
 
-    def error(self) -> SourceError:
+    def to_error(self) -> SourceError:
         return _KINDS[self.kind](self.message, stage=self.stage, hint=self.hint, code=self.code)
 
 
-class AnswerRecord(_Record, frozen=True, kw_only=True):
+class ResponseRecord(_Record, frozen=True, kw_only=True):
     """An HTTP response, after redirects."""
 
     status: int
@@ -70,10 +71,10 @@ class AnswerRecord(_Record, frozen=True, kw_only=True):
     said: str = ""
 
 
-class HeardRecord(_Record, frozen=True, kw_only=True):
+class OutcomeRecord(_Record, frozen=True, kw_only=True):
     """The outcome of a request. Exactly one of `answer` and `error` is set."""
 
-    answer: AnswerRecord | None = None
+    answer: ResponseRecord | None = None
     error: ErrorRecord | None = None
 
 
@@ -85,7 +86,7 @@ class DocumentRecord(_Record, frozen=True, kw_only=True):
     method: str = "GET"
     accept: str = ""
     client: str = ""
-    heard: list[HeardRecord]
+    heard: list[OutcomeRecord]
 
 
 class PackageRecord(_Record, frozen=True, kw_only=True):
@@ -93,11 +94,11 @@ class PackageRecord(_Record, frozen=True, kw_only=True):
 
     place: str
     """The URL's host and path, or a path relative to the source directory."""
-    package: WrittenPackage | None = None
+    package: PackageMetadataRecord | None = None
     error: ErrorRecord | None = None
 
 
-class FolderContent(_Record, frozen=True, kw_only=True):
+class DirectoryContent(_Record, frozen=True, kw_only=True):
     """The hash and file summary of an unpacked package."""
 
     h1: str
@@ -106,12 +107,12 @@ class FolderContent(_Record, frozen=True, kw_only=True):
     executables: list[str]
 
     @classmethod
-    def of(cls, facts: FolderFacts) -> Self:
-        return cls(h1=facts.h1.value, files=facts.files, size=facts.size, executables=list(facts.executables))
+    def from_info(cls, info: DirectoryMetadata) -> Self:
+        return cls(h1=info.h1.value, files=info.files, size=info.size, executables=list(info.executables))
 
-    def facts(self) -> FolderFacts:
+    def to_info(self) -> DirectoryMetadata:
         """Decode the record. Raises InvalidHashError."""
-        return FolderFacts(
+        return DirectoryMetadata(
             h1=Hash(f"{H1}:{self.h1}"), files=self.files, size=self.size, executables=tuple(self.executables)
         )
 
@@ -120,11 +121,11 @@ class UnpackedRecord(_Record, frozen=True, kw_only=True):
     """The result of hashing an unpacked package. Exactly one of `content` and `error` is set."""
 
     place: str
-    content: FolderContent | None = None
-    error: WrittenError | None = None
+    content: DirectoryContent | None = None
+    error: ArchiveErrorRecord | None = None
 
 
-class FoundRecord(_Record, frozen=True, kw_only=True):
+class LocalPackageRecord(_Record, frozen=True, kw_only=True):
     """A local package, identified by its file name."""
 
     version: str
@@ -138,13 +139,13 @@ class SearchRecord(_Record, frozen=True, kw_only=True):
 
     address: str
     packed: bool
-    packages: list[FoundRecord] = []
+    packages: list[LocalPackageRecord] = []
     folders: list[str] = []
     ignored: list[str] = []
     error: ErrorRecord | None = None
 
 
-class FolderRecord(_Record, frozen=True, kw_only=True):
+class DirectoryRecord(_Record, frozen=True, kw_only=True):
     """A package directory on the recording machine, without its location."""
 
     source: str
@@ -205,7 +206,7 @@ class BundleRecord(_Record, frozen=True, kw_only=True):
     """Overrides that Terraform interprets differently from OpenTofu."""
     documents: list[DocumentRecord] = []
     packages: list[PackageRecord] = []
-    folders: list[FolderRecord] = []
+    folders: list[DirectoryRecord] = []
 
 
 class Bundle(Struct, frozen=True, kw_only=True):
@@ -217,6 +218,6 @@ class Bundle(Struct, frozen=True, kw_only=True):
     """SHA-256 of the file."""
 
 
-def lock_file_digest(data: bytes) -> str:
+def hash_lock_file(data: bytes) -> str:
     """Return the SHA-256 hex digest that identifies a lock file in a bundle."""
     return hashlib.sha256(data).hexdigest()

@@ -14,43 +14,44 @@ from typing import Final, TypeVar
 import msgspec
 from msgspec.structs import replace
 
-from lockwarden.core.bundles.archive import written
+from lockwarden.core.bundles.archive import encode_bundle
 from lockwarden.core.bundles.model import (
     SCHEMA,
-    AnswerRecord,
     BundleRecord,
+    DirectoryRecord,
     DocumentRecord,
     ErrorRecord,
-    FolderRecord,
-    HeardRecord,
+    OutcomeRecord,
     PackageRecord,
     PlanRecord,
     PlatformsRecord,
     ReleaseRecord,
+    ResponseRecord,
     SourceRecord,
 )
 from lockwarden.core.bundles.redaction import (
-    Secrets,
-    bare,
-    numbered,
-    plain_url,
-    reduced_body,
-    reduced_reference,
-    secrets_in,
-    without_places,
+    SecretMatcher,
+    assign_redacted_urls,
+    extract_url_secrets,
+    normalize_request_url,
+    redact_body,
+    redact_local_paths,
+    redact_reference,
+    strip_url_secrets,
 )
-from lockwarden.core.cache.package_metadata import KnownPackage, WrittenPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
+from lockwarden.core.cache.package_metadata import PackageRecord as PackageMetadataRecord
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.interceptor import DocumentQuestion
+from lockwarden.core.http.interceptor import DocumentRequest
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
-_HEADERS: Final = ("content-length", "docker-content-digest", "link")
+_RECORDED_HEADERS: Final = ("content-length", "docker-content-digest", "link")
 """The headers that response parsers need, besides the content type."""
-_EXACT: Final = frozenset({Stage.SUMS, Stage.SIGNATURE})
+_VERBATIM_STAGES: Final = frozenset({Stage.SUMS, Stage.SIGNATURE})
 """Redaction would invalidate these documents, so they are omitted if they need it."""
-_MOST: Final = 16
+_MAX_OUTCOMES_PER_REQUEST: Final = 16
 _WITHHELD: Final = "the response was omitted from the evidence bundle because it contains sensitive data"
 
 DocumentOutcome = HttpDocument | SourceError
@@ -66,67 +67,74 @@ class Recorder:
     replays: Final = False
     _plans: dict[Client, dict[tuple[str, str], ReleaseRecord]] = field(default_factory=dict)
     sources: dict[str, SourceRecord] = field(default_factory=dict)
-    folders: dict[str, FolderRecord] = field(default_factory=dict)
-    _documents: dict[tuple[str, str, str, str], tuple[DocumentQuestion, list[DocumentOutcome]]] = field(
+    directories: dict[str, DirectoryRecord] = field(default_factory=dict)
+    _documents: dict[tuple[str, str, str, str], tuple[DocumentRequest, list[DocumentOutcome]]] = field(
         default_factory=dict
     )
-    _packages: dict[str, KnownPackage | SourceError] = field(default_factory=dict)
+    _packages: dict[str, InspectedPackage | SourceError] = field(default_factory=dict)
     _secrets: set[str] = field(default_factory=set)
 
-    async def document(self, question: DocumentQuestion, ask: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:
-        self._secrets |= question.secrets
+    async def get_document(self, request: DocumentRequest, send: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:
+        self._secrets |= request.secrets
         try:
-            document = await ask()
+            document = await send()
         except SourceError as error:
-            self._hear(question, error)
+            self._record_outcome(request, error)
             raise
-        self._hear(question, document)
+        self._record_outcome(request, document)
         return document
 
-    def _hear(self, question: DocumentQuestion, outcome: DocumentOutcome) -> None:
-        key = (plain_url(question.url), question.method, question.accept, question.client)
-        _, outcomes = self._documents.setdefault(key, (question, []))
-        if len(outcomes) < _MOST and (not outcomes or _told(outcomes[-1]) != _told(outcome)):
+    def _record_outcome(self, request: DocumentRequest, outcome: DocumentOutcome) -> None:
+        key = (normalize_request_url(request.url), request.method, request.accept, request.client)
+        _, outcomes = self._documents.setdefault(key, (request, []))
+        if len(outcomes) < _MAX_OUTCOMES_PER_REQUEST and (
+            not outcomes or _get_outcome_key(outcomes[-1]) != _get_outcome_key(outcome)
+        ):
             outcomes.append(outcome)
 
-    async def package(self, url: str, stage: Stage, fetch: Callable[[], Awaitable[KnownPackage]]) -> KnownPackage:  # noqa: ARG002
+    async def get_package(
+        self,
+        url: str,
+        stage: Stage,
+        fetch: Callable[[], Awaitable[InspectedPackage]],  # noqa: ARG002
+    ) -> InspectedPackage:
         try:
             package = await fetch()
         except SourceError as error:
-            self._packages[plain_url(url)] = error
+            self._packages[normalize_request_url(url)] = error
             raise
-        self._packages[plain_url(url)] = package
+        self._packages[normalize_request_url(url)] = package
         return package
 
-    def plan(self, client: Client, release: ReleaseRecord) -> None:
+    def record_release(self, client: Client, release: ReleaseRecord) -> None:
         self._plans.setdefault(client, {})[release.address, release.version] = release
 
-    def sent(self, secret: str) -> None:
+    def register_secret(self, secret: str) -> None:
         """Register a credential. Responses that contain it are omitted."""
         self._secrets.add(secret)
 
-    def error_record(self, error: SourceError) -> ErrorRecord:
+    def build_error_record(self, error: SourceError) -> ErrorRecord:
         """Convert an error to a record, redacting local paths."""
-        return ErrorRecord.of(
+        return ErrorRecord.from_error(
             error,
-            without_places(error.message, self.roots, error.server_message),
-            without_places(error.hint, self.roots),
+            redact_local_paths(error.message, self.roots, error.server_message),
+            redact_local_paths(error.hint, self.roots),
         )
 
-    def package_record(self, place: str, outcome: KnownPackage | SourceError) -> PackageRecord:
+    def build_package_record(self, location: str, outcome: InspectedPackage | SourceError) -> PackageRecord:
         if isinstance(outcome, SourceError):
-            return PackageRecord(place=place, error=self.error_record(outcome))
+            return PackageRecord(place=location, error=self.build_error_record(outcome))
         computed_on = outcome.computed_on or self.now().astimezone(UTC)
-        package = KnownPackage(
+        package = InspectedPackage(
             zh=outcome.zh,
             size=outcome.size,
             facts=outcome.facts,
             archive_error=outcome.archive_error,
             computed_on=computed_on,
         )
-        return PackageRecord(place=place, package=WrittenPackage.of(package))
+        return PackageRecord(place=location, package=PackageMetadataRecord.from_package(package))
 
-    def bundle(
+    def build_bundle(
         self,
         *,
         tool: str,
@@ -139,8 +147,8 @@ class Recorder:
         Raises BundleTooLargeError, or InputError if a secret remains after redaction.
         """
         urls = {url for url, *_ in self._documents} | set(self._packages)
-        secrets = Secrets({*self._secrets, *(secret for url in urls for secret in secrets_in(url))})
-        names = numbered(self._led_to(urls))
+        secrets = SecretMatcher({*self._secrets, *(secret for url in urls for secret in extract_url_secrets(url))})
+        names = assign_redacted_urls(self._group_outcomes_by_url(urls))
         contents: dict[str, bytes] = {}
         documents = [
             DocumentRecord(
@@ -148,11 +156,11 @@ class Recorder:
                 method=method,
                 accept=accept,
                 client=client,
-                heard=[self._heard(request, outcome, names, secrets, contents) for outcome in outcomes],
+                heard=[self._build_outcome_record(request, outcome, names, secrets, contents) for outcome in outcomes],
             )
             for (url, method, accept, client), (request, outcomes) in self._documents.items()
         ]
-        packages = [self.package_record(names[url], outcome) for url, outcome in self._packages.items()]
+        packages = [self.build_package_record(names[url], outcome) for url, outcome in self._packages.items()]
         record = BundleRecord(
             schema=SCHEMA,
             tool=tool,
@@ -164,109 +172,117 @@ class Recorder:
                 PlanRecord(client=client, releases=[planned[key] for key in sorted(planned)])
                 for client, planned in sorted(self._plans.items())
             ],
-            services=(tofu_services := _written_services(services.get(Client.OPENTOFU, {}))),
+            services=(tofu_services := _redact_services(services.get(Client.OPENTOFU, {}))),
             services_to_terraform={
                 host: host_services
-                for host, host_services in _written_services(services.get(Client.TERRAFORM, {})).items()
+                for host, host_services in _redact_services(services.get(Client.TERRAFORM, {})).items()
                 if host_services != tofu_services.get(host)
             },
-            documents=_each_once(documents),
-            packages=_each_once(packages),
-            folders=[_in_order(self.folders[id_]) for id_ in sorted(self.folders)],
+            documents=_sort_unique(documents),
+            packages=_sort_unique(packages),
+            folders=[_sort_directory_record(self.directories[id_]) for id_ in sorted(self.directories)],
         )
-        data = written(record, contents)
-        if secrets.stand_in(data):  # for example in a source name, which cannot be omitted
+        data = encode_bundle(record, contents)
+        if secrets.matches(data):  # for example in a source name, which cannot be omitted
             raise InputError(
                 "the evidence bundle was not written because it would contain a secret",
                 hint="remove secrets from source names and URLs",
             )
         return data
 
-    def _led_to(self, asked: Iterable[str]) -> dict[str, Hashable]:
-        by_url: dict[str, list[Hashable]] = {url: [] for url in asked}
+    def _group_outcomes_by_url(self, urls: Iterable[str]) -> dict[str, Hashable]:
+        by_url: dict[str, list[Hashable]] = {url: [] for url in urls}
         for (url, method, accept, client), (_, outcomes) in self._documents.items():
-            by_url[url].append((method, accept, client, tuple(map(_told, outcomes))))
+            by_url[url].append((method, accept, client, tuple(map(_get_outcome_key, outcomes))))
         for url, package in self._packages.items():
             by_url[url].append(str(package) if isinstance(package, SourceError) else package.zh.text)
         return {url: tuple(sorted(outcomes, key=repr)) for url, outcomes in by_url.items()}
 
-    def _heard(
+    def _build_outcome_record(
         self,
-        question: DocumentQuestion,
+        request: DocumentRequest,
         outcome: DocumentOutcome,
         names: Mapping[str, str],
-        secrets: Secrets,
+        secrets: SecretMatcher,
         contents: dict[str, bytes],
-    ) -> HeardRecord:
+    ) -> OutcomeRecord:
         """Redact an outcome and add its body to `contents`. Omit the outcome if it still contains a secret."""
         if isinstance(outcome, SourceError):
-            record, body = HeardRecord(error=self.error_record(outcome)), b""
+            record, body = OutcomeRecord(error=self.build_error_record(outcome)), b""
         else:
-            body = reduced_body(outcome.body, outcome.url, names)
-            exact = question.stage in _EXACT or "docker-content-digest" in outcome.headers
+            body = redact_body(outcome.body, outcome.url, names)
+            exact = request.stage in _VERBATIM_STAGES or "docker-content-digest" in outcome.headers
             if exact and body != outcome.body:
-                return self._withheld(question)
-            record = HeardRecord(answer=self._answer(outcome, body, names))
-        if secrets.stand_in(body) or secrets.stand_in(msgspec.json.encode(record)):
-            return self._withheld(question)
+                return self._build_omitted_record(request)
+            record = OutcomeRecord(answer=self._build_response_record(outcome, body, names))
+        if secrets.matches(body) or secrets.matches(msgspec.json.encode(record)):
+            return self._build_omitted_record(request)
         if record.answer is not None:
             contents[record.answer.body] = body
         return record
 
-    def _answer(self, document: HttpDocument, body: bytes, names: Mapping[str, str]) -> AnswerRecord:
-        headers = {name: document.headers[name] for name in _HEADERS if name in document.headers}
+    def _build_response_record(self, document: HttpDocument, body: bytes, names: Mapping[str, str]) -> ResponseRecord:
+        headers = {name: document.headers[name] for name in _RECORDED_HEADERS if name in document.headers}
         if "link" in headers:
-            headers["link"] = _reduced_link(headers["link"], document.url, names)
-        return AnswerRecord(
+            headers["link"] = _redact_link_header(headers["link"], document.url, names)
+        return ResponseRecord(
             status=document.status,
-            url=bare(document.url),
+            url=strip_url_secrets(document.url),
             body=hashlib.sha256(body).hexdigest(),
             sha256=document.sha256,
             content_type=document.content_type,
             headers=headers,
-            redirects=[bare(redirect) for redirect in document.redirects],
+            redirects=[strip_url_secrets(redirect) for redirect in document.redirects],
             credentials_sent=document.credentials_sent,
-            said=document.said,
+            said=document.server_message,
         )
 
-    def _withheld(self, question: DocumentQuestion) -> HeardRecord:
-        error = NoAnswerError(_WITHHELD, stage=question.stage, code=ProblemCode.NOT_IN_EVIDENCE)
-        return HeardRecord(error=self.error_record(error))
+    def _build_omitted_record(self, request: DocumentRequest) -> OutcomeRecord:
+        error = NoAnswerError(_WITHHELD, stage=request.stage, code=ProblemCode.NOT_IN_EVIDENCE)
+        return OutcomeRecord(error=self.build_error_record(error))
 
 
-def _told(outcome: DocumentOutcome) -> tuple[Hashable, ...]:
+def _get_outcome_key(outcome: DocumentOutcome) -> tuple[Hashable, ...]:
     """Return the key by which outcomes are deduplicated."""
     if isinstance(outcome, SourceError):
         return type(outcome).__name__, outcome.message, str(outcome.code)
-    headers = tuple((name, outcome.headers[name]) for name in _HEADERS if name in outcome.headers)
-    return "answer", outcome.status, outcome.sha256, outcome.content_type, bare(outcome.url), headers, outcome.said
+    headers = tuple((name, outcome.headers[name]) for name in _RECORDED_HEADERS if name in outcome.headers)
+    return (
+        "answer",
+        outcome.status,
+        outcome.sha256,
+        outcome.content_type,
+        strip_url_secrets(outcome.url),
+        headers,
+        outcome.server_message,
+    )
 
 
-def _reduced_link(header: str, base: str, names: Mapping[str, str]) -> str:
+def _redact_link_header(header: str, base: str, names: Mapping[str, str]) -> str:
     parts = header.split("<")
     redacted_parts = [parts[0]]
     for part in parts[1:]:
         target, closing, rest = part.partition(">")
-        redacted_parts.append(f"{reduced_reference(target, base, names)}{closing}{rest}")
+        redacted_parts.append(f"{redact_reference(target, base, names)}{closing}{rest}")
     return "<".join(redacted_parts)
 
 
-def _written_services(services: Mapping[str, Mapping[str, str | None]]) -> dict[str, dict[str, str | None]]:
+def _redact_services(services: Mapping[str, Mapping[str, str | None]]) -> dict[str, dict[str, str | None]]:
     return {
-        host: {name: None if url is None else bare(url) for name, url in urls.items()}
+        host: {name: None if url is None else strip_url_secrets(url) for name, url in urls.items()}
         for host, urls in services.items()
     }
 
 
-def _each_once(records: list[_T]) -> list[_T]:
+def _sort_unique(records: list[_T]) -> list[_T]:
     by_content = {msgspec.json.encode(record, order="deterministic"): record for record in records}
     return [by_content[content] for content in sorted(by_content)]
 
 
-def _in_order(folder: FolderRecord) -> FolderRecord:
+def _sort_directory_record(record: DirectoryRecord) -> DirectoryRecord:
     return replace(
-        folder,
-        searches=_each_once(folder.searches),
-        archives=_each_once(folder.archives),
-        unpacked=_each_once(folder.unpacked),
+        record,
+        searches=_sort_unique(record.searches),
+        archives=_sort_unique(record.archives),
+        unpacked=_sort_unique(record.unpacked),
     )

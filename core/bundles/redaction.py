@@ -15,13 +15,13 @@ from urllib.parse import parse_qsl
 
 import httpx
 
-from lockwarden.core.http.server_messages import quoted
+from lockwarden.core.http.server_messages import quote_server_message
 from lockwarden.core.values.errors import SourceError, Stage
-from lockwarden.core.values.urls import resolved
+from lockwarden.core.values.urls import resolve_url
 
-_LEAST_SECRET: Final = 8
+_MIN_SECRET_LENGTH: Final = 8
 """Shorter strings would match by accident."""
-_FEW: Final = 32
+_MAX_LINEAR_SEARCHES: Final = 32
 """With more secrets than this, search with a prefix index."""
 # These patterns scan megabytes of untrusted input, so they must run in linear time.
 _LITERAL: Final = re.compile(r'"(?:[^"\\]|\\[\s\S])*+(?:"|\\?\Z)')
@@ -31,10 +31,10 @@ _USER: Final = re.compile(r"(?<=://)[^/?#@\s]*@")
 _SECRET_NAME: Final = re.compile(r"sig|token|secret|pass|key|cred|auth|policy|session|code|jwt", re.IGNORECASE)
 _RANDOM: Final = re.compile(r"[A-Za-z0-9+/=_-]{20,}")
 _PATH: Final = re.compile(r"(?<![\w.:/~-])(?:[A-Za-z]:\\|~?/)[\w.~-][^\s“”\"',;()]*")
-A_PATH: Final = "(a local path)"
+LOCAL_PATH_PLACEHOLDER: Final = "(a local path)"
 
 
-def plain_url(url: str) -> str:
+def normalize_request_url(url: str) -> str:
     """Return the URL as it is sent, without its fragment."""
     try:
         return str(httpx.URL(url).copy_with(fragment=None))
@@ -42,17 +42,17 @@ def plain_url(url: str) -> str:
         return url
 
 
-def bare(url: str) -> str:
+def strip_url_secrets(url: str) -> str:
     """Drop the query and fragment. Credentials become `user@`, so that a replay still rejects the URL."""
     head = re.split(r"[?#]", url, maxsplit=1)[0]
     return _USER.sub("user@", head)
 
 
-def numbered(outcomes: Mapping[str, Hashable]) -> dict[str, str]:
+def assign_redacted_urls(outcomes: Mapping[str, Hashable]) -> dict[str, str]:
     """Map each URL to its redacted form, adding a number where equal forms had different outcomes."""
     groups: defaultdict[str, defaultdict[str, list[str]]] = defaultdict(lambda: defaultdict(list))
     for url, outcome in outcomes.items():
-        groups[bare(url)][repr(outcome)].append(url)
+        groups[strip_url_secrets(url)][repr(outcome)].append(url)
     names: dict[str, str] = {}
     for head, by_outcome in groups.items():
         for number, outcome in enumerate(sorted(by_outcome), start=1):
@@ -61,7 +61,7 @@ def numbered(outcomes: Mapping[str, Hashable]) -> dict[str, str]:
     return names
 
 
-def reduced_body(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
+def redact_body(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
     """Remove queries from the URLs in a body, leaving all other bytes unchanged.
 
     Relative URLs resolve against `base`. `names` comes from `assign_redacted_urls`.
@@ -70,48 +70,48 @@ def reduced_body(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
         return body
     text = body.decode("latin-1")
     if text.lstrip("\xef\xbb\xbf \t\r\n")[:1] in {"{", "["}:
-        return _LITERAL.sub(lambda match: _reduced_literal(match[0], base, names), text).encode("latin-1")
-    return _EMBEDDED.sub(lambda match: names.get(match[0]) or bare(match[0]), text).encode("latin-1")
+        return _LITERAL.sub(lambda match: _redact_literal(match[0], base, names), text).encode("latin-1")
+    return _EMBEDDED.sub(lambda match: names.get(match[0]) or strip_url_secrets(match[0]), text).encode("latin-1")
 
 
-def _reduced_literal(literal: str, base: str, names: Mapping[str, str]) -> str:
+def _redact_literal(literal: str, base: str, names: Mapping[str, str]) -> str:
     try:
         value = json.loads(literal.encode("latin-1").decode())
     except ValueError:
         return literal
-    redacted_value = reduced_reference(value, base, names)
+    redacted_value = redact_reference(value, base, names)
     return literal if redacted_value == value else json.dumps(redacted_value)
 
 
-def reduced_reference(value: str, base: str, names: Mapping[str, str]) -> str:
+def redact_reference(value: str, base: str, names: Mapping[str, str]) -> str:
     """Redact an absolute URL, a relative URL or text that contains URLs."""
     if not any(char in value for char in "?#@"):
         return value
     if not _REFERENCE.match(value):
-        return _EMBEDDED.sub(lambda match: names.get(match[0]) or bare(match[0]), value)
+        return _EMBEDDED.sub(lambda match: names.get(match[0]) or strip_url_secrets(match[0]), value)
     try:
-        assigned_url = names.get(resolved(base, value, stage=Stage.METADATA, by_operator=True), "")
+        assigned_url = names.get(resolve_url(base, value, stage=Stage.METADATA, by_operator=True), "")
     except SourceError:
         assigned_url = ""
-    head = bare(value)
+    head = strip_url_secrets(value)
     _, mark, number = assigned_url.partition("?")
     return head + mark + number
 
 
-def without_places(text: str, roots: Iterable[str], server_message: str = "") -> str:
+def redact_local_paths(text: str, roots: Iterable[str], server_message: str = "") -> str:
     """Replace paths under `roots`, and anything that looks like an absolute path, with a placeholder.
 
     The quoted `server_message` is left unchanged.
     """
     if server_message:
-        quotation, roots = quoted(server_message), tuple(roots)
-        return quotation.join(without_places(part, roots) for part in text.split(quotation))
+        quotation, roots = quote_server_message(server_message), tuple(roots)
+        return quotation.join(redact_local_paths(part, roots) for part in text.split(quotation))
     for root in sorted({path for path in roots if len(path) > 1}, key=len, reverse=True):
-        text = re.sub(r"(?<![\w.-])" + re.escape(root) + r"(?:/[^\s“”\"':;,]*)?", A_PATH, text)
-    return _PATH.sub(A_PATH, text)
+        text = re.sub(r"(?<![\w.-])" + re.escape(root) + r"(?:/[^\s“”\"':;,]*)?", LOCAL_PATH_PLACEHOLDER, text)
+    return _PATH.sub(LOCAL_PATH_PLACEHOLDER, text)
 
 
-def secrets_in(url: str) -> Collection[str]:
+def extract_url_secrets(url: str) -> Collection[str]:
     """Return the URL's query, its credentials and any query values that look secret.
 
     Other query values are excluded because they also occur in public text such as file names.
@@ -122,29 +122,29 @@ def secrets_in(url: str) -> Collection[str]:
     user_info = "" if user is None else user[0].rstrip("@")
     values = (value for name, value in parse_qsl(query) if _SECRET_NAME.search(name) or _looks_random(value))
     candidates = {query, *values, user_info, user_info.partition(":")[2]}
-    return {candidate for candidate in candidates if len(candidate) >= _LEAST_SECRET}
+    return {candidate for candidate in candidates if len(candidate) >= _MIN_SECRET_LENGTH}
 
 
 def _looks_random(value: str) -> bool:
     return _RANDOM.fullmatch(value) is not None and all(re.search(kind, value) for kind in ("[0-9]", "[a-z]", "[A-Z]"))
 
 
-class Secrets:
+class SecretMatcher:
     def __init__(self, texts: Iterable[str]) -> None:
-        encoded = {text.encode("utf-8", "surrogateescape") for text in texts if len(text) >= _LEAST_SECRET}
-        self._known = sorted(encoded)
-        self._by_beginning: defaultdict[bytes, list[bytes]] = defaultdict(list)
-        for secret in self._known:
-            self._by_beginning[secret[:_LEAST_SECRET]].append(secret)
+        encoded = {text.encode("utf-8", "surrogateescape") for text in texts if len(text) >= _MIN_SECRET_LENGTH}
+        self._secrets = sorted(encoded)
+        self._by_prefix: defaultdict[bytes, list[bytes]] = defaultdict(list)
+        for secret in self._secrets:
+            self._by_prefix[secret[:_MIN_SECRET_LENGTH]].append(secret)
 
-    def stand_in(self, content: bytes) -> bool:
+    def matches(self, content: bytes) -> bool:
         """Return whether `content` contains a secret. Runs in linear time regardless of the number of secrets."""
-        if len(self._known) <= _FEW:
-            return any(secret in content for secret in self._known)
-        prefixes = self._by_beginning
-        windows = range(len(content) - _LEAST_SECRET + 1)
+        if len(self._secrets) <= _MAX_LINEAR_SEARCHES:
+            return any(secret in content for secret in self._secrets)
+        prefixes = self._by_prefix
+        windows = range(len(content) - _MIN_SECRET_LENGTH + 1)
         return any(
-            content.startswith(tuple(prefixes[content[offset : offset + _LEAST_SECRET]]), offset)
+            content.startswith(tuple(prefixes[content[offset : offset + _MIN_SECRET_LENGTH]]), offset)
             for offset in windows
-            if content[offset : offset + _LEAST_SECRET] in prefixes
+            if content[offset : offset + _MIN_SECRET_LENGTH] in prefixes
         )

@@ -13,26 +13,26 @@ from typing import Final, Self
 import httpx
 from msgspec import Struct
 
-from lockwarden.core.bundles.directories import RecordedFolder, outcome_of
-from lockwarden.core.bundles.model import AnswerRecord, Bundle, HeardRecord, PlanRecord, ReleaseRecord, SourceRecord
-from lockwarden.core.bundles.redaction import plain_url
-from lockwarden.core.cache.package_metadata import KnownPackage
-from lockwarden.core.http.documents import HttpDocument, media_type
-from lockwarden.core.http.interceptor import DocumentQuestion
+from lockwarden.core.bundles.directories import ReplayedDirectory, decode_package_record
+from lockwarden.core.bundles.model import Bundle, OutcomeRecord, PlanRecord, ReleaseRecord, ResponseRecord, SourceRecord
+from lockwarden.core.bundles.redaction import normalize_request_url
+from lockwarden.core.cache.package_metadata import InspectedPackage
+from lockwarden.core.http.documents import HttpDocument, parse_media_type
+from lockwarden.core.http.interceptor import DocumentRequest
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of, objection, readable, redacted
+from lockwarden.core.values.urls import find_url_violation, get_url_host, parse_http_url, redact_url
 from lockwarden.core.values.versions import Version
 
 _OK: Final = 200
 _HINT: Final = "recreate the bundle with `lockwarden bundle`, using the same options as this run"
 
 
-class Served(Struct, frozen=True, kw_only=True):
+class ReleaseSources(Struct, frozen=True, kw_only=True):
     sources: frozenset[str]
     chain: tuple[str, ...]
 
@@ -42,16 +42,16 @@ class ReplayedPlan(Struct, frozen=True, kw_only=True):
 
     platforms: frozenset[Platform]
     explain: bool
-    every: bool
+    all_platforms: bool
     sources: tuple[SourceRecord, ...]
     repositories: Mapping[str, Mapping[ProviderAddress, OciRepository]]
     """Keyed by OCI mirror ID."""
-    served: Mapping[tuple[Client, ProviderAddress, Version], Served]
+    release_sources: Mapping[tuple[Client, ProviderAddress, Version], ReleaseSources]
     services: Mapping[str, Mapping[str, str | None]]
     services_to_terraform: Mapping[str, Mapping[str, str | None]]
 
     @classmethod
-    def of(cls, bundle: Bundle) -> Self:
+    def from_bundle(cls, bundle: Bundle) -> Self:
         """Decode a bundle's plan. Raises InputError or ValueError if it is inconsistent."""
         record = bundle.record
         source_ids = [source.id for source in record.sources]
@@ -65,30 +65,34 @@ class ReplayedPlan(Struct, frozen=True, kw_only=True):
         return cls(
             platforms=frozenset(map(Platform.parse, record.platforms.wanted)),
             explain=record.platforms.explain,
-            every=record.platforms.every,
+            all_platforms=record.platforms.every,
             sources=tuple(record.sources),
-            repositories={source.id: _repositories(source) for source in record.sources},
-            served={key: value for plan in record.plans for key, value in map(_served(plan), plan.releases)},
+            repositories={source.id: _parse_repositories(source) for source in record.sources},
+            release_sources={
+                key: value for plan in record.plans for key, value in map(_create_release_parser(plan), plan.releases)
+            },
             services=record.services,
             services_to_terraform=record.services_to_terraform,
         )
 
-    def services_to(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
+    def get_services(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
         """Return the recorded service discovery overrides for `client`."""
         return {**self.services, **self.services_to_terraform} if client is Client.TERRAFORM else self.services
 
 
-def _repositories(source: SourceRecord) -> Mapping[ProviderAddress, OciRepository]:
+def _parse_repositories(source: SourceRecord) -> Mapping[ProviderAddress, OciRepository]:
     return {
         ProviderAddress.parse(address): OciRepository.parse(repository)
         for address, repository in source.repositories.items()
     }
 
 
-def _served(plan: PlanRecord) -> Callable[[ReleaseRecord], tuple[tuple[Client, ProviderAddress, Version], Served]]:
-    def read(release: ReleaseRecord) -> tuple[tuple[Client, ProviderAddress, Version], Served]:
+def _create_release_parser(
+    plan: PlanRecord,
+) -> Callable[[ReleaseRecord], tuple[tuple[Client, ProviderAddress, Version], ReleaseSources]]:
+    def read(release: ReleaseRecord) -> tuple[tuple[Client, ProviderAddress, Version], ReleaseSources]:
         key = (plan.client, ProviderAddress.parse(release.address), Version.parse(release.version))
-        return key, Served(sources=frozenset(release.sources), chain=tuple(release.chain))
+        return key, ReleaseSources(sources=frozenset(release.sources), chain=tuple(release.chain))
 
     return read
 
@@ -104,12 +108,12 @@ class Replayer:
         self.tool = bundle.record.tool
         self.lock_files = frozenset(bundle.record.lock_files)
         try:
-            self.made = datetime.fromtimestamp(bundle.record.made, UTC)
-            self.plan = ReplayedPlan.of(bundle)
-            self.folders = {record.source: RecordedFolder(record) for record in bundle.record.folders}
-            self._packages = {package.place: outcome_of(package) for package in bundle.record.packages}
-            self._heard = {
-                (document.url, document.method, document.accept, document.client): _outcomes(document.heard)
+            self.created_at = datetime.fromtimestamp(bundle.record.made, UTC)
+            self.plan = ReplayedPlan.from_bundle(bundle)
+            self.directories = {record.source: ReplayedDirectory(record) for record in bundle.record.folders}
+            self._packages = {package.place: decode_package_record(package) for package in bundle.record.packages}
+            self._responses = {
+                (document.url, document.method, document.accept, document.client): _decode_outcomes(document.heard)
                 for document in bundle.record.documents
             }
         except (InputError, ValueError, OverflowError, OSError) as error:
@@ -118,79 +122,84 @@ class Replayer:
                 hint="recreate the bundle with `lockwarden bundle` and copy the complete file",
             ) from error
         self._documents = bundle.documents
-        self._given: dict[tuple[str, str, str, str], int] = {}
+        self._next_index: dict[tuple[str, str, str, str], int] = {}
 
-    async def document(self, question: DocumentQuestion, ask: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:  # noqa: ARG002
+    async def get_document(self, request: DocumentRequest, send: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:  # noqa: ARG002
         """Return the recorded response. Raises NoAnswerError if there is none."""
-        key = (plain_url(question.url), question.method, question.accept, question.client)
-        outcomes = self._heard.get(key)
+        key = (normalize_request_url(request.url), request.method, request.accept, request.client)
+        outcomes = self._responses.get(key)
         if outcomes is None:
-            raise _missing(question.url, question.stage)
-        index = self._given.get(key, 0)
-        self._given[key] = min(index + 1, len(outcomes) - 1)
+            raise _build_missing_error(request.url, request.stage)
+        index = self._next_index.get(key, 0)
+        self._next_index[key] = min(index + 1, len(outcomes) - 1)
         outcome = outcomes[index]
         if isinstance(outcome, SourceError):
             raise outcome
-        return self._document(outcome, question)
+        return self._build_document(outcome, request)
 
-    def _document(self, answer: AnswerRecord, question: DocumentQuestion) -> HttpDocument:
-        body = self._documents[answer.body]
-        accepted_types = question.content_types
+    def _build_document(self, response: ResponseRecord, request: DocumentRequest) -> HttpDocument:
+        body = self._documents[response.body]
+        accepted_types = request.content_types
         wrong_type = (
-            answer.status == _OK
+            response.status == _OK
             and accepted_types is not None
-            and media_type(answer.content_type) not in accepted_types
+            and parse_media_type(response.content_type) not in accepted_types
         )
-        if len(body) > question.limit or wrong_type:  # the HTTP client would have rejected this response
-            raise _missing(question.url, question.stage)
+        if len(body) > request.limit or wrong_type:  # the HTTP client would have rejected this response
+            raise _build_missing_error(request.url, request.stage)
         return HttpDocument(
-            url=answer.url,
-            status=answer.status,
-            content_type=answer.content_type,
-            headers=MappingProxyType(answer.headers),
+            url=response.url,
+            status=response.status,
+            content_type=response.content_type,
+            headers=MappingProxyType(response.headers),
             body=body,
-            sha256=answer.sha256,
-            redirects=tuple(answer.redirects),
-            credentials_sent=answer.credentials_sent,
-            said=answer.said,
+            sha256=response.sha256,
+            redirects=tuple(response.redirects),
+            credentials_sent=response.credentials_sent,
+            server_message=response.said,
         )
 
-    async def package(self, url: str, stage: Stage, fetch: Callable[[], Awaitable[KnownPackage]]) -> KnownPackage:  # noqa: ARG002
+    async def get_package(
+        self,
+        url: str,
+        stage: Stage,
+        fetch: Callable[[], Awaitable[InspectedPackage]],  # noqa: ARG002
+    ) -> InspectedPackage:
         """Return the recorded package. Raises NoAnswerError if there is none."""
-        outcome = self._packages.get(plain_url(url))
+        outcome = self._packages.get(normalize_request_url(url))
         if outcome is None:
-            raise _missing(url, stage)
+            raise _build_missing_error(url, stage)
         if isinstance(outcome, SourceError):
             raise outcome
         return outcome
 
-    def sent(self, secret: str) -> None:
+    def register_secret(self, secret: str) -> None:
         """Do nothing, since a replay sends no credentials."""
 
 
-def _outcomes(heard: list[HeardRecord]) -> tuple[AnswerRecord | SourceError, ...]:
-    outcomes: list[AnswerRecord | SourceError] = []
-    for record in heard:
-        if record.answer is not None and record.error is None and _is_askable(record.answer.url):
+def _decode_outcomes(records: list[OutcomeRecord]) -> tuple[ResponseRecord | SourceError, ...]:
+    outcomes: list[ResponseRecord | SourceError] = []
+    for record in records:
+        if record.answer is not None and record.error is None and _is_allowed_url(record.answer.url):
             outcomes.append(record.answer)
         elif record.error is not None and record.answer is None:
-            outcomes.append(record.error.error())
-    if not outcomes or len(outcomes) != len(heard):
+            outcomes.append(record.error.to_error())
+    if not outcomes or len(outcomes) != len(records):
         raise ValueError("a request has a missing or invalid response")
     return tuple(outcomes)
 
 
-def _is_askable(text: str) -> bool:
+def _is_allowed_url(text: str) -> bool:
     try:
-        url = readable(text)
-        return not objection(url, frozenset({host_of(url)}))
+        url = parse_http_url(text)
+        return not find_url_violation(url, frozenset({get_url_host(url)}))
     except (httpx.InvalidURL, ValueError):
         return False
 
 
-def _missing(url: str, stage: Stage) -> SourceError:
+def _build_missing_error(url: str, stage: Stage) -> SourceError:
     return NoAnswerError(
-        f"the response from {redacted(url)} is not in the evidence bundle",
+        f"the response from {redact_url(url)} is not in the evidence bundle",
         stage=stage,
         code=ProblemCode.NOT_IN_EVIDENCE,
         hint=_HINT,

@@ -6,8 +6,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 from lockwarden.core.cache.local_packages import StoredPackage, StoreLimits
-from lockwarden.core.cache.package_files import ArrivingFile
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_files import IncomingFile
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.values.hashes import Hash
@@ -18,28 +18,28 @@ class FreshPackageStore(PackageStore):
 
     def __init__(
         self,
-        folder: Path | None,
+        directory: Path | None,
         *,
         now: Callable[[], float],
         key: UserKey | None = None,
         limits: StoreLimits | None = None,
     ) -> None:
-        super().__init__(folder, key=key, limits=limits, now=now)
-        self._arrived: set[tuple[str, Hash]] = set()
+        super().__init__(directory, key=key, limits=limits, now=now)
+        self._added: set[tuple[str, Hash]] = set()
 
-    async def find(self, zh: Hash) -> KnownPackage | None:
-        return await super().find(zh) if (self._giver, zh) in self._arrived else None
+    async def find(self, zh: Hash) -> InspectedPackage | None:
+        return await super().find(zh) if (self._source_key, zh) in self._added else None
 
     async def keep(
-        self, arriving: ArrivingFile, size: int, *, promised: Callable[[Hash], bool] = lambda _: True
+        self, incoming: IncomingFile, size: int, *, promised: Callable[[Hash], bool] = lambda _: True
     ) -> StoredPackage:
-        stored = await super().keep(arriving, size, promised=promised)
-        self._has_arrived(stored)
+        stored = await super().keep(incoming, size, promised=promised)
+        self._mark_added(stored)
         return stored
 
-    async def learn(self, package: KnownPackage, *, promised: bool, lasting: bool) -> None:
-        await super().learn(package, promised=promised, lasting=lasting)
-        self._has_arrived(package)
+    async def add_remote_result(self, package: InspectedPackage, *, promised: bool, persist: bool) -> None:
+        await super().add_remote_result(package, promised=promised, persist=persist)
+        self._mark_added(package)
 
-    def _has_arrived(self, package: KnownPackage) -> None:
-        self._arrived |= {("", package.zh), (self._giver, package.zh)}
+    def _mark_added(self, package: InspectedPackage) -> None:
+        self._added |= {("", package.zh), (self._source_key, package.zh)}

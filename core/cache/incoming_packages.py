@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Generic, Self, TypeVar
 
-from lockwarden.core.cache.package_files import READ_SIZE, ArrivingFile
-from lockwarden.core.system.blocking import in_thread
+from lockwarden.core.cache.package_files import READ_SIZE, IncomingFile
+from lockwarden.core.system.blocking import run_in_thread
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -14,17 +14,17 @@ from lockwarden.core.values.problem_codes import ProblemCode
 _T = TypeVar("_T")
 
 
-class Arrival(Generic[_T]):
+class IncomingPackage(Generic[_T]):
     """A download in progress. Received bytes survive an interrupted attempt, so that it can resume."""
 
     def __init__(
-        self, *, limit: int, open_file: Callable[[], ArrivingFile], keep: Callable[[ArrivingFile, int], Awaitable[_T]]
+        self, *, limit: int, open_file: Callable[[], IncomingFile], keep: Callable[[IncomingFile, int], Awaitable[_T]]
     ) -> None:
         """`limit` is the maximum package size in bytes. `open_file` may raise OSError."""
         self._limit = limit
         self._open_file = open_file
         self._keep = keep
-        self._file: ArrivingFile | None = None
+        self._file: IncomingFile | None = None
         self.size = 0
         """Bytes written so far."""
 
@@ -54,18 +54,20 @@ class Arrival(Generic[_T]):
         `chunks` propagate. Bytes received before an error are retained.
         """
         if declared_size is not None and declared_size > self._limit:
-            raise too_large(self._limit, Stage.PACKAGE)
+            raise make_package_size_error(self._limit, Stage.PACKAGE)
         if self._file is None:
             # Open synchronously: cancellation during a threaded open would leak the file.
-            self._file = self._opened()
+            self._file = self._open()
         buffer = bytearray()
         try:
             async for chunk in chunks:
                 size = self.size + len(buffer) + len(chunk)
                 if size > self._limit:
-                    raise too_large(self._limit, Stage.PACKAGE)
+                    raise make_package_size_error(self._limit, Stage.PACKAGE)
                 if declared_size is not None and size > declared_size:
-                    raise _wrong_size(declared_size, f"more than {declared_size} bytes", ProblemCode.LONG_BODY)
+                    raise _make_size_mismatch_error(
+                        declared_size, f"more than {declared_size} bytes", ProblemCode.LONG_BODY
+                    )
                 buffer += chunk
                 if len(buffer) >= READ_SIZE:
                     await self._write(self._file, buffer)
@@ -76,10 +78,10 @@ class Arrival(Generic[_T]):
             raise
         await self._write(self._file, buffer)
         if declared_size is not None and self.size < declared_size:
-            raise _wrong_size(declared_size, f"only {self.size} bytes", ProblemCode.SHORT_BODY)
+            raise _make_size_mismatch_error(declared_size, f"only {self.size} bytes", ProblemCode.SHORT_BODY)
 
-    async def _write(self, file: ArrivingFile, data: bytearray) -> None:
-        await on_disk(file.add, data)
+    async def _write(self, file: IncomingFile, data: bytearray) -> None:
+        await run_disk_operation(file.add, data)
         self.size += len(data)
 
     async def finish(self) -> _T:
@@ -89,28 +91,28 @@ class Arrival(Generic[_T]):
             raise RuntimeError("finish() was called before add()")
         return await self._keep(file, self.size)
 
-    def _opened(self) -> ArrivingFile:
+    def _open(self) -> IncomingFile:
         try:
             return self._open_file()
         except OSError as error:
-            raise not_stored(error) from error
+            raise make_storage_error(error) from error
 
 
-def too_large(limit: int, stage: Stage) -> SourceError:
+def make_package_size_error(limit: int, stage: Stage) -> SourceError:
     return BadAnswerError(
         f"the package is larger than the limit of {limit} bytes", stage=stage, code=ProblemCode.TOO_LARGE
     )
 
 
-async def on_disk(function: Callable[..., _T], *arguments: object) -> _T:
+async def run_disk_operation(function: Callable[..., _T], *arguments: object) -> _T:
     """Run a file operation in a thread, converting OSError to NoAnswerError."""
     try:
-        return await in_thread(function, *arguments)
+        return await run_in_thread(function, *arguments)
     except OSError as error:
-        raise not_stored(error) from error
+        raise make_storage_error(error) from error
 
 
-def not_stored(error: OSError) -> SourceError:
+def make_storage_error(error: OSError) -> SourceError:
     return NoAnswerError(
         f"cannot store the package: {error.strerror}",
         stage=Stage.PACKAGE,
@@ -122,9 +124,9 @@ def not_stored(error: OSError) -> SourceError:
     )
 
 
-def _wrong_size(declared: int, arrived: str, code: ProblemCode) -> SourceError:
+def _make_size_mismatch_error(declared: int, received: str, code: ProblemCode) -> SourceError:
     return BadAnswerError(
-        f"the server declared a package size of {declared} bytes but sent {arrived}",
+        f"the server declared a package size of {declared} bytes but sent {received}",
         stage=Stage.PACKAGE,
         code=code,
         hint="try again. A proxy may have truncated or modified the download",

@@ -15,8 +15,8 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
-from lockwarden.core.cache.package_files import CopiedFile, OpenFile, stored_path
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_files import CopiedFile, OpenFile, get_package_path
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.values.archive_faults import ArchiveFault, package_code
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.hashes import Hash, zh_of_digest
@@ -36,35 +36,35 @@ class StoreLimits(Struct, frozen=True, kw_only=True):
     archive: ArchiveLimits = msgspec.field(default_factory=ArchiveLimits)
 
 
-class StoredPackage(KnownPackage, frozen=True, kw_only=True):
+class StoredPackage(InspectedPackage, frozen=True, kw_only=True):
     """A package that has just been hashed."""
 
     path: Path
     """Its location, if it was stored. Another process may evict it at any time, so call `find` again before use."""
 
 
-class PackagesOnDisk(Struct, frozen=True, kw_only=True):
+class LocalPackageReader(Struct, frozen=True, kw_only=True):
     """Reads packages from the store or from an arbitrary path."""
 
-    folder: Path
+    directory: Path
     """The store's directory, which also holds the temporary copies."""
     limits: StoreLimits
     now: Callable[[], float]
     """Returns the Unix time."""
 
-    def _path(self, zh: Hash) -> Path:
-        return stored_path(self.folder, zh.value)
+    def _get_path(self, zh: Hash) -> Path:
+        return get_package_path(self.directory, zh.value)
 
-    def verified(self, zh: Hash, stop: Callable[[], bool]) -> StoredPackage | None:
+    def verify(self, zh: Hash, stop: Callable[[], bool]) -> StoredPackage | None:
         """Hash and inspect a stored package. Return None if it is missing or invalid, deleting an invalid one."""
-        path = self._path(zh)
+        path = self._get_path(zh)
         try:
             with OpenFile(path, follow=False) as file:
                 if file.private:
-                    with file.copied(self.folder, self.limits.package, stop) as copied:
+                    with file.copy(self.directory, self.limits.package, stop) as copied:
                         if zh_of_digest(copied.digest) == zh:
                             file.touch(self.now())
-                            return self.described(path, copied, stop)
+                            return self.inspect_copy(path, copied, stop)
         except FileNotFoundError:
             return None
         except (OSError, ArchiveError) as error:
@@ -74,45 +74,45 @@ class PackagesOnDisk(Struct, frozen=True, kw_only=True):
         _remove(path)
         return None
 
-    def unpacked(
-        self, zh: Hash, folder: Path, kind: str, alike: Callable[[int], bool], stop: Callable[[], bool]
+    def unpack(
+        self, zh: Hash, directory: Path, kind: str, matches_digest: Callable[[int], bool], stop: Callable[[], bool]
     ) -> int | None:
         """Unpack a stored package and return its file count, or None if it is unavailable. Raises ArchiveError."""
         try:
-            with OpenFile(self._path(zh), follow=False) as file:
+            with OpenFile(self._get_path(zh), follow=False) as file:
                 if not file.private:
                     return None
-                copied = file.copied(self.folder, self.limits.package, stop)
+                copied = file.copy(self.directory, self.limits.package, stop)
         except OSError:
             return None
         with copied:
             if zh_of_digest(copied.digest) != zh:
                 return None
-            if not alike(copied.file):
+            if not matches_digest(copied.file):
                 raise ArchiveError("the package does not match the expected digest", code=ArchiveFault.CHANGED)
             from lockwarden.core.archives.tar_unpacking import unpack_archive
 
-            return unpack_archive(copied.file, folder, kind, limits=self.limits.archive, stop=stop)
+            return unpack_archive(copied.file, directory, kind, limits=self.limits.archive, stop=stop)
 
-    def looked_at(self, zh: Hash, look: Callable[[int, Callable[[], bool]], _T], stop: Callable[[], bool]) -> _T | None:
+    def read(self, zh: Hash, reader: Callable[[int, Callable[[], bool]], _T], stop: Callable[[], bool]) -> _T | None:
         """Apply `reader` to a verified copy of a stored package. Return None if it is unavailable."""
         try:
-            with OpenFile(self._path(zh), follow=False) as file:
-                copied = file.copied(self.folder, self.limits.package, stop) if file.private else None
+            with OpenFile(self._get_path(zh), follow=False) as file:
+                copied = file.copy(self.directory, self.limits.package, stop) if file.private else None
         except OSError:
             return None
         if copied is None:
             return None
         with copied:
-            return look(copied.file, stop) if zh_of_digest(copied.digest) == zh else None
+            return reader(copied.file, stop) if zh_of_digest(copied.digest) == zh else None
 
-    def adopted(self, path: Path, stop: Callable[[], bool]) -> StoredPackage:
+    def inspect_path(self, path: Path, stop: Callable[[], bool]) -> StoredPackage:
         """Hash and inspect the package at `path`. Raises NoAnswerError or BadAnswerError."""
         try:
             with OpenFile(path, follow=True) as file:
-                copied = file.copied(self.folder, self.limits.package, stop)
+                copied = file.copy(self.directory, self.limits.package, stop)
             with copied:
-                return self.described(path, copied, stop)
+                return self.inspect_copy(path, copied, stop)
         except ArchiveError as error:
             # A pipe or device is no evidence about a package, but an oversized or changing file is.
             error_type = (
@@ -126,16 +126,18 @@ class PackagesOnDisk(Struct, frozen=True, kw_only=True):
                 code=ProblemCode.PACKAGE_UNREADABLE,
             ) from error
 
-    def described(self, path: Path, copied: CopiedFile, stop: Callable[[], bool]) -> StoredPackage:
+    def inspect_copy(self, path: Path, copied: CopiedFile, stop: Callable[[], bool]) -> StoredPackage:
         from lockwarden.core.archives.inspection import inspect_open_archive
 
-        metadata, error = facts_of(lambda: inspect_open_archive(copied.file, limits=self.limits.archive, stop=stop))
+        metadata, error = try_inspection(
+            lambda: inspect_open_archive(copied.file, limits=self.limits.archive, stop=stop)
+        )
         return StoredPackage(
             zh=zh_of_digest(copied.digest), size=copied.size, path=path, facts=metadata, archive_error=error
         )
 
 
-def facts_of(inspect: Callable[[], ArchiveFacts]) -> tuple[ArchiveFacts | None, ArchiveError | None]:
+def try_inspection(inspect: Callable[[], ArchiveFacts]) -> tuple[ArchiveFacts | None, ArchiveError | None]:
     """Run `inspect` and return either its result or its error."""
     try:
         return inspect(), None

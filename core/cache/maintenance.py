@@ -8,12 +8,17 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from lockwarden.core.cache.package_files import FACTS, PACKAGES, RELEASES, package_files
-from lockwarden.core.cache.package_metadata import fact_files
-from lockwarden.core.cache.releases import release_files
+from lockwarden.core.cache.package_files import (
+    METADATA_DIRECTORY,
+    PACKAGES_DIRECTORY,
+    RELEASES_DIRECTORY,
+    list_package_files,
+)
+from lockwarden.core.cache.package_metadata import list_metadata_files
+from lockwarden.core.cache.releases import list_release_files
 
 
-class Kept(Struct, frozen=True, kw_only=True):
+class CacheUsage(Struct, frozen=True, kw_only=True):
     """Disk usage of one kind of cache entry."""
 
     files: int
@@ -21,37 +26,37 @@ class Kept(Struct, frozen=True, kw_only=True):
     """Total size in bytes."""
 
 
-def kept_packages(folder: Path) -> Kept:
+def measure_packages(directory: Path) -> CacheUsage:
     """Measure the cached packages, including partial downloads."""
-    return _counted(package_files(folder / PACKAGES))
+    return _measure(list_package_files(directory / PACKAGES_DIRECTORY))
 
 
-def kept_facts(folder: Path) -> Kept:
+def measure_metadata(directory: Path) -> CacheUsage:
     """Measure the package metadata files without validating them."""
-    return _counted(fact_files(folder / FACTS))
+    return _measure(list_metadata_files(directory / METADATA_DIRECTORY))
 
 
-def kept_releases(folder: Path) -> Kept:
+def measure_releases(directory: Path) -> CacheUsage:
     """Measure the release records, of which there is one file per provider."""
-    return _counted(release_files(folder / RELEASES))
+    return _measure(list_release_files(directory / RELEASES_DIRECTORY))
 
 
-def clear_packages(folder: Path) -> None:
+def clear_packages(directory: Path) -> None:
     """Delete cached packages but not their metadata, ignoring errors."""
-    _remove(package_files(folder / PACKAGES))
+    _remove(list_package_files(directory / PACKAGES_DIRECTORY))
 
 
-def clear_facts(folder: Path) -> None:
+def clear_metadata(directory: Path) -> None:
     """Delete package metadata and release records, ignoring errors."""
-    _remove((*fact_files(folder / FACTS), *release_files(folder / RELEASES)))
+    _remove((*list_metadata_files(directory / METADATA_DIRECTORY), *list_release_files(directory / RELEASES_DIRECTORY)))
 
 
-def _counted(paths: Iterable[Path]) -> Kept:
-    sizes = list(_sizes(paths))
-    return Kept(files=len(sizes), size=sum(sizes))
+def _measure(paths: Iterable[Path]) -> CacheUsage:
+    sizes = list(_iter_sizes(paths))
+    return CacheUsage(files=len(sizes), size=sum(sizes))
 
 
-def _sizes(paths: Iterable[Path]) -> Iterator[int]:
+def _iter_sizes(paths: Iterable[Path]) -> Iterator[int]:
     for path in paths:
         with contextlib.suppress(OSError):  # another process may have removed it
             yield path.lstat().st_size

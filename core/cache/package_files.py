@@ -18,29 +18,29 @@ from typing import Final, Self
 
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
 from lockwarden.core.system.safe_open import open_to_read
-from lockwarden.core.system.symlinks import link_on_the_way
+from lockwarden.core.system.symlinks import find_symlinked_parent
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
 READ_SIZE: Final = 1024 * 1024
-PACKAGES: Final = "packages"
-FACTS: Final = "facts"
-RELEASES: Final = "releases"
+PACKAGES_DIRECTORY: Final = "packages"
+METADATA_DIRECTORY: Final = "facts"
+RELEASES_DIRECTORY: Final = "releases"
 """Subdirectories of the cache."""
-ARRIVING: Final = ".part"
-_STORED: Final = LatePattern(r"[0-9a-f]{64}\.zip\Z")
+PARTIAL_SUFFIX: Final = ".part"
+_PACKAGE_NAME: Final = LazyPattern(r"[0-9a-f]{64}\.zip\Z")
 _OTHERS_WRITE: Final = 0o022
 _ORPHAN_AGE: Final = 3600.0
 """Seconds without a write after which a partial file is considered abandoned."""
 
 
-def put_in_place(path: Path, data: bytes) -> None:
+def write_cache_file(path: Path, data: bytes) -> None:
     """Write a cache file atomically. Raises OSError and leaves no partial file.
 
     There is no fsync, because anything lost in a crash is recomputed.
     """
-    file, name = tempfile.mkstemp(suffix=ARRIVING, dir=path.parent)
+    file, name = tempfile.mkstemp(suffix=PARTIAL_SUFFIX, dir=path.parent)
     try:
         with os.fdopen(file, "wb") as stream:
             stream.write(data)
@@ -50,14 +50,14 @@ def put_in_place(path: Path, data: bytes) -> None:
         raise
 
 
-class ArrivingFile:
+class IncomingFile:
     """A temporary file that is hashed as it is written. The caller must close it."""
 
-    def __init__(self, folder: Path) -> None:
-        file, name = tempfile.mkstemp(suffix=ARRIVING, dir=folder)
+    def __init__(self, directory: Path) -> None:
+        file, name = tempfile.mkstemp(suffix=PARTIAL_SUFFIX, dir=directory)
         self._file = file
         self._path: Path | None = Path(name)
-        self._folder = folder
+        self._directory = directory
         self._digest = hashlib.sha256()
 
     def add(self, data: bytes | bytearray) -> None:
@@ -71,12 +71,12 @@ class ArrivingFile:
     def digest(self) -> bytes:
         return self._digest.digest()
 
-    def keep(self) -> Path:
+    def commit(self) -> Path:
         """Move the file to its final path and return that path. Raises OSError.
 
         There is no fsync, because rehashing detects a file damaged by a crash.
         """
-        target = stored_path(self._folder, self.digest.hex())
+        target = get_package_path(self._directory, self.digest.hex())
         if self._path is None:
             raise ValueError("the file was already committed")
         self._path.replace(target)
@@ -137,7 +137,7 @@ class OpenFile:
     def regular(self) -> bool:
         return stat.S_ISREG(os.fstat(self.file).st_mode)
 
-    def copied(self, folder: Path, limit: int | None, stop: Callable[[], bool]) -> CopiedFile:
+    def copy(self, directory: Path, limit: int | None, stop: Callable[[], bool]) -> CopiedFile:
         """Make an anonymous copy in `directory`.
 
         Raises OSError, or ArchiveError if the file is not regular, exceeds `limit` or changes, or if `stop` returns
@@ -149,7 +149,7 @@ class OpenFile:
             raise ArchiveError("not a regular file", code=ArchiveFault.NOT_A_FILE)
         if before.st_size > max_size:
             raise ArchiveError(f"the package is larger than the limit of {max_size} bytes", code=ArchiveFault.TOO_LARGE)
-        with tempfile.TemporaryFile(dir=folder) as copy:
+        with tempfile.TemporaryFile(dir=directory) as copy:
             digest = hashlib.sha256()
             size = 0
             while data := os.pread(self.file, READ_SIZE, size):
@@ -163,7 +163,7 @@ class OpenFile:
                 if stop():
                     raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED)
             copy.flush()
-            if unchanged(before) != unchanged(os.fstat(self.file)):
+            if get_stat_signature(before) != get_stat_signature(os.fstat(self.file)):
                 raise ArchiveError(
                     "the file changed while it was being read", code=ArchiveFault.CHANGED, hint="try again"
                 )
@@ -175,7 +175,7 @@ class OpenFile:
             os.utime(self.file, (now, now))
 
 
-def unchanged(status: os.stat_result) -> tuple[int, ...]:
+def get_stat_signature(status: os.stat_result) -> tuple[int, ...]:
     """Return the stat fields that change when a file is modified. Users cannot set the ctime."""
     return status.st_dev, status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns
 
@@ -186,58 +186,60 @@ def is_private(status: os.stat_result) -> bool:
     return is_owned and not status.st_mode & _OTHERS_WRITE
 
 
-def stored_path(folder: Path, hexadecimal: str) -> Path:
-    return folder / f"{hexadecimal}.zip"
+def get_package_path(directory: Path, hex_digest: str) -> Path:
+    return directory / f"{hex_digest}.zip"
 
 
-def package_files(folder: Path) -> tuple[Path, ...]:
+def list_package_files(directory: Path) -> tuple[Path, ...]:
     """List complete and partial package files. A missing directory is treated as empty."""
     try:
-        return tuple(path for path in folder.iterdir() if _STORED.match(path.name) or path.suffix == ARRIVING)
+        return tuple(
+            path for path in directory.iterdir() if _PACKAGE_NAME.match(path.name) or path.suffix == PARTIAL_SUFFIX
+        )
     except OSError:
         return ()
 
 
-def make_private(folder: Path) -> None:
+def make_private_directory(directory: Path) -> None:
     """Create a directory that only this user can access. Raises OSError, also for a symlink in a working tree.
 
     CI jobs may put the cache inside the checkout, where a pull request could redirect it with a symlink.
     """
-    if (link := link_on_the_way(folder / PACKAGES)) is not None:
+    if (link := find_symlinked_parent(directory / PACKAGES_DIRECTORY)) is not None:
         raise OSError(errno.ELOOP, "a directory in the working tree is a symlink", str(link))
-    folder.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    folder.mkdir(mode=0o700, exist_ok=True)
-    status = folder.lstat()
+    directory.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    directory.mkdir(mode=0o700, exist_ok=True)
+    status = directory.lstat()
     if not stat.S_ISDIR(status.st_mode) or status.st_uid != os.geteuid():
-        raise PermissionError(errno.EPERM, "the directory is a symlink or belongs to another user", str(folder))
+        raise PermissionError(errno.EPERM, "the directory is a symlink or belongs to another user", str(directory))
     if status.st_mode & 0o077:
-        folder.chmod(0o700)
+        directory.chmod(0o700)
 
 
-def remove_orphans(folder: Path, now: float) -> None:
+def remove_orphans(directory: Path, now: float) -> None:
     """Delete partial files that have not been modified for an hour."""
-    for path in folder.glob(f"*{ARRIVING}"):
+    for path in directory.glob(f"*{PARTIAL_SUFFIX}"):
         with contextlib.suppress(OSError):
             if path.lstat().st_mtime < now - _ORPHAN_AGE:
                 path.unlink()
 
 
-def evict(folder: Path, limit: int, spared: Path) -> None:
+def evict(directory: Path, limit: int, protected_path: Path) -> None:
     """Delete the least recently used packages, except `protected_path`, until at most `limit` bytes remain.
 
     Safe to run from several processes at once.
     """
     entries: list[tuple[float, int, Path]] = []
-    for path in folder.iterdir():
+    for path in directory.iterdir():
         with contextlib.suppress(OSError):
-            if _STORED.match(path.name):
+            if _PACKAGE_NAME.match(path.name):
                 status = path.lstat()
                 entries.append((status.st_mtime, status.st_size, path))
     total = sum(size for _, size, _ in entries)
     for _, size, path in sorted(entries):
         if total <= limit:
             return
-        if path != spared:
+        if path != protected_path:
             with contextlib.suppress(OSError):
                 path.unlink()
                 total -= size

@@ -18,16 +18,16 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.cache.package_files import ARRIVING, make_private
+from lockwarden.core.cache.package_files import PARTIAL_SUFFIX, make_private_directory
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InvalidVersionError
 from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.versions import Version
 
-RULES: Final = 1
+FORMAT_VERSION: Final = 1
 """Increment whenever the stored format changes."""
 MAX_SIZE: Final = 256 * 1024
 """Maximum bytes per provider."""
@@ -35,12 +35,12 @@ MAX_RELEASES: Final = 50
 """Maximum releases per provider. The oldest entries are evicted first."""
 MAX_STATES: Final = 3
 """Maximum earlier states per release."""
-_ARCHIVE: Final = f"{ZH}:"
-_NAME: Final = LatePattern(r"[0-9a-f]{64}\Z")
+_ZH_PREFIX: Final = f"{ZH}:"
+_NAME: Final = LazyPattern(r"[0-9a-f]{64}\Z")
 """Files are named after the SHA-256 of the provider address."""
 
 
-class KnownRelease(Struct, frozen=True, kw_only=True):
+class CachedRelease(Struct, frozen=True, kw_only=True):
     """The package hashes that an origin registry published for one release."""
 
     version: Version
@@ -51,52 +51,52 @@ class KnownRelease(Struct, frozen=True, kw_only=True):
     """Fingerprints of the keys that signed the checksums. Empty if unsigned or not recorded."""
 
 
-class _WrittenState(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class _StateRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     hashes: tuple[str, ...]
     on: int
     """Unix time."""
     signers: tuple[str, ...] = ()
 
 
-class _Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class _ReleaseRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     hashes: tuple[str, ...]
     on: int
     """Unix time."""
     signers: tuple[str, ...] = ()
-    before: tuple[_WrittenState, ...] = ()
+    before: tuple[_StateRecord, ...] = ()
     """States from before packages were replaced, oldest first."""
 
 
-_READER: Final = msgspec.json.Decoder(dict[str, _Written])
+_DECODER: Final = msgspec.json.Decoder(dict[str, _ReleaseRecord])
 """Created at import time: msgspec crashes if two threads decode a type for the first time at once."""
 
 
-class KnownReleases:
+class ReleaseCache:
     """Release records, shared between processes. Methods block.
 
     Each provider's file is replaced atomically, so one of two concurrent updates is lost.
     """
 
-    def __init__(self, folder: Path, key: UserKey) -> None:
+    def __init__(self, directory: Path, key: UserKey) -> None:
         """`directory` need not exist."""
-        self._folder = folder
+        self._directory = directory
         self._key = key
 
-    def of(self, address: ProviderAddress) -> tuple[KnownRelease, ...]:
+    def list_releases(self, address: ProviderAddress) -> tuple[CachedRelease, ...]:
         releases = []
         for version, record in self._read(address).items():
             with contextlib.suppress(InvalidVersionError, ValueError, OverflowError, OSError):
-                releases.append(_known(Version.parse(version), record))
+                releases.append(_decode_release(Version.parse(version), record))
         return tuple(releases)
 
-    def states(self, address: ProviderAddress, version: Version) -> tuple[KnownRelease, ...]:
+    def list_states(self, address: ProviderAddress, version: Version) -> tuple[CachedRelease, ...]:
         """Return a release's recorded states, oldest first. There are several if it was republished."""
         record = self._read(address).get(str(version))
         if record is None:
             return ()
-        states: tuple[_Written | _WrittenState, ...] = (*record.before, record)
+        states: tuple[_ReleaseRecord | _StateRecord, ...] = (*record.before, record)
         try:
-            return tuple(_known(version, state) for state in states)
+            return tuple(_decode_release(version, state) for state in states)
         except (ValueError, OverflowError, OSError):
             return ()
 
@@ -116,69 +116,69 @@ class KnownReleases:
         if not hash_texts or (previous is not None and set(hash_texts) <= set(previous.hashes)):
             return
         retained = [*records.items()][-(MAX_RELEASES - 1) :]
-        release = _Written(
-            hashes=hash_texts, on=int(now), signers=tuple(sorted(signers)), before=_before(previous, hash_texts)
+        release = _ReleaseRecord(
+            hashes=hash_texts, on=int(now), signers=tuple(sorted(signers)), before=_build_history(previous, hash_texts)
         )
         content = msgspec.json.encode({**dict(retained), str(version): release})
-        sealed = self._key.seal(_purpose(address), content)
+        sealed = self._key.seal(_build_purpose(address), content)
         if len(sealed) > MAX_SIZE:
             return
         with contextlib.suppress(OSError):
-            make_private(self._folder)
-            file, name = tempfile.mkstemp(suffix=ARRIVING, dir=self._folder)
+            make_private_directory(self._directory)
+            file, name = tempfile.mkstemp(suffix=PARTIAL_SUFFIX, dir=self._directory)
             try:
                 with os.fdopen(file, "wb") as stream:
                     stream.write(sealed)
-                Path(name).replace(self._path(address))
+                Path(name).replace(self._get_path(address))
             except OSError:
                 Path(name).unlink(missing_ok=True)
 
-    def _read(self, address: ProviderAddress) -> dict[str, _Written]:
+    def _read(self, address: ProviderAddress) -> dict[str, _ReleaseRecord]:
         try:
-            with os.fdopen(open_to_read(self._path(address), follow=False), "rb") as stream:
+            with os.fdopen(open_to_read(self._get_path(address), follow=False), "rb") as stream:
                 sealed = stream.read(MAX_SIZE + 1)
         except OSError:
             return {}
-        content = self._key.opened(_purpose(address), sealed)
+        content = self._key.unseal(_build_purpose(address), sealed)
         if content is None:
             return {}
         try:
-            return _READER.decode(content)
+            return _DECODER.decode(content)
         except msgspec.DecodeError:
             return {}
 
-    def _path(self, address: ProviderAddress) -> Path:
-        return self._folder / hashlib.sha256(str(address).encode()).hexdigest()
+    def _get_path(self, address: ProviderAddress) -> Path:
+        return self._directory / hashlib.sha256(str(address).encode()).hexdigest()
 
 
-def _known(version: Version, written: _Written | _WrittenState) -> KnownRelease:
-    return KnownRelease(
+def _decode_release(version: Version, record: _ReleaseRecord | _StateRecord) -> CachedRelease:
+    return CachedRelease(
         version=version,
-        hashes=frozenset(map(Hash, written.hashes)),
-        on=datetime.fromtimestamp(written.on, UTC),
-        signers=frozenset(written.signers),
+        hashes=frozenset(map(Hash, record.hashes)),
+        on=datetime.fromtimestamp(record.on, UTC),
+        signers=frozenset(record.signers),
     )
 
 
-def _before(earlier: _Written | None, texts: Iterable[str]) -> tuple[_WrittenState, ...]:
+def _build_history(previous: _ReleaseRecord | None, hash_texts: Iterable[str]) -> tuple[_StateRecord, ...]:
     """Return the earlier states. The previous record becomes one only if one of its `zh` hashes disappeared."""
-    if earlier is None:
+    if previous is None:
         return ()
-    archives = {hash_ for hash_ in earlier.hashes if hash_.startswith(_ARCHIVE)}
-    if archives <= set(texts):
-        return earlier.before
-    last = _WrittenState(hashes=earlier.hashes, on=earlier.on, signers=earlier.signers)
-    return (*earlier.before, last)[-MAX_STATES:]
+    archives = {hash_ for hash_ in previous.hashes if hash_.startswith(_ZH_PREFIX)}
+    if archives <= set(hash_texts):
+        return previous.before
+    last = _StateRecord(hashes=previous.hashes, on=previous.on, signers=previous.signers)
+    return (*previous.before, last)[-MAX_STATES:]
 
 
-def release_files(folder: Path) -> tuple[Path, ...]:
+def list_release_files(directory: Path) -> tuple[Path, ...]:
     """List complete and partial entries by file name. A missing directory is treated as empty."""
     try:
-        return tuple(path for path in folder.iterdir() if _NAME.match(path.name) or path.suffix == ARRIVING)
+        return tuple(path for path in directory.iterdir() if _NAME.match(path.name) or path.suffix == PARTIAL_SUFFIX)
     except OSError:
         return ()
 
 
-def _purpose(address: ProviderAddress) -> str:
+def _build_purpose(address: ProviderAddress) -> str:
     """Bind the record to one provider, so that files cannot be swapped."""
-    return f"known releases of {address}, rules {RULES}"
+    return f"known releases of {address}, rules {FORMAT_VERSION}"

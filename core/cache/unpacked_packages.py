@@ -16,18 +16,18 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.archives.names import PROVIDER_PREFIX
-from lockwarden.core.archives.oddities import shown
-from lockwarden.core.cache.package_files import unchanged
+from lockwarden.core.archives.oddities import format_member_name
+from lockwarden.core.cache.package_files import get_stat_signature
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import Hash, h1_of_members
+from lockwarden.core.values.hashes import Hash, compute_h1
 
-_READ: Final = 1024 * 1024
+_READ_SIZE: Final = 1024 * 1024
 _MIB: Final = 1024 * 1024
 
 
-class FolderLimits(Struct, frozen=True, kw_only=True):
+class DirectoryLimits(Struct, frozen=True, kw_only=True):
     """Resource limits for hashing one directory."""
 
     entries: int = 100_000
@@ -36,7 +36,7 @@ class FolderLimits(Struct, frozen=True, kw_only=True):
     """Total file size in bytes."""
 
 
-class FolderFacts(Struct, frozen=True, kw_only=True):
+class DirectoryMetadata(Struct, frozen=True, kw_only=True):
     """A snapshot of a directory, which may have changed since it was read."""
 
     h1: Hash
@@ -47,47 +47,51 @@ class FolderFacts(Struct, frozen=True, kw_only=True):
     """The files at the root whose names start with `terraform-provider-`, sorted."""
 
 
-def inspect_folder(
-    path: Path, *, limits: FolderLimits | None = None, stop: Callable[[], bool] = lambda: False
-) -> FolderFacts:
+def inspect_directory(
+    path: Path, *, limits: DirectoryLimits | None = None, stop: Callable[[], bool] = lambda: False
+) -> DirectoryMetadata:
     """Hash the directory at `path`, which may be a symlink. This blocks, so call it in a thread.
 
     Raises ArchiveError for entries that Terraform cannot hash either (a symlink to a directory, a broken symlink, a
     newline in a name), for special, unreadable or changing files, if a limit is exceeded, or if `stop` returns true.
     """
-    effective_limits = limits or FolderLimits()
+    effective_limits = limits or DirectoryLimits()
     try:
         root = os.fsencode(path.resolve(strict=True))
     except (OSError, RuntimeError) as error:
-        raise ArchiveError(f"cannot read directory “{path}”: {_reason(error)}", code=ArchiveFault.UNREADABLE) from error
+        raise ArchiveError(
+            f"cannot read directory “{path}”: {_describe_error(error)}", code=ArchiveFault.UNREADABLE
+        ) from error
     digests: list[tuple[bytes, bytes]] = []
     size = 0
-    for name in _file_names(root, effective_limits):
-        digest, length = _digest(root, name, effective_limits.size - size, stop)
+    for name in _walk_files(root, effective_limits):
+        digest, length = _hash_file(root, name, effective_limits.size - size, stop)
         size += length
         digests.append((name, digest))
-    return FolderFacts(h1=h1_of_members(digests), files=len(digests), size=size, executables=_executables(digests))
+    return DirectoryMetadata(
+        h1=compute_h1(digests), files=len(digests), size=size, executables=_find_executables(digests)
+    )
 
 
-def digests_of_folder(
-    path: Path, *, without: str, limits: FolderLimits | None = None
+def hash_directory_files(
+    path: Path, *, exclude: str, limits: DirectoryLimits | None = None
 ) -> tuple[tuple[bytes, bytes], ...]:
     """Return each file's relative path and SHA-256, skipping entries named `exclude` at any depth.
 
     Blocks, and raises ArchiveError like `inspect_directory`.
     """
-    effective_limits = limits or FolderLimits()
+    effective_limits = limits or DirectoryLimits()
     root = os.fsencode(path)
     digests: list[tuple[bytes, bytes]] = []
     size = 0
-    for name in _file_names(root, effective_limits, without=without.encode()):
-        digest, length = _digest(root, name, effective_limits.size - size, lambda: False)
+    for name in _walk_files(root, effective_limits, exclude=exclude.encode()):
+        digest, length = _hash_file(root, name, effective_limits.size - size, lambda: False)
         size += length
         digests.append((name, digest))
     return tuple(digests)
 
 
-def _file_names(root: bytes, bounds: FolderLimits, *, without: bytes = b"") -> Iterator[bytes]:
+def _walk_files(root: bytes, limits: DirectoryLimits, *, exclude: bytes = b"") -> Iterator[bytes]:
     """Yield the relative path of every non-directory entry, without following symlinks."""
     pending = [b""]
     entry_count = 0
@@ -96,12 +100,12 @@ def _file_names(root: bytes, bounds: FolderLimits, *, without: bytes = b"") -> I
         try:
             with os.scandir(os.path.join(root, directory)) as entries:  # noqa: PTH118 - names are bytes
                 for entry in entries:
-                    if entry.name == without:
+                    if entry.name == exclude:
                         continue
                     entry_count += 1
-                    if entry_count > bounds.entries:
+                    if entry_count > limits.entries:
                         raise ArchiveError(
-                            f"the directory has more than {bounds.entries} entries", code=ArchiveFault.TOO_MANY_FILES
+                            f"the directory has more than {limits.entries} entries", code=ArchiveFault.TOO_MANY_FILES
                         )
                     name = directory + entry.name
                     if entry.is_dir(follow_symlinks=False):
@@ -109,72 +113,78 @@ def _file_names(root: bytes, bounds: FolderLimits, *, without: bytes = b"") -> I
                         continue
                     if b"\n" in name:
                         raise ArchiveError(
-                            f"cannot compute an h1 hash: the file name “{shown(name)}” contains a newline",
+                            f"cannot compute an h1 hash: the file name “{format_member_name(name)}” contains a newline",
                             code=ArchiveFault.LINE_FEED_IN_NAME,
                         )
                     yield name
         except NotADirectoryError as error:
             raise ArchiveError(f"“{os.fsdecode(root)}” is not a directory", code=ArchiveFault.NOT_A_FOLDER) from error
         except OSError as error:
-            location = shown(directory) or "."
+            location = format_member_name(directory) or "."
             raise ArchiveError(
-                f"cannot read directory “{location}”: {_reason(error)}", code=ArchiveFault.UNREADABLE
+                f"cannot read directory “{location}”: {_describe_error(error)}", code=ArchiveFault.UNREADABLE
             ) from error
 
 
-def _digest(root: bytes, name: bytes, allowance: int, stop: Callable[[], bool]) -> tuple[bytes, int]:
+def _hash_file(root: bytes, name: bytes, max_size: int, stop: Callable[[], bool]) -> tuple[bytes, int]:
     """Return a file's digest and size, following symlinks. Raises ArchiveError beyond `max_size` bytes."""
     path = root + b"/" + name
     try:
         file = open_to_read(path, follow=True)
     except OSError as error:
-        raise _unreadable(path, name, error) from error
+        raise _make_read_error(path, name, error) from error
     try:
         before = os.fstat(file)
-        _check_kind(before.st_mode, path, name)
+        _require_regular_file(before.st_mode, path, name)
         digest = hashlib.sha256()
         length = 0
-        while chunk := os.read(file, _READ):
+        while chunk := os.read(file, _READ_SIZE):
             length += len(chunk)
-            if length > allowance:
+            if length > max_size:
                 raise ArchiveError("the total size of the files exceeds the limit", code=ArchiveFault.TOO_LARGE)
             digest.update(chunk)
             if stop():
                 raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED)
-        if unchanged(before) != unchanged(os.fstat(file)):
+        if get_stat_signature(before) != get_stat_signature(os.fstat(file)):
             raise ArchiveError(
-                f"“{shown(name)}” changed while it was being read", code=ArchiveFault.CHANGED, hint="try again"
+                f"“{format_member_name(name)}” changed while it was being read",
+                code=ArchiveFault.CHANGED,
+                hint="try again",
             )
     except OSError as error:
-        raise _unreadable(path, name, error) from error
+        raise _make_read_error(path, name, error) from error
     finally:
         os.close(file)
     return digest.digest(), length
 
 
-def _check_kind(mode: int, path: bytes, name: bytes) -> None:
+def _require_regular_file(mode: int, path: bytes, name: bytes) -> None:
     if stat.S_ISREG(mode):
         return
     if stat.S_ISDIR(mode) and os.path.islink(path):  # noqa: PTH114 - the path is bytes
         raise ArchiveError(
-            f"“{shown(name)}” is a symlink to a directory, which Terraform and OpenTofu cannot hash",
+            f"“{format_member_name(name)}” is a symlink to a directory, which Terraform and OpenTofu cannot hash",
             code=ArchiveFault.LINK_TO_FOLDER,
             hint="replace the symlink with a copy of the directory",
         )
-    raise ArchiveError(f"“{shown(name)}” is not a regular file or directory", code=ArchiveFault.SPECIAL_FILE)
+    raise ArchiveError(
+        f"“{format_member_name(name)}” is not a regular file or directory", code=ArchiveFault.SPECIAL_FILE
+    )
 
 
-def _unreadable(path: bytes, name: bytes, error: OSError) -> ArchiveError:
+def _make_read_error(path: bytes, name: bytes, error: OSError) -> ArchiveError:
     if os.path.islink(path) and not os.path.exists(path):  # noqa: PTH110, PTH114 - the path is bytes
-        return ArchiveError(f"“{shown(name)}” is a broken symlink", code=ArchiveFault.BROKEN_LINK)
-    return ArchiveError(f"cannot read “{shown(name)}”: {_reason(error)}", code=ArchiveFault.UNREADABLE)
+        return ArchiveError(f"“{format_member_name(name)}” is a broken symlink", code=ArchiveFault.BROKEN_LINK)
+    return ArchiveError(
+        f"cannot read “{format_member_name(name)}”: {_describe_error(error)}", code=ArchiveFault.UNREADABLE
+    )
 
 
-def _reason(error: Exception) -> str:
+def _describe_error(error: Exception) -> str:
     return (error.strerror if isinstance(error, OSError) else None) or "symlink loop"
 
 
-def _executables(digests: list[tuple[bytes, bytes]]) -> tuple[str, ...]:
+def _find_executables(digests: list[tuple[bytes, bytes]]) -> tuple[str, ...]:
     prefix = PROVIDER_PREFIX.encode()
     names = sorted(name for name, _ in digests if name.startswith(prefix) and b"/" not in name)
     return tuple(name.decode("utf-8", "backslashreplace") for name in names)

@@ -19,7 +19,7 @@ from typing import Final, Self
 from msgspec import Struct
 
 from lockwarden.core.system.safe_open import open_to_read
-from lockwarden.core.system.symlinks import link_on_the_way
+from lockwarden.core.system.symlinks import find_symlinked_parent
 
 KEY_FILE: Final = "cache.key"
 """File name in the user's state directory."""
@@ -37,18 +37,18 @@ class UserKey(Struct, frozen=True):
         return "UserKey(…)"
 
     @classmethod
-    def at(cls, path: Path) -> Self | None:
+    def load_or_create(cls, path: Path) -> Self | None:
         """Load the key at `path`, creating it if needed.
 
         Return None if it cannot be stored, belongs to another user, is accessible to others, or is reached through a
         symlink in a working tree. Cached metadata must then be ignored.
         """
-        if link_on_the_way(path) is not None:
+        if find_symlinked_parent(path) is not None:
             return None
         try:
             secret = _read(path)
             if secret is None:
-                _make(path)
+                _create(path)
                 secret = _read(path)
         except OSError:
             return None
@@ -56,14 +56,14 @@ class UserKey(Struct, frozen=True):
 
     def seal(self, purpose: str, content: bytes) -> bytes:
         """Prefix `content` with an HMAC tag bound to `purpose`."""
-        return self._tag(purpose, content) + content
+        return self._compute_tag(purpose, content) + content
 
-    def opened(self, purpose: str, sealed: bytes) -> bytes | None:
+    def unseal(self, purpose: str, sealed: bytes) -> bytes | None:
         """Verify the tag and return the content, or None if the tag is invalid."""
         tag, content = sealed[:_TAG_SIZE], sealed[_TAG_SIZE:]
-        return content if hmac.compare_digest(tag, self._tag(purpose, content)) else None
+        return content if hmac.compare_digest(tag, self._compute_tag(purpose, content)) else None
 
-    def _tag(self, purpose: str, content: bytes) -> bytes:
+    def _compute_tag(self, purpose: str, content: bytes) -> bytes:
         return hmac.digest(self._secret, purpose.encode("utf-8") + b"\0" + content, "sha256")
 
 
@@ -79,7 +79,7 @@ def _read(path: Path) -> bytes | None:
         return stream.read(_SIZE + 1) if is_owned and not status.st_mode & _GROUP_AND_OTHERS else b""
 
 
-def _make(path: Path) -> None:
+def _create(path: Path) -> None:
     """Create a key atomically, unless another process creates one first."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     file, name = tempfile.mkstemp(dir=path.parent)

@@ -13,63 +13,72 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, ProviderInstallation
-from lockwarden.core.git.untrusted_paths import Reach
-from lockwarden.core.http.transport.client_certificates import CERTIFICATE, KEY
+from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.http.transport.client_certificates import CLIENT_CERT_VARIABLE, CLIENT_KEY_VARIABLE
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hints import Action, Hint
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
 
-_OUTSIDE: Final = Hint("move it outside the working tree to use it with `--base`", Action.MOVE_FILE_OUTSIDE)
-_CODE: Final = ("PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE", "DASK_CONFIG", "DASK_ROOT_CONFIG")
+_MOVE_OUTSIDE_HINT: Final = Hint("move it outside the working tree to use it with `--base`", Action.MOVE_FILE_OUTSIDE)
+_CODE_VARIABLES: Final = ("PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE", "DASK_CONFIG", "DASK_ROOT_CONFIG")
 """Search paths that control which code Python or Dask runs. An empty entry means the current directory."""
-_TRUST: Final = ("SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO", "GIT_SSL_CAPATH", CERTIFICATE, KEY)
+_TLS_VARIABLES: Final = (
+    "SSL_CERT_FILE",
+    "SSL_CERT_DIR",
+    "GIT_SSL_CAINFO",
+    "GIT_SSL_CAPATH",
+    CLIENT_CERT_VARIABLE,
+    CLIENT_KEY_VARIABLE,
+)
 """Variables that select trusted CAs and the client certificate."""
 _GIT_HOMES: Final = ("HOME", "XDG_CONFIG_HOME")
 
 
-def guarded(environ: Mapping[str, str], directory: str, reach: Reach) -> dict[str, str]:
+def sanitize_environment(environ: Mapping[str, str], directory: str, untrusted: UntrustedPaths) -> dict[str, str]:
     """Return the environment without untrusted PATH entries and Git configuration.
 
     Raises InputError if a variable that loads code or configures TLS points to an untrusted path.
     """
-    for name in (*_CODE, *_TRUST):
-        for text in _folders(environ.get(name, ""), name):
-            if reach.entered(text or ".", directory) is not None:
-                raise _refusal(name, text)
+    for name in (*_CODE_VARIABLES, *_TLS_VARIABLES):
+        for text in _split_paths(environ.get(name, ""), name):
+            if untrusted.locate(text or ".", directory) is not None:
+                raise _build_variable_error(name, text)
     sanitized = dict(environ)
     if "PATH" in sanitized:
         sanitized["PATH"] = os.pathsep.join(
-            entry for entry in sanitized["PATH"].split(os.pathsep) if reach.entered(entry or ".", directory) is None
+            entry for entry in sanitized["PATH"].split(os.pathsep) if untrusted.locate(entry or ".", directory) is None
         )
     global_config = sanitized.get("GIT_CONFIG_GLOBAL")
     config_variables = _GIT_HOMES if global_config is None else ("GIT_CONFIG_GLOBAL",)
-    if any(sanitized.get(name) and reach.entered(sanitized[name], directory) is not None for name in config_variables):
+    if any(
+        sanitized.get(name) and untrusted.locate(sanitized[name], directory) is not None for name in config_variables
+    ):
         sanitized["GIT_CONFIG_GLOBAL"] = os.devnull
-    if (system := sanitized.get("GIT_CONFIG_SYSTEM")) and reach.entered(system, directory) is not None:
+    if (system := sanitized.get("GIT_CONFIG_SYSTEM")) and untrusted.locate(system, directory) is not None:
         sanitized["GIT_CONFIG_NOSYSTEM"] = "1"
     return sanitized
 
 
-def refuse_user_site(folder: str, directory: str, reach: Reach) -> None:
+def check_user_site(site_dir: str, directory: str, untrusted: UntrustedPaths) -> None:
     """Raise InputError if the user site-packages directory exists and is untrusted."""
-    if Path(folder).is_dir() and reach.entered(folder, directory) is not None:
+    if Path(site_dir).is_dir() and untrusted.locate(site_dir, directory) is not None:
         raise InputError(
-            f"{folder} is inside the working tree, so Python may have run code from the change under review",
+            f"{site_dir} is inside the working tree, so Python may have run code from the change under review",
             hint="run `python -I -m lockwarden.cli`, or set HOME to a directory outside the working tree",
         )
 
 
-def _folders(value: str, name: str) -> Iterator[str]:
+def _split_paths(value: str, name: str) -> Iterator[str]:
     if value:
-        yield from value.split(os.pathsep) if name in {*_CODE, "SSL_CERT_DIR"} else (value,)
+        yield from value.split(os.pathsep) if name in {*_CODE_VARIABLES, "SSL_CERT_DIR"} else (value,)
 
 
-def _refusal(name: str, text: str) -> InputError:
-    if name in _CODE:
+def _build_variable_error(name: str, text: str) -> InputError:
+    if name in _CODE_VARIABLES:
         return InputError(
             f"{name} points into the working tree ({f'“{text}”' if text else 'through an empty entry'}), so Python may"
             " have run code from the change under review",
@@ -77,12 +86,12 @@ def _refusal(name: str, text: str) -> InputError:
         )
     return InputError(
         f"{name} points to {text} inside the working tree, where the change under review can replace it",
-        hint=_OUTSIDE,
+        hint=_MOVE_OUTSIDE_HINT,
     )
 
 
-def out_of_reach(
-    installation: ProviderInstallation, surroundings: Surroundings, reach: Reach
+def remove_untrusted_mirrors(
+    installation: ProviderInstallation, client_env: ClientEnvironment, untrusted: UntrustedPaths
 ) -> tuple[ProviderInstallation, tuple[str, ...]]:
     """Return the installation without untrusted mirrors, and the paths of the removed mirrors.
 
@@ -93,27 +102,30 @@ def out_of_reach(
     skipped: list[str] = []
     for method in installation.methods:
         match method:
-            case FilesystemMirror(path=path) if _is_in(path, surroundings, reach):
+            case FilesystemMirror(path=path) if _is_untrusted(path, client_env, untrusted):
                 skipped.append(path)
             case Direct(unless_in=directories):
-                outside = tuple(directory for directory in directories if not _is_in(directory, surroundings, reach))
+                outside = tuple(
+                    directory for directory in directories if not _is_untrusted(directory, client_env, untrusted)
+                )
                 methods.append(replace(method, unless_in=outside))
             case _:
                 methods.append(method)
     return replace(installation, methods=tuple(methods)), tuple(skipped)
 
 
-def refuse_helper(helper: HelperProgram | None, surroundings: Surroundings, reach: Reach) -> None:
+def check_helper_path(helper: HelperProgram | None, client_env: ClientEnvironment, untrusted: UntrustedPaths) -> None:
     """Raise InputError if the change under review can modify the credentials helper."""
-    if helper is not None and _is_in(str(helper.path), surroundings, reach):
+    if helper is not None and _is_untrusted(str(helper.path), client_env, untrusted):
         raise InputError(
-            f"refusing to run the credentials helper {helper.path}: it is inside the working tree", hint=_OUTSIDE
+            f"refusing to run the credentials helper {helper.path}: it is inside the working tree",
+            hint=_MOVE_OUTSIDE_HINT,
         )
 
 
-def refuse_source(location: str, directory: str | Path, reach: Reach) -> None:
+def check_source_path(location: str, directory: str | Path, untrusted: UntrustedPaths) -> None:
     """Raise InputError if the change under review can modify a source directory."""
-    if reach.entered(location, directory) is not None:
+    if untrusted.locate(location, directory) is not None:
         raise InputError(
             f"cannot trust the source {location}: it is inside the working tree, so the change under review "
             "could supply packages that match its own lock file",
@@ -121,5 +133,5 @@ def refuse_source(location: str, directory: str | Path, reach: Reach) -> None:
         )
 
 
-def _is_in(path: str, surroundings: Surroundings, reach: Reach) -> bool:
-    return reach.entered(str(surroundings.absolute(path)), surroundings.directory) is not None
+def _is_untrusted(path: str, client_env: ClientEnvironment, untrusted: UntrustedPaths) -> bool:
+    return untrusted.locate(str(client_env.make_absolute(path)), client_env.directory) is not None

@@ -11,29 +11,29 @@ from msgspec import Struct
 from lockwarden.core.cli_config.credentials.oci_credentials import ContainerFiles
 from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
 from lockwarden.core.cli_config.credentials.tokens import HostToken
-from lockwarden.core.cli_config.describe_methods import method_words, selection_words
-from lockwarden.core.cli_config.method_selection import Holds, folder_holds, serves
+from lockwarden.core.cli_config.describe_methods import describe_method, describe_selection
+from lockwarden.core.cli_config.method_selection import ContainsProvider, contains_provider, serves_provider
 from lockwarden.core.cli_config.parser.settings import (
     BasicCredential,
     CliConfig,
     ConfiguredCredential,
     HelperCredential,
+    InvalidCredential,
     Method,
     ProviderInstallation,
     Setting,
     TokenCredential,
-    UselessCredential,
 )
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import CLIENT_NAMES, Client
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.origins import BY_DEFAULT, Origin
-from lockwarden.core.values.secret import SHOWN, Secret
+from lockwarden.core.values.secret import SECRET_PLACEHOLDER, Secret
 
 _RETRIES: Setting[int] = Setting(1, BY_DEFAULT)
 _SECONDS: Setting[int] = Setting(10, BY_DEFAULT)
-_SENT = ", sent to the host and to its service discovery redirects and service URLs"
-_EMPTY = "empty token"
+_DEFAULT_RECIPIENTS = ", sent to the host and to its service discovery redirects and service URLs"
+_EMPTY_TOKEN = "empty token"
 
 
 class Section(LabelledEnum):
@@ -61,15 +61,15 @@ class DescribedLine(Struct, frozen=True, kw_only=True):
     hint: str = ""
 
 
-class ServedBy(Struct, frozen=True, kw_only=True):
+class MethodMatch(Struct, frozen=True, kw_only=True):
     """Whether an installation method applies to a provider."""
 
     method: Method
     serves: bool
-    words: str
+    description: str
 
 
-class ConfigFacts(Struct, frozen=True, kw_only=True):
+class ResolvedConfig(Struct, frozen=True, kw_only=True):
     """A CLI configuration with the methods and credentials discovered on this machine."""
 
     config: CliConfig
@@ -81,55 +81,55 @@ class ConfigFacts(Struct, frozen=True, kw_only=True):
     containers: ContainerFiles
 
 
-def describe(facts: ConfigFacts) -> tuple[DescribedLine, ...]:
-    config = facts.config
+def describe_config(resolved: ResolvedConfig) -> tuple[DescribedLine, ...]:
+    config = resolved.config
     return (
-        *_files(config),
-        *_installation(facts.installation),
-        *_cache(config),
-        *_registries(config),
-        *_hosts(config),
-        *_tokens(facts),
-        *_oci(facts),
-        *_ignored(config),
-        *_problems(config),
+        *_describe_files(config),
+        *_describe_installation(resolved.installation),
+        *_describe_cache(config),
+        *_describe_registries(config),
+        *_describe_hosts(config),
+        *_describe_tokens(resolved),
+        *_describe_oci(resolved),
+        *_describe_ignored(config),
+        *_describe_problems(config),
     )
 
 
-def who_serves(
-    installation: ProviderInstallation, address: ProviderAddress, *, holds: Holds = folder_holds
-) -> tuple[ServedBy, ...]:
+def match_methods(
+    installation: ProviderInstallation, address: ProviderAddress, *, contains: ContainsProvider = contains_provider
+) -> tuple[MethodMatch, ...]:
     """Return each installation method, in order, with whether it applies to the provider. May block."""
     return tuple(
-        ServedBy(
+        MethodMatch(
             method=method,
-            serves=serves(method, address, holds=holds),
-            words=f"{method_words(method)} ({method.origin})",
+            serves=serves_provider(method, address, contains=contains),
+            description=f"{describe_method(method)} ({method.origin})",
         )
         for method in installation.methods
     )
 
 
-def _files(config: CliConfig) -> Iterator[DescribedLine]:
+def _describe_files(config: CliConfig) -> Iterator[DescribedLine]:
     for path in config.files:
         yield DescribedLine(section=Section.FILES, name="read", value=path)
     if not config.files:
         yield DescribedLine(section=Section.FILES, name="read", value="no configuration file")
 
 
-def _installation(installation: ProviderInstallation) -> Iterator[DescribedLine]:
+def _describe_installation(installation: ProviderInstallation) -> Iterator[DescribedLine]:
     for address, override in installation.dev_overrides.items():
         name, value = "dev_overrides", f"{address} from {override.value}, ignoring the lock file"
         yield DescribedLine(section=Section.INSTALLATION, name=name, value=value, origin=override.origin)
     for number, method in enumerate(installation.methods, start=1):
-        value = f"{method_words(method)}, {selection_words(method)}"
+        value = f"{describe_method(method)}, {describe_selection(method)}"
         yield DescribedLine(section=Section.INSTALLATION, name=str(number), value=value, origin=method.origin)
     if not installation.methods:
         value = "no installation methods, so providers cannot be installed"
         yield DescribedLine(section=Section.INSTALLATION, name="none", value=value, origin=installation.origin)
 
 
-def _cache(config: CliConfig) -> Iterator[DescribedLine]:
+def _describe_cache(config: CliConfig) -> Iterator[DescribedLine]:
     cache, may_break = config.plugin_cache_dir, config.plugin_cache_may_break_dependency_lock_file
     if cache is not None:
         yield DescribedLine(section=Section.CACHE, name="plugin_cache_dir", value=cache.value, origin=cache.origin)
@@ -139,7 +139,7 @@ def _cache(config: CliConfig) -> Iterator[DescribedLine]:
         yield DescribedLine(section=Section.CACHE, name=name, value=value, origin=may_break.origin)
 
 
-def _registries(config: CliConfig) -> Iterator[DescribedLine]:
+def _describe_registries(config: CliConfig) -> Iterator[DescribedLine]:
     protocols = config.registry_protocols
     settings = {
         "retry_count": protocols.retry_count or _RETRIES,
@@ -149,64 +149,68 @@ def _registries(config: CliConfig) -> Iterator[DescribedLine]:
         yield DescribedLine(section=Section.REGISTRIES, name=name, value=str(setting.value), origin=setting.origin)
 
 
-def _hosts(config: CliConfig) -> Iterator[DescribedLine]:
+def _describe_hosts(config: CliConfig) -> Iterator[DescribedLine]:
     for block in config.hosts:
-        clients_agree = block.services == block.to_terraform
+        clients_agree = block.services == block.terraform_services
         for client in Client:
             if clients_agree and client is not Client.OPENTOFU:
                 continue
             suffix = "" if clients_agree else f" (for {CLIENT_NAMES[client]})"
-            for value in _services_words(block.services_to(client)):
+            for value in _describe_services(block.get_services(client)):
                 yield DescribedLine(
-                    section=Section.HOSTS, name=_without_user(block.label), value=value + suffix, origin=block.origin
+                    section=Section.HOSTS, name=_redact_location(block.label), value=value + suffix, origin=block.origin
                 )
 
 
-def _services_words(services: Mapping[str, str | None]) -> Iterator[str]:
+def _describe_services(services: Mapping[str, str | None]) -> Iterator[str]:
     for service, url in services.items():
-        yield f"{service} at {_without_user(url)}" if url else f"no {service}"
+        yield f"{service} at {_redact_location(url)}" if url else f"no {service}"
     if not services:
         yield "no services"
 
 
-def _tokens(facts: ConfigFacts) -> Iterator[DescribedLine]:
-    for host, entry in facts.variables.items():
-        value = _token_words(entry.token, host, facts.config)
+def _describe_tokens(resolved: ResolvedConfig) -> Iterator[DescribedLine]:
+    for host, entry in resolved.variables.items():
+        value = _describe_token(entry.token, host, resolved.config)
         yield DescribedLine(section=Section.TOKENS, name=host, value=value, origin=entry.origin)
-    for block in facts.config.credentials:
-        unused = block.hostname is not None and block.hostname.ascii in facts.variables
+    for block in resolved.config.credentials:
+        unused = block.hostname is not None and block.hostname.ascii in resolved.variables
         host = "" if block.hostname is None else block.hostname.ascii
-        description = _token_words(block.token, host, facts.config)
+        description = _describe_token(block.token, host, resolved.config)
         value = "overridden by a TF_TOKEN_* environment variable" if unused else description
-        yield DescribedLine(section=Section.TOKENS, name=_without_user(block.label), value=value, origin=block.origin)
-    helper = facts.config.credentials_helper
+        yield DescribedLine(
+            section=Section.TOKENS, name=_redact_location(block.label), value=value, origin=block.origin
+        )
+    helper = resolved.config.credentials_helper
     if helper is not None:
         count = len(helper.arguments)
         arguments = f" with {count} argument{'s'[: count != 1]} (not shown)" if count else ""
-        program = f"{facts.helper.path}{arguments}" if facts.helper else "skipped because it is not installed"
-        value = f"credentials helper “{helper.name}”: {program}{_SENT if facts.helper else ''}"
+        program = f"{resolved.helper.path}{arguments}" if resolved.helper else "skipped because it is not installed"
+        value = f"credentials helper “{helper.name}”: {program}{_DEFAULT_RECIPIENTS if resolved.helper else ''}"
         yield DescribedLine(section=Section.TOKENS, name="any other host", value=value, origin=helper.origin)
 
 
-def _token_words(token: Secret | None, host: str, config: CliConfig) -> str:
+def _describe_token(token: Secret | None, host: str, config: CliConfig) -> str:
     if token is None:
         return "no usable token, so requests to this host are anonymous"
-    return f"{_EMPTY if token.empty else f'token {SHOWN}'}{_sent(host, config)}"
+    return f"{_EMPTY_TOKEN if token.empty else f'token {SECRET_PLACEHOLDER}'}{_describe_recipients(host, config)}"
 
 
-def _sent(host: str, config: CliConfig) -> str:
+def _describe_recipients(host: str, config: CliConfig) -> str:
     """Describe the hosts that receive a token, according to service discovery or a `host` block."""
     block = next(
         (override for override in reversed(config.hosts) if override.hostname and override.hostname.ascii == host), None
     )
     if block is None:
-        return _SENT
-    service_hosts = {_authority(url) for url in (*block.services.values(), *block.to_terraform.values()) if url}
+        return _DEFAULT_RECIPIENTS
+    service_hosts = {
+        _parse_authority(url) for url in (*block.services.values(), *block.terraform_services.values()) if url
+    }
     others = sorted(service_hosts - {"", host})
     return f", sent to the host{''.join(f' and to {other}' for other in others)}, according to its `host` block"
 
 
-def _authority(url: str) -> str:
+def _parse_authority(url: str) -> str:
     """Return a URL's host and port, or an empty string if it has none."""
     try:
         return urlsplit(url).netloc.rpartition("@")[2].lower()
@@ -214,10 +218,10 @@ def _authority(url: str) -> str:
         return ""
 
 
-def _oci(facts: ConfigFacts) -> Iterator[DescribedLine]:
-    defaults = facts.config.oci_defaults
-    for block in facts.config.oci_credentials:
-        value = _credential_words(block.credential)
+def _describe_oci(resolved: ResolvedConfig) -> Iterator[DescribedLine]:
+    defaults = resolved.config.oci_defaults
+    for block in resolved.config.oci_credentials:
+        value = _describe_credential(block.credential)
         yield DescribedLine(section=Section.OCI, name=block.label, value=value, origin=block.origin)
     if defaults is not None and defaults.docker_credentials_helper:
         value = f"Docker credential helper “{defaults.docker_credentials_helper}”"
@@ -225,10 +229,10 @@ def _oci(facts: ConfigFacts) -> Iterator[DescribedLine]:
     if defaults is not None and not defaults.discover_ambient_credentials:
         value = "credential discovery is disabled"
         yield DescribedLine(section=Section.OCI, name="container tools", value=value, origin=defaults.origin)
-    for file in facts.containers.files:
+    for file in resolved.containers.files:
         origin = Origin.of_file(file.path)
         for entry in file.auths:
-            value = _credential_words(entry.credential)
+            value = _describe_credential(entry.credential)
             yield DescribedLine(section=Section.OCI, name=entry.key, value=value, origin=origin)
         for domain, helper in file.helpers:
             value = f"Docker credential helper “{helper}”"
@@ -236,35 +240,35 @@ def _oci(facts: ConfigFacts) -> Iterator[DescribedLine]:
         if file.store:
             value = f"Docker credential helper “{file.store}”"
             yield DescribedLine(section=Section.OCI, name="any registry", value=value, origin=origin)
-    if failure := facts.containers.warning or facts.containers.error:
+    if failure := resolved.containers.warning or resolved.containers.error:
         consequence = (
             "so all discovered credential files are ignored"
-            if facts.containers.warning
+            if resolved.containers.warning
             else "so OCI registries cannot be queried"
         )
         yield DescribedLine(section=Section.OCI, name="container tools", value=f"{failure}, {consequence}")
 
 
-def _credential_words(credential: ConfiguredCredential) -> str:
+def _describe_credential(credential: ConfiguredCredential) -> str:
     match credential:
         case BasicCredential():
-            return f"user “{credential.username}” with password {SHOWN}"
+            return f"user “{credential.username}” with password {SECRET_PLACEHOLDER}"
         case TokenCredential():
-            return f"access token {SHOWN}"
+            return f"access token {SECRET_PLACEHOLDER}"
         case HelperCredential():
             return f"Docker credential helper “{credential.name}”"
-        case UselessCredential():
+        case InvalidCredential():
             return credential.message
         case _:
             assert_never(credential)
 
 
-def _ignored(config: CliConfig) -> Iterator[DescribedLine]:
+def _describe_ignored(config: CliConfig) -> Iterator[DescribedLine]:
     for setting in config.ignored:
         yield DescribedLine(section=Section.IGNORED, name=setting.name, value=setting.reason, origin=setting.origin)
 
 
-def _problems(config: CliConfig) -> Iterator[DescribedLine]:
+def _describe_problems(config: CliConfig) -> Iterator[DescribedLine]:
     for diagnostic in config.diagnostics:
         yield DescribedLine(
             section=Section.PROBLEMS,
@@ -275,8 +279,8 @@ def _problems(config: CliConfig) -> Iterator[DescribedLine]:
         )
 
 
-def _without_user(place: str) -> str:
+def _redact_location(location: str) -> str:
     """Remove the userinfo and query, which may contain secrets, from a URL or host."""
-    scheme, separator, rest = place.partition("//") if "//" in place else ("", "", place)
+    scheme, separator, rest = location.partition("//") if "//" in location else ("", "", location)
     authority, slash, path = rest.partition("/")
     return scheme + separator + authority.rpartition("@")[2] + slash + path.partition("?")[0]

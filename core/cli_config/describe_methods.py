@@ -13,7 +13,7 @@ from lockwarden.core.values.provider_patterns import ProviderPattern
 _CLIENTS: Final = {Client.OPENTOFU.default_registry: "OpenTofu", Client.TERRAFORM.default_registry: "Terraform"}
 
 
-def method_words(method: Method) -> str:
+def describe_method(method: Method) -> str:
     """Describe a method's kind and location."""
     match method:
         case Direct():
@@ -22,24 +22,24 @@ def method_words(method: Method) -> str:
             return f"filesystem mirror {method.path}"
         case NetworkMirror():
             trusted = " (all hashes trusted)" if method.trust_all_hashes else ""
-            return f"network mirror {method.shown}{trusted}"
+            return f"network mirror {method.redacted_url}{trusted}"
         case OciMirror():
             return f"OCI mirror {method.template.text.removesuffix(':')}"
         case _:
             assert_never(method)
 
 
-def selection_words(method: Method) -> str:
+def describe_selection(method: Method) -> str:
     """Describe which providers a method applies to."""
-    included = _listed(method.include) or "all providers"
-    excluded = f" except {_listed(method.exclude)}" if method.exclude else ""
+    included = _format_patterns(method.include) or "all providers"
+    excluded = f" except {_format_patterns(method.exclude)}" if method.exclude else ""
     fallback = ""
     if isinstance(method, Direct) and method.unless_in:
         fallback = " not found in the directories above"
     return f"for {included}{excluded}{fallback}"
 
 
-def _listed(patterns: Iterable[ProviderPattern]) -> str:
+def _format_patterns(patterns: Iterable[ProviderPattern]) -> str:
     """Join the patterns, listing both registries if Terraform and OpenTofu resolve one differently."""
     hosts: defaultdict[str, dict[str, None]] = defaultdict(dict)
     for pattern in patterns:

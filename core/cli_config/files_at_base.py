@@ -11,101 +11,105 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.cli_config.parser.files import ON_DISK
-from lockwarden.core.cli_config.parser.locations import ENDINGS
+from lockwarden.core.cli_config.parser.locations import CONFIG_SUFFIXES
 from lockwarden.core.cli_config.parser.reading import MAX_BYTES
 from lockwarden.core.git.model import Commit
 from lockwarden.core.git.repository import Repository, open_repository
-from lockwarden.core.git.trees import names_in, read_file
-from lockwarden.core.git.untrusted_paths import Entered, Reach
+from lockwarden.core.git.trees import list_linked_directory, read_tree_file
+from lockwarden.core.git.untrusted_paths import TreeLocation, UntrustedPaths
 from lockwarden.core.hcl.syntax import SyntaxProblem
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.line_ends import with_line_feeds
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.line_ends import convert_crlf_to_lf
+from lockwarden.core.values.printable import escape_controls
 
 
-class AtBase(Struct, frozen=True, kw_only=True):
+class BaseRevisionFiles(Struct, frozen=True, kw_only=True):
     """Reads untrusted paths from the tip of the base revision, and all other paths from disk.
 
     Methods raise GitError if Git fails, or for an uncommitted file in the working tree, which either the user or the
     change could have created.
     """
 
-    reach: Reach
+    untrusted: UntrustedPaths
     base: str
     environ: Mapping[str, str]
     directory: str
-    changed: list[str] = msgspec.field(default_factory=list)
+    notes: list[str] = msgspec.field(default_factory=list)
     """Notices about working tree files whose contents were ignored."""
-    _opened: dict[Path, tuple[Repository, Commit]] = msgspec.field(default_factory=dict)
+    _repositories: dict[Path, tuple[Repository, Commit]] = msgspec.field(default_factory=dict)
 
     def exists(self, path: PurePath) -> bool:
         """Return whether the path exists."""
-        location = self.reach.entered(path, self.directory)
+        location = self.untrusted.locate(path, self.directory)
         if location is None:
             return ON_DISK.exists(path)
-        repository, revision = self._at(location.root)
+        repository, revision = self._open_base(location.root)
         try:
-            exists_at_base = _found(repository, revision, location) is not None
+            exists_at_base = _read_committed(repository, revision, location) is not None
         except GitError as error:
             if error.code != "folder":
                 raise
             return True
         if not exists_at_base and ON_DISK.exists(path):
-            self._not_at_base(Path(path), repository, location)
+            self._report_added_file(Path(path), repository, location)
         return exists_at_base
 
     def read(self, path: Path) -> bytes:
         """Return the file's contents. Raises the same errors as `ConfigFiles.read`."""
-        location = self.reach.entered(path, self.directory)
+        location = self.untrusted.locate(path, self.directory)
         if location is None:
             return ON_DISK.read(path)
-        repository, revision = self._at(location.root)
-        data = _found(repository, revision, location)
-        working_copy = _on_disk(path)
+        repository, revision = self._open_base(location.root)
+        data = _read_committed(repository, revision, location)
+        working_copy = _read_working_copy(path)
         if data is None:
             if working_copy is not None:
-                self._not_at_base(path, repository, location)
+                self._report_added_file(path, repository, location)
             raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), str(path))
-        if working_copy is None or with_line_feeds(working_copy) != with_line_feeds(data[: MAX_BYTES + 1]):
-            self._say(f"using {path} from {self.base}, ignoring changes in the working tree")
+        if working_copy is None or convert_crlf_to_lf(working_copy) != convert_crlf_to_lf(data[: MAX_BYTES + 1]):
+            self._add_note(f"using {path} from {self.base}, ignoring changes in the working tree")
         return data
 
-    def names(self, folder: Path) -> list[str]:
+    def list_names(self, directory: Path) -> list[str]:
         """List a directory, including working tree additions so that they can be reported. Raises OSError."""
-        location = self.reach.entered(folder, self.directory)
+        location = self.untrusted.locate(directory, self.directory)
         if location is None:
-            return ON_DISK.names(folder)
-        repository, revision = self._at(location.root)
-        base_names = names_in(repository.git, revision.id, os.fsencode(location.below))
+            return ON_DISK.list_names(directory)
+        repository, revision = self._open_base(location.root)
+        base_names = list_linked_directory(repository.git, revision.id, os.fsencode(location.relative_path))
         try:
-            disk_names = ON_DISK.names(folder)
+            disk_names = ON_DISK.list_names(directory)
         except OSError:
             disk_names = []
         return sorted({*disk_names, *map(os.fsdecode, base_names or ())})
 
-    def revision(self, path: Path) -> str:
+    def get_revision(self, path: Path) -> str:
         """Return the full ID of the commit that the file is read from, or an empty string if it is read from disk."""
-        location = self.reach.entered(path, self.directory)
-        return "" if location is None else self._at(location.root)[1].id
+        location = self.untrusted.locate(path, self.directory)
+        return "" if location is None else self._open_base(location.root)[1].id
 
-    def _at(self, root: Path) -> tuple[Repository, Commit]:
-        if root not in self._opened:
+    def _open_base(self, root: Path) -> tuple[Repository, Commit]:
+        if root not in self._repositories:
             repository = open_repository(root, self.environ)
-            self._opened[root] = repository, repository.commit_at(self.base)
-        return self._opened[root]
+            self._repositories[root] = repository, repository.resolve_commit(self.base)
+        return self._repositories[root]
 
-    def _not_at_base(self, path: Path, repository: Repository, entered: Entered) -> None:
+    def _report_added_file(self, path: Path, repository: Repository, location: TreeLocation) -> None:
         """Note that a file added by the change is ignored. Raises GitError if it is uncommitted."""
         try:
-            committed = _found(repository, repository.commit_at("HEAD"), entered) is not None
+            committed = _read_committed(repository, repository.resolve_commit("HEAD"), location) is not None
         except GitError:
             committed = True
-        if not committed and path.is_dir() and not any(name.endswith(ENDINGS) for name in ON_DISK.names(path)):
+        if (
+            not committed
+            and path.is_dir()
+            and not any(name.endswith(CONFIG_SUFFIXES) for name in ON_DISK.list_names(path))
+        ):
             return
         if not committed:
             raise GitError(
-                f"cannot trust {reveal(str(path))}: it is an uncommitted file in the working tree, so the "
+                f"cannot trust {escape_controls(str(path))}: it is an uncommitted file in the working tree, so the "
                 "change under review may have created it",
                 code="configuration-in-reach",
                 hint=Hint(
@@ -113,19 +117,19 @@ class AtBase(Struct, frozen=True, kw_only=True):
                     Action.MOVE_CONFIG_OUTSIDE,
                 ),
             )
-        self._say(f"ignoring {path} because it does not exist in the base revision {self.base}")
+        self._add_note(f"ignoring {path} because it does not exist in the base revision {self.base}")
 
-    def _say(self, words: str) -> None:
-        if words not in self.changed:
-            self.changed.append(words)
+    def _add_note(self, note: str) -> None:
+        if note not in self.notes:
+            self.notes.append(note)
 
 
-def _found(repository: Repository, revision: Commit, entered: Entered) -> bytes | None:
-    entry = read_file(repository.git, revision.id, os.fsencode(entered.below))
+def _read_committed(repository: Repository, revision: Commit, location: TreeLocation) -> bytes | None:
+    entry = read_tree_file(repository.git, revision.id, os.fsencode(location.relative_path))
     return None if entry is None else entry[1]
 
 
-def _on_disk(path: Path) -> bytes | None:
+def _read_working_copy(path: Path) -> bytes | None:
     """Return the file's contents, None if it is missing, or empty bytes if it is unreadable."""
     try:
         return ON_DISK.read(path)

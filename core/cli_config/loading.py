@@ -10,20 +10,20 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.cli_config.merging import merge
+from lockwarden.core.cli_config.merging import merge_settings
 from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
 from lockwarden.core.cli_config.parser.file_settings import read_settings
 from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
 from lockwarden.core.cli_config.parser.ignored_settings import IgnoredSetting
 from lockwarden.core.cli_config.parser.locations import (
-    ENDINGS,
+    CONFIG_SUFFIXES,
     OPENTOFU_NAMES,
+    ClientEnvironment,
     MainFile,
-    Surroundings,
-    config_folder,
-    main_file,
+    locate_config_directory,
+    locate_main_file,
 )
-from lockwarden.core.cli_config.parser.reading import parse
+from lockwarden.core.cli_config.parser.reading import parse_config_file
 from lockwarden.core.cli_config.parser.settings import CliConfig, FileSettings, FilesystemMirror, Setting
 from lockwarden.core.hcl.syntax import SyntaxProblem
 from lockwarden.core.values.clients import Client
@@ -34,40 +34,40 @@ from lockwarden.core.values.severity import Severity
 MAX_FILES: Final = 1_000
 """Limit on the number of files in the configuration directory."""
 
-_ACCESS: Final = "check the read permissions"
-_BOTH: Final = (Client.OPENTOFU, Client.TERRAFORM)
+_PERMISSIONS_HINT: Final = "check the read permissions"
+_BOTH_CLIENTS: Final = (Client.OPENTOFU, Client.TERRAFORM)
 
 
-def load_cli_config(surroundings: Surroundings, files: ConfigFiles = ON_DISK) -> CliConfig:
+def load_cli_config(client_env: ClientEnvironment, files: ConfigFiles = ON_DISK) -> CliConfig:
     """Load the configuration from files and variables, without running helpers. Performs blocking I/O.
 
     Invalid contents become diagnostics: call `raise_for_errors` on the result to raise CliConfigError for unusable
     files. Errors from `files` other than OSError propagate.
     """
-    loader = _Loader(surroundings, files)
-    main = main_file(surroundings, files.exists)
-    directory = config_folder(surroundings, files.exists)
+    loader = _Loader(client_env, files)
+    main = locate_main_file(client_env, files.exists)
+    directory = locate_config_directory(client_env, files.exists)
     main_settings = None if main is None else loader.read_main(main)
-    directory_settings = [] if directory is None else loader.read_folder(Path(directory))
-    config = merge(
+    directory_settings = [] if directory is None else loader.read_directory(Path(directory))
+    config = merge_settings(
         main_settings,
         directory_settings,
-        environ=surroundings.environ,
+        environ=client_env.environ,
         diagnostics=loader.diagnostics,
         ignored=loader.ignored,
     )
     config = replace(config, used=tuple(loader.used))
-    return config.with_diagnostics(tuple(_about_folders(config, surroundings)))
+    return config.with_diagnostics(tuple(_check_directories(config, client_env)))
 
 
 class _Loader:
     """Reads configuration files and collects diagnostics."""
 
-    def __init__(self, surroundings: Surroundings, files: ConfigFiles) -> None:
+    def __init__(self, client_env: ClientEnvironment, files: ConfigFiles) -> None:
         self.diagnostics: list[Diagnostic] = []
         self.ignored: list[IgnoredSetting] = []
         self.used: list[UsedFile] = []
-        self._surroundings = surroundings
+        self._client_env = client_env
         self._files = files
 
     def read_main(self, main: MainFile) -> FileSettings | None:
@@ -83,58 +83,70 @@ class _Loader:
             return None
         except (OSError, ValueError) as error:
             self._warn(
-                path, f"cannot open the file{_because(error)}. Terraform and OpenTofu continue without it", hint=_ACCESS
+                path,
+                f"cannot open the file{_format_reason(error)}. Terraform and OpenTofu continue without it",
+                hint=_PERMISSIONS_HINT,
             )
             return None
         except SyntaxProblem as problem:
-            self._refuse(path, problem)
+            self._report_unreadable(path, problem)
             return None
-        return self._settings(path, data, clients=_readers(main))
+        return self._parse_settings(path, data, clients=_get_readers(main))
 
-    def read_folder(self, folder: Path) -> list[FileSettings]:
+    def read_directory(self, directory: Path) -> list[FileSettings]:
         """Return the settings of each configuration file in the directory, in filename order."""
         try:
-            names = sorted((name for name in self._files.names(folder) if name.endswith(ENDINGS)), key=os.fsencode)
+            names = sorted(
+                (name for name in self._files.list_names(directory) if name.endswith(CONFIG_SUFFIXES)), key=os.fsencode
+            )
         except (FileNotFoundError, NotADirectoryError):
             return []
         except OSError as error:
-            self._refuse(folder, SyntaxProblem(0, f"cannot read the directory{_because(error)}", hint=_ACCESS))
+            self._report_unreadable(
+                directory, SyntaxProblem(0, f"cannot read the directory{_format_reason(error)}", hint=_PERMISSIONS_HINT)
+            )
             return []
         if len(names) > MAX_FILES:
-            self._refuse(folder, SyntaxProblem(0, f"the directory contains more than {MAX_FILES} configuration files"))
+            self._report_unreadable(
+                directory, SyntaxProblem(0, f"the directory contains more than {MAX_FILES} configuration files")
+            )
             return []
-        results = (self._read(folder / name) for name in names)
+        results = (self._read(directory / name) for name in names)
         return [settings for settings in results if settings is not None]
 
     def _read(self, path: Path) -> FileSettings | None:
         try:
             data = self._files.read(path)
         except OSError as error:
-            if isinstance(error, FileNotFoundError) and self._files.revision(path):
+            if isinstance(error, FileNotFoundError) and self._files.get_revision(path):
                 return None  # The file exists only in the working tree, not in the base revision.
-            self._refuse(path, SyntaxProblem(0, f"cannot read the file{_because(error)}", hint=_ACCESS))
+            self._report_unreadable(
+                path, SyntaxProblem(0, f"cannot read the file{_format_reason(error)}", hint=_PERMISSIONS_HINT)
+            )
         except SyntaxProblem as problem:
-            self._refuse(path, problem)
+            self._report_unreadable(path, problem)
         else:
-            return self._settings(path, data)
+            return self._parse_settings(path, data)
         return None
 
-    def _settings(self, path: Path, data: bytes, *, clients: tuple[Client, ...] = _BOTH) -> FileSettings | None:
+    def _parse_settings(
+        self, path: Path, data: bytes, *, clients: tuple[Client, ...] = _BOTH_CLIENTS
+    ) -> FileSettings | None:
         diagnostics = ConfigurationDiagnostics(str(path), clients)
         try:
-            document = parse(data, path=str(path))
+            document = parse_config_file(data, path=str(path))
         except SyntaxProblem as problem:
-            self._refuse(path, problem)
+            self._report_unreadable(path, problem)
             return None
-        client_env = self._surroundings
+        client_env = self._client_env
         digest = f"sha256:{hashlib.sha256(data).hexdigest()}"
-        self.used.append(UsedFile(path=str(path), digest=digest, revision=self._files.revision(path)))
-        settings = read_settings(document, diagnostics, environ=client_env.environ, windows=client_env.windows)
+        self.used.append(UsedFile(path=str(path), digest=digest, revision=self._files.get_revision(path)))
+        settings = read_settings(document, diagnostics, environ=client_env.environ, windows=client_env.is_windows)
         self.diagnostics += diagnostics.diagnostics
         self.ignored += diagnostics.ignored
         return settings
 
-    def _refuse(self, path: Path, problem: SyntaxProblem) -> None:
+    def _report_unreadable(self, path: Path, problem: SyntaxProblem) -> None:
         diagnostics = ConfigurationDiagnostics(str(path))
         summary = f"Error parsing {path}"
         diagnostics.error(problem.line, summary, problem.message, hint=problem.hint, unreadable=True)
@@ -146,26 +158,28 @@ class _Loader:
         self.diagnostics += diagnostics.diagnostics
 
 
-def _because(error: Exception) -> str:
+def _format_reason(error: Exception) -> str:
     reason = error.strerror if isinstance(error, OSError) else "invalid path"
     return f": {reason}" if reason else ""
 
 
-def _readers(main: MainFile) -> tuple[Client, ...]:
+def _get_readers(main: MainFile) -> tuple[Client, ...]:
     """Return the clients that may read the main file.
 
     Only OpenTofu reads its own default files. It falls back to Terraform's, and a file selected by a variable may be
     intended for either client.
     """
-    return (Client.OPENTOFU,) if main.path.name in OPENTOFU_NAMES and not main.variable else _BOTH
+    return (Client.OPENTOFU,) if main.path.name in OPENTOFU_NAMES and not main.variable else _BOTH_CLIENTS
 
 
-def _about_folders(config: CliConfig, surroundings: Surroundings) -> Iterator[Diagnostic]:
+def _check_directories(config: CliConfig, client_env: ClientEnvironment) -> Iterator[Diagnostic]:
     """Yield a diagnostic for each configured directory that is missing."""
-    if config.plugin_cache_dir is not None and (problem := _cache_problem(config.plugin_cache_dir)) is not None:
+    if config.plugin_cache_dir is not None and (problem := _check_plugin_cache(config.plugin_cache_dir)) is not None:
         yield problem
     for method in () if config.provider_installation is None else config.provider_installation.methods:
-        if isinstance(method, FilesystemMirror) and (reason := _no_mirror(str(surroundings.absolute(method.path)))):
+        if isinstance(method, FilesystemMirror) and (
+            reason := _describe_missing_mirror(str(client_env.make_absolute(method.path)))
+        ):
             yield Diagnostic(
                 severity=Severity.WARNING,
                 summary="Filesystem mirror not found",
@@ -177,16 +191,16 @@ def _about_folders(config: CliConfig, surroundings: Surroundings) -> Iterator[Di
             )
 
 
-def _no_mirror(path: str) -> str:
+def _describe_missing_mirror(path: str) -> str:
     """Explain why the path is not a usable mirror. Return an empty string if it may be a directory."""
-    if _is_there(path):
+    if _may_exist(path):
         return "is a file, so `init` will find no providers there" if os.path.isfile(path) else ""  # noqa: PTH113
     if os.path.lexists(path):
         return "is a broken symlink, so `init` will find no providers there"
     return "does not exist, so `init` will fail for every provider that uses this mirror"
 
 
-def _is_there(path: str) -> bool:
+def _may_exist(path: str) -> bool:
     try:
         os.stat(path)  # noqa: PTH116 - the value may not be a valid path
     except (FileNotFoundError, NotADirectoryError, ValueError):
@@ -196,7 +210,7 @@ def _is_there(path: str) -> bool:
     return True
 
 
-def _cache_problem(cache: Setting[str]) -> Diagnostic | None:
+def _check_plugin_cache(cache: Setting[str]) -> Diagnostic | None:
     try:
         os.stat(cache.value)  # noqa: PTH116 - the value may not be a valid path
     except (OSError, ValueError) as error:
@@ -204,7 +218,7 @@ def _cache_problem(cache: Setting[str]) -> Diagnostic | None:
         return Diagnostic(
             severity=Severity.ERROR,
             summary="The specified plugin cache dir cannot be opened",
-            message=f"cannot open the plugin cache {cache.value}{_because(error)}",
+            message=f"cannot open the plugin cache {cache.value}{_format_reason(error)}",
             origin=cache.origin,
             hint="create the directory. This setting expands `$HOME`, but not `~`"
             if from_file

@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final, Protocol, TypeVar
 
-from lockwarden.core.cli_config.credentials.tokens import PREFIX, host_of_variable
+from lockwarden.core.cli_config.credentials.tokens import TOKEN_VARIABLE_PREFIX, parse_token_variable
 from lockwarden.core.cli_config.parser import installation, oci_blocks
 from lockwarden.core.cli_config.parser.ignored_settings import IgnoredKind, IgnoredSetting
 from lockwarden.core.cli_config.parser.settings import (
@@ -29,7 +29,7 @@ from lockwarden.core.cli_config.parser.settings import (
 )
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.diagnostics import Diagnostic
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.severity import Severity
 
@@ -37,7 +37,7 @@ CACHE_VARIABLE: Final = "TF_PLUGIN_CACHE_DIR"
 MAY_BREAK_VARIABLE: Final = "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE"
 RETRY_VARIABLE: Final = "TF_REGISTRY_DISCOVERY_RETRY"
 TIMEOUT_VARIABLE: Final = "TF_REGISTRY_CLIENT_TIMEOUT"
-_POSITIVE: Final = LatePattern(r"\+?0*([1-9][0-9]{0,6})")
+_POSITIVE: Final = LazyPattern(r"\+?0*([1-9][0-9]{0,6})")
 T = TypeVar("T")
 
 
@@ -49,50 +49,50 @@ class _HasOrigin(Protocol):
     def origin(self) -> Origin: ...
 
 
-def merge(
+def merge_settings(
     main: FileSettings | None,
-    folder: Sequence[FileSettings],
+    directory_settings: Sequence[FileSettings],
     *,
     environ: Mapping[str, str],
     diagnostics: Iterable[Diagnostic] = (),
     ignored: Iterable[IgnoredSetting] = (),
 ) -> CliConfig:
     """Merge the settings, adding cross-file problems to the per-file `diagnostics` and `ignored` entries."""
-    files = (*(() if main is None else (main,)), *folder)
+    files = (*(() if main is None else (main,)), *directory_settings)
     problems = [*diagnostics]
-    hosts = _last_of_each(_flat(files, lambda file: file.hosts), lambda block: block.label)
-    credentials = _last_of_each(_flat(files, lambda file: file.credentials), lambda block: block.label)
-    helpers = _last_of_each(_flat(files, lambda file: file.credentials_helpers), lambda block: block.name)
-    installations = _flat(files, lambda file: file.provider_installations)
-    defaults = _flat(files, lambda file: file.oci_defaults)
-    oci = _flat(files, lambda file: file.oci_credentials)
-    problems += _ambiguous(hosts)
-    problems += _ambiguous(credentials)
-    problems += _too_many(helpers, "credentials_helper", "Terraform and OpenTofu may use either")
-    problems += _too_many(installations, installation.NAME, "the first one is used")
-    problems += _too_many(defaults, oci_blocks.DEFAULTS, "the first one is used")
-    problems += _repeated(oci)
+    hosts = _keep_last(_collect(files, lambda file: file.hosts), lambda block: block.label)
+    credentials = _keep_last(_collect(files, lambda file: file.credentials), lambda block: block.label)
+    helpers = _keep_last(_collect(files, lambda file: file.credentials_helpers), lambda block: block.name)
+    installations = _collect(files, lambda file: file.provider_installations)
+    defaults = _collect(files, lambda file: file.oci_defaults)
+    oci = _collect(files, lambda file: file.oci_credentials)
+    problems += _check_duplicate_hosts(hosts)
+    problems += _check_duplicate_hosts(credentials)
+    problems += _check_single_block(helpers, "credentials_helper", "Terraform and OpenTofu may use either")
+    problems += _check_single_block(installations, installation.NAME, "the first one is used")
+    problems += _check_single_block(defaults, oci_blocks.DEFAULTS, "the first one is used")
+    problems += _check_duplicate_oci_blocks(oci)
     return CliConfig(
         files=tuple(file.path for file in files),
-        plugin_cache_dir=_cache(files, environ),
-        plugin_cache_may_break_dependency_lock_file=_may_break(files, environ),
+        plugin_cache_dir=_merge_cache_dir(files, environ),
+        plugin_cache_may_break_dependency_lock_file=_merge_may_break(files, environ),
         hosts=hosts,
         credentials=credentials,
         credentials_helper=helpers[0] if helpers else None,
-        registry_protocols=_protocols(main, environ),
+        registry_protocols=_merge_protocols(main, environ),
         provider_installation=installations[0] if installations else None,
         oci_defaults=defaults[0] if defaults else None,
-        oci_credentials=_first_of_each(oci),
+        oci_credentials=_keep_first(oci),
         diagnostics=tuple(problems),
-        ignored=(*ignored, *_ignored_protocols(folder), *_ignored_variables(environ)),
+        ignored=(*ignored, *_find_ignored_protocols(directory_settings), *_find_ignored_variables(environ)),
     )
 
 
-def _flat(files: Iterable[FileSettings], part: Callable[[FileSettings], Iterable[T]]) -> tuple[T, ...]:
-    return tuple(value for file in files for value in part(file))
+def _collect(files: Iterable[FileSettings], select: Callable[[FileSettings], Iterable[T]]) -> tuple[T, ...]:
+    return tuple(value for file in files for value in select(file))
 
 
-def _last_of_each(values: Iterable[T], label: Callable[[T], str]) -> tuple[T, ...]:
+def _keep_last(values: Iterable[T], label: Callable[[T], str]) -> tuple[T, ...]:
     """Deduplicate by label, keeping the value and position of the last occurrence."""
     by_label: dict[str, T] = {}
     for value in values:
@@ -101,20 +101,20 @@ def _last_of_each(values: Iterable[T], label: Callable[[T], str]) -> tuple[T, ..
     return tuple(by_label.values())
 
 
-def _first_of_each(blocks: Iterable[OciCredentials]) -> tuple[OciCredentials, ...]:
+def _keep_first(blocks: Iterable[OciCredentials]) -> tuple[OciCredentials, ...]:
     by_label: dict[str, OciCredentials] = {}
     for block in blocks:
         by_label.setdefault(block.label, block)
     return tuple(by_label.values())
 
 
-def _cache(files: Iterable[FileSettings], environ: Mapping[str, str]) -> Setting[str] | None:
+def _merge_cache_dir(files: Iterable[FileSettings], environ: Mapping[str, str]) -> Setting[str] | None:
     if variable := environ.get(CACHE_VARIABLE):
         return Setting(variable, Origin.of_variable(CACHE_VARIABLE))
     return next((file.plugin_cache_dir for file in files if file.plugin_cache_dir is not None), None)
 
 
-def _may_break(files: Iterable[FileSettings], environ: Mapping[str, str]) -> Setting[bool] | None:
+def _merge_may_break(files: Iterable[FileSettings], environ: Mapping[str, str]) -> Setting[bool] | None:
     if environ.get(MAY_BREAK_VARIABLE, "") not in ("", "0"):
         return Setting(value=True, origin=Origin.of_variable(MAY_BREAK_VARIABLE))
     settings = [file.plugin_cache_may_break_dependency_lock_file for file in files]
@@ -122,21 +122,22 @@ def _may_break(files: Iterable[FileSettings], environ: Mapping[str, str]) -> Set
     return next((setting for setting in explicit if setting.value), explicit[0] if explicit else None)
 
 
-def _protocols(main: FileSettings | None, environ: Mapping[str, str]) -> RegistryProtocols:
+def _merge_protocols(main: FileSettings | None, environ: Mapping[str, str]) -> RegistryProtocols:
     configured = (main and main.registry_protocols) or RegistryProtocols()
     return RegistryProtocols(
-        retry_count=_from_variable(environ, RETRY_VARIABLE) or configured.retry_count,
-        request_timeout_seconds=_from_variable(environ, TIMEOUT_VARIABLE) or configured.request_timeout_seconds,
+        retry_count=_read_positive_variable(environ, RETRY_VARIABLE) or configured.retry_count,
+        request_timeout_seconds=_read_positive_variable(environ, TIMEOUT_VARIABLE)
+        or configured.request_timeout_seconds,
     )
 
 
-def _from_variable(environ: Mapping[str, str], name: str) -> Setting[int] | None:
+def _read_positive_variable(environ: Mapping[str, str], name: str) -> Setting[int] | None:
     match = _POSITIVE.fullmatch(environ.get(name, ""))
     return Setting(int(match[1]), Origin.of_variable(name)) if match else None
 
 
-def _ignored_protocols(folder: Iterable[FileSettings]) -> Iterable[IgnoredSetting]:
-    for file in folder:
+def _find_ignored_protocols(directory_settings: Iterable[FileSettings]) -> Iterable[IgnoredSetting]:
+    for file in directory_settings:
         protocols = file.registry_protocols or RegistryProtocols()
         for name in ("retry_count", "request_timeout_seconds"):
             setting: Setting[int] | None = getattr(protocols, name)
@@ -149,9 +150,9 @@ def _ignored_protocols(folder: Iterable[FileSettings]) -> Iterable[IgnoredSettin
                 )
 
 
-def _ignored_variables(environ: Mapping[str, str]) -> Iterable[IgnoredSetting]:
+def _find_ignored_variables(environ: Mapping[str, str]) -> Iterable[IgnoredSetting]:
     for name in environ:
-        if name.startswith(PREFIX) and host_of_variable(name) is None:
+        if name.startswith(TOKEN_VARIABLE_PREFIX) and parse_token_variable(name) is None:
             yield IgnoredSetting(
                 kind=IgnoredKind.VARIABLE,
                 name=name,
@@ -160,7 +161,7 @@ def _ignored_variables(environ: Mapping[str, str]) -> Iterable[IgnoredSetting]:
             )
 
 
-def _ambiguous(blocks: Sequence[_B]) -> Iterable[Diagnostic]:
+def _check_duplicate_hosts(blocks: Sequence[_B]) -> Iterable[Diagnostic]:
     """Warn about different labels that normalize to the same host."""
     by_host: dict[Hostname, _B] = {}
     for block in blocks:
@@ -176,26 +177,26 @@ def _ambiguous(blocks: Sequence[_B]) -> Iterable[Diagnostic]:
             )
 
 
-def _too_many(blocks: Sequence[_HasOrigin], name: str, consequence: str) -> Iterable[Diagnostic]:
+def _check_single_block(blocks: Sequence[_HasOrigin], name: str, consequence: str) -> Iterable[Diagnostic]:
     for block in blocks[1:]:
-        yield _error(
+        yield _build_error(
             f"No more than one {name} block may be specified",
             f"this block is already defined at {blocks[0].origin}; {consequence}",
             block.origin,
         )
 
 
-def _repeated(blocks: Sequence[OciCredentials]) -> Iterable[Diagnostic]:
+def _check_duplicate_oci_blocks(blocks: Sequence[OciCredentials]) -> Iterable[Diagnostic]:
     first: dict[str, OciCredentials] = {}
     for block in blocks:
         other = first.setdefault(block.label, block)
         if other is not block:
-            yield _error(
+            yield _build_error(
                 "Duplicate oci_credentials block",
                 f"ignored because credentials for “{block.label}” are already defined at {other.origin}",
                 block.origin,
             )
 
 
-def _error(summary: str, message: str, origin: Origin) -> Diagnostic:
+def _build_error(summary: str, message: str, origin: Origin) -> Diagnostic:
     return Diagnostic(severity=Severity.ERROR, summary=summary, message=message, origin=origin)

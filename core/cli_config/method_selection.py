@@ -5,52 +5,56 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from pathlib import Path, PurePath
 
-from lockwarden.core.cli_config.parser.locations import Surroundings, implied_mirrors
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment, list_implied_mirrors
 from lockwarden.core.cli_config.parser.settings import CliConfig, Direct, FilesystemMirror, Method, ProviderInstallation
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.origins import BY_DEFAULT
 
-Holds = Callable[[str, ProviderAddress], bool]
+ContainsProvider = Callable[[str, ProviderAddress], bool]
 """Tests whether a directory contains any package of a provider."""
 
 
-def effective_installation(config: CliConfig, surroundings: Surroundings) -> ProviderInstallation:
+def resolve_installation(config: CliConfig, client_env: ClientEnvironment) -> ProviderInstallation:
     """Return the configured installation methods, or else the implied defaults. Performs blocking I/O."""
     if config.provider_installation is not None:
         return config.provider_installation
-    return implied_installation(path for path in implied_mirrors(surroundings) if _is_folder(path))
+    return build_implied_installation(path for path in list_implied_mirrors(client_env) if _is_directory(path))
 
 
-def implied_installation(folders: Iterable[PurePath]) -> ProviderInstallation:
+def build_implied_installation(directories: Iterable[PurePath]) -> ProviderInstallation:
     """Return the implied mirrors, followed by `direct` for providers that none of them contains."""
-    paths = tuple(str(directory) for directory in folders)
+    paths = tuple(str(directory) for directory in directories)
     mirrors = (FilesystemMirror(origin=BY_DEFAULT, path=path) for path in paths)
     direct = Direct(origin=BY_DEFAULT, unless_in=paths)
     return ProviderInstallation(methods=(*mirrors, direct), origin=BY_DEFAULT, implied=True)
 
 
-def folder_holds(folder: str, address: ProviderAddress) -> bool:
+def contains_provider(directory: str, address: ProviderAddress) -> bool:
     """Return whether a directory has a package of the provider. As in the clients, unreadable means no."""
     try:
         from lockwarden.core.sources.local.layout import find_provider
 
-        return bool(find_provider(Path(folder), address).packages)
+        return bool(find_provider(Path(directory), address).packages)
     except SourceError:
         return False
 
 
-def serves(
-    method: Method, address: ProviderAddress, *, reader: Client | None = None, holds: Holds = folder_holds
+def serves_provider(
+    method: Method,
+    address: ProviderAddress,
+    *,
+    reader: Client | None = None,
+    contains: ContainsProvider = contains_provider,
 ) -> bool:
     """Return whether the method applies to the provider for `reader`, or for either client if None. May block."""
     if not method.selects(address, reader):
         return False
-    return not (isinstance(method, Direct) and any(holds(directory, address) for directory in method.unless_in))
+    return not (isinstance(method, Direct) and any(contains(directory, address) for directory in method.unless_in))
 
 
-def _is_folder(path: PurePath) -> bool:
+def _is_directory(path: PurePath) -> bool:
     try:
         return Path(path).is_dir()
     except (OSError, ValueError):

@@ -11,10 +11,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.process_runtime import finder_for
+from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.workspace.lock_files import LoadedFiles, load_all
+from lockwarden.core.workspace.lock_files import LoadedFiles, load_lock_files
 
 _Result = TypeVar("_Result")
 
@@ -48,24 +48,24 @@ def run_check(
     # 1. Select the paths. With modules, a path can also name a configuration file or a module lock.
     lock_paths: tuple[str, ...] | None = paths
     if with_modules:
-        from lockwarden.core.module_audit.check import held_modules, review_modules
-        from lockwarden.core.module_audit.roots import named_paths
+        from lockwarden.core.module_audit.check import load_modules, review_modules
+        from lockwarden.core.module_audit.roots import classify_path_arguments
 
-        targets = named_paths(paths)
+        targets = classify_path_arguments(paths)
         lock_paths = targets.lock_files
 
     # 2. Read each lock file with its policy, approvals and base revision.
-    finder = finder_for(options, runtime)
+    finder = create_context_loader(options, runtime)
     loaded = LoadedFiles(files=())
     if lock_paths is not None:
-        loaded = load_all(lock_paths, finder, base=options.base, recursive=recursive, client=options.client)
+        loaded = load_lock_files(lock_paths, finder, base=options.base, recursive=recursive, client=options.client)
     on_loaded(loaded)
 
     # 3. Check the evidence bundle against the lock files, and read the module calls.
     if runtime.evidence is not None:
-        runtime.evidence.hold(file.lock_file for file in loaded.files if file.lock_file is not None)
+        runtime.evidence.check_lock_files(file.lock_file for file in loaded.files if file.lock_file is not None)
     if with_modules:
-        modules = held_modules(targets, loaded.files, finder, runtime, base=options.base, recursive=recursive)
+        modules = load_modules(targets, loaded.files, finder, runtime, base=options.base, recursive=recursive)
 
     # 4. Query the sources once per provider release, and give each hash a verdict.
     result = run_step(lambda watched: audit_files(loaded.files, options, runtime, watched.report), runtime)
@@ -73,4 +73,4 @@ def run_check(
     # 5. Resolve the module sources and compare them with the module locks.
     if with_modules:
         result = replace(result, modules=run_step(partial(review_modules, modules, options), runtime))
-    return replace(result, left_out=loaded.left_out)
+    return replace(result, left_out=loaded.skipped)

@@ -9,19 +9,31 @@ from pathlib import Path
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.batch import LockedRelease, audit_files, audits_of, by_release, releases_of, reviewed
+from lockwarden.core.audit.batch import (
+    LockedRelease,
+    audit_files,
+    build_review,
+    collect_audits,
+    index_by_release,
+    plan_releases,
+)
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.requested_platforms import NotLocked, named_ones, not_locked, policy_choice
-from lockwarden.core.audit.runner import audit_runner
+from lockwarden.core.audit.requested_platforms import (
+    UnlockedPlatform,
+    add_policy_platforms,
+    find_unlocked_platforms,
+    get_explicit_platforms,
+)
+from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.evidence.events import Report, ignore
+from lockwarden.core.evidence.events import Report, ignore_event
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.read import parse
+from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
-from lockwarden.core.review.exit_codes import ExitCode, code_after_locking
-from lockwarden.core.review.misplaced_hashes import with_other_providers
+from lockwarden.core.review.exit_codes import ExitCode, get_lock_exit_code
+from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
@@ -31,9 +43,9 @@ from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.workspace.files.client_lock_files import as_client_reads, read_for_client
-from lockwarden.core.workspace.files.lock_file_saving import save
-from lockwarden.core.workspace.lock_files import Loaded
+from lockwarden.core.workspace.files.client_lock_files import read_for_client, reinterpret_for_client
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 
 class LockUpdate(Struct, frozen=True, kw_only=True):
@@ -54,7 +66,7 @@ class LockedFile(Struct, frozen=True, kw_only=True):
     """None if there was nothing to add, or the file could not be read or written."""
     written: bool = False
     write_error: FileProblem | None = None
-    missing: tuple[NotLocked, ...] = ()
+    missing: tuple[UnlockedPlatform, ...] = ()
     """Requested platforms that are still not locked."""
 
     @property
@@ -82,14 +94,16 @@ class LockResult(Struct, frozen=True, kw_only=True):
     @property
     def exit_code(self) -> ExitCode:
         """The exit code of `check` for the updated files, but never 0 if a platform could not be locked."""
-        return code_after_locking(self.run.exit_code, lacking=any(file.missing or file.refused for file in self.files))
+        return get_lock_exit_code(
+            self.run.exit_code, missing_platforms=any(file.missing or file.refused for file in self.files)
+        )
 
 
 async def add_hashes(
-    loaded: Sequence[Loaded],
+    loaded: Sequence[LoadedLockFile],
     options: AuditOptions,
     runtime: Runtime,
-    report: Report = ignore,
+    report: Report = ignore_event,
     *,
     dry_run: bool = False,
     accept_unmatched_mirror: bool = False,
@@ -127,7 +141,7 @@ async def _complete_audits(
     audits = {}
     for settings in dict.fromkeys(review.settings for review in reviews):
         group = [review for review in reviews if review.settings == settings]
-        audits[settings] = audits_of(*group)
+        audits[settings] = collect_audits(*group)
         incomplete = {
             (provider.address, provider.entry.version)
             for review in group
@@ -135,12 +149,14 @@ async def _complete_audits(
             if _needs_all_platforms(provider)
         }
         if incomplete:
-            plans = releases_of((review.lock_file, review.standards) for review in group)
+            plans = plan_releases((review.lock_file, review.context) for review in group)
             releases = [plan for plan in plans if (plan.address, plan.version) in incomplete]
-            choice = replace(policy_choice(options.platforms, (review.standards for review in group)), every=True)
-            async with audit_runner(options, runtime, report) as runner:
-                specs = runtime.sources_for(options)
-                audits[settings] |= by_release(
+            choice = replace(
+                add_policy_platforms(options.platforms, (review.context for review in group)), all_platforms=True
+            )
+            async with open_audit_runner(options, runtime, report) as runner:
+                specs = runtime.resolve_sources(options)
+                audits[settings] |= index_by_release(
                     await runner.audit(releases, specs=specs, platforms=choice, settings=settings)
                 )
     return audits
@@ -155,10 +171,10 @@ def _needs_all_platforms(provider: ProviderReview) -> bool:
 
 
 def _choose_hashes(review: Review, *, accept_unmatched_mirror: bool) -> Review:
-    chosen = list(review.suggested(review.providers))
+    chosen = list(review.list_suggestions(review.providers))
     if accept_unmatched_mirror:
         chosen += [
-            (HashKey.of(provider.address, row.hash), Decision.ADD)
+            (HashKey.from_hash(provider.address, row.hash), Decision.ADD)
             for provider in review.providers
             for row in provider.rows
             if row.needs_consent
@@ -171,30 +187,30 @@ def _update_file(
 ) -> LockedFile:
     path, reader, client = review.lock_file.path, runtime.second_reader, options.client
     try:
-        update = LockUpdate(review=review, content=review.next_lock_file(reader)) if review.changes else None
+        update = LockUpdate(review=review, content=review.render_lock_file(reader)) if review.changes else None
         if update and dry_run:
-            parsed = parse(update.content, path=path, second_reader=reader, client=client)
-            lock_file = as_client_reads(parsed, reader, client=client)
+            parsed = parse_lock_file(update.content, path=path, second_reader=reader, client=client)
+            lock_file = reinterpret_for_client(parsed, reader, client=client)
         else:
             if update:
-                save(Path(path), update.content, expected=review.lock_file.data)
+                save_lock_file(Path(path), update.content, expected=review.lock_file.data)
             lock_file = read_for_client(Path(path), reader, client=client)
     except LockwardenError as error:
         problem = FileProblem(
             code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint
         )
         return LockedFile(result=replace(result, problems=(*result.problems, problem)), write_error=problem)
-    (updated,) = with_other_providers([_review_again(review, lock_file, options, audits_of(review))])
+    (updated,) = annotate_misplaced_hashes([_review_again(review, lock_file, options, collect_audits(review))])
     return LockedFile(
         result=replace(result, review=updated),
         update=update,
         written=update is not None and not dry_run,
-        missing=tuple(not_locked(updated, named_ones(options.platforms, current_platform()))),
+        missing=tuple(find_unlocked_platforms(updated, get_explicit_platforms(options.platforms, current_platform()))),
     )
 
 
 def _review_again(
     review: Review, lock_file: LockFile, options: AuditOptions, audits: Mapping[LockedRelease, Audit]
 ) -> Review:
-    choice = policy_choice(options.platforms, [review.standards])
-    return reviewed(lock_file, audits, review.settings, choice, review.standards)
+    choice = add_policy_platforms(options.platforms, [review.context])
+    return build_review(lock_file, audits, review.settings, choice, review.context)

@@ -8,17 +8,17 @@ from typing import Literal, Self
 from msgspec import Struct
 
 from lockwarden.core.compare.registry_comparison import (
-    AtRegistry,
     ComparedFile,
+    ComparedHash,
     ComparedPackage,
     Likeness,
-    MovedHash,
     PackageComparison,
     RegistryComparison,
+    RegistryRelease,
 )
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.reports.model.json_text import json_text
-from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, ToolJson, hashes_json, platforms_json
+from lockwarden.core.reports.model.json_text import format_json
+from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, ToolJson, encode_hashes, encode_platforms
 from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -37,13 +37,13 @@ class AtRegistryJson(Struct, frozen=True, kw_only=True):
     """Fingerprints of the primary keys with accepted signatures."""
 
     @classmethod
-    def of(cls, at: AtRegistry) -> Self:
+    def from_release(cls, release: RegistryRelease) -> Self:
         return cls(
-            host=at.host,
-            outcome=at.outcome,
-            detail=at.detail,
-            platforms=None if at.platforms is None else platforms_json(at.platforms),
-            signers=sorted(at.signers),
+            host=release.host,
+            outcome=release.outcome,
+            detail=release.detail,
+            platforms=None if release.platforms is None else encode_platforms(release.platforms),
+            signers=sorted(release.signers),
         )
 
 
@@ -57,12 +57,12 @@ class ComparedPackageJson(Struct, frozen=True, kw_only=True):
     second: list[str]
 
     @classmethod
-    def of(cls, compared: ComparedPackage) -> Self:
+    def from_package(cls, compared: ComparedPackage) -> Self:
         return cls(
             platform=str(compared.platform),
-            standing=compared.standing,
-            first=hashes_json(compared.first),
-            second=hashes_json(compared.second),
+            standing=compared.result,
+            first=encode_hashes(compared.first),
+            second=encode_hashes(compared.second),
         )
 
 
@@ -77,13 +77,13 @@ class MovedHashJson(Struct, frozen=True, kw_only=True):
     """Whether the hash identifies the same package at both registries: both confirm it, or both list its package."""
 
     @classmethod
-    def of(cls, moved: MovedHash) -> Self:
+    def from_hash(cls, compared: ComparedHash) -> Self:
         return cls(
-            hash=moved.locked.hash.text,
-            line=moved.locked.line,
-            first=moved.first,
-            second=moved.second,
-            standing=moved.standing,
+            hash=compared.locked.hash.text,
+            line=compared.locked.line,
+            first=compared.first,
+            second=compared.second,
+            standing=compared.result,
         )
 
 
@@ -105,18 +105,18 @@ class RegistryComparisonJson(Struct, frozen=True, kw_only=True):
     hashes: list[MovedHashJson]
 
     @classmethod
-    def of(cls, compared: RegistryComparison) -> Self:
+    def from_comparison(cls, compared: RegistryComparison) -> Self:
         return cls(
             address=str(compared.locked),
             version=str(compared.version),
             exit_code=compared.exit_code,
-            first=AtRegistryJson.of(compared.first),
-            second=AtRegistryJson.of(compared.second),
-            there=compared.there,
+            first=AtRegistryJson.from_release(compared.first),
+            second=AtRegistryJson.from_release(compared.second),
+            there=compared.availability,
             platforms=compared.platforms,
             signers=compared.signers,
-            packages=[ComparedPackageJson.of(package) for package in compared.packages],
-            hashes=[MovedHashJson.of(hash_) for hash_ in compared.hashes],
+            packages=[ComparedPackageJson.from_package(package) for package in compared.packages],
+            hashes=[MovedHashJson.from_hash(hash_) for hash_ in compared.hashes],
         )
 
 
@@ -130,13 +130,13 @@ class ComparedFileJson(Struct, frozen=True, kw_only=True):
     problems: list[ProblemJson]
 
     @classmethod
-    def of(cls, file: ComparedFile, problems: Iterable[FileProblem] = ()) -> Self:
+    def from_file(cls, file: ComparedFile, problems: Iterable[FileProblem] = ()) -> Self:
         """Convert a compared file. `problems` are its read errors."""
         return cls(
             path=file.path,
-            comparisons=[RegistryComparisonJson.of(comparison) for comparison in file.comparisons],
-            passed_over=[str(address) for address in file.passed_over],
-            problems=[ProblemJson.of(problem) for problem in problems],
+            comparisons=[RegistryComparisonJson.from_comparison(comparison) for comparison in file.comparisons],
+            passed_over=[str(address) for address in file.skipped],
+            problems=[ProblemJson.from_problem(problem) for problem in problems],
         )
 
 
@@ -153,5 +153,5 @@ class RegistriesJson(Struct, frozen=True, kw_only=True):
     lock_files: list[ComparedFileJson]
 
 
-def json_registries(files: Iterable[ComparedFileJson], exit_code: ExitCode, *, version: str) -> str:
-    return json_text(RegistriesJson(tool=ToolJson(version=version), exit_code=exit_code, lock_files=list(files)))
+def render_registries_json(files: Iterable[ComparedFileJson], exit_code: ExitCode, *, version: str) -> str:
+    return format_json(RegistriesJson(tool=ToolJson(version=version), exit_code=exit_code, lock_files=list(files)))

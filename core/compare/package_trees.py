@@ -11,41 +11,41 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget, content_of
+from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget, read_member
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
 from lockwarden.core.archives.inspection import inspect_open_archive
-from lockwarden.core.archives.layout import Placed
+from lockwarden.core.archives.layout import LocatedMember
 from lockwarden.core.archives.names import root_executables
-from lockwarden.core.archives.oddities import OddityLog
+from lockwarden.core.archives.oddities import AnomalyLog
 from lockwarden.core.archives.opening import open_archive
 from lockwarden.core.archives.programs import HEAD, program_kind
 from lockwarden.core.cache.package_files import OpenFile
-from lockwarden.core.review.package_diff import MAX_TEXT, PackageFile, PackageTree
+from lockwarden.core.review.package_diff import MAX_TEXT_BYTES, PackageFile, PackageTree
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import Hash, zh_of_digest
 
-_MAX_TEXTS: Final = 32 * 1024 * 1024
+_MAX_TOTAL_TEXT_BYTES: Final = 32 * 1024 * 1024
 """Per-package limit on file content retained for diffs."""
 
 
-class LookedInto(Struct, frozen=True, kw_only=True):
+class InspectedPackage(Struct, frozen=True, kw_only=True):
     zh: Hash
     size: int
     facts: ArchiveFacts
     tree: PackageTree
 
 
-def look_into(file: int, zh: Hash, name: str, stop: Callable[[], bool] = lambda: False) -> LookedInto:
+def inspect_package_tree(file: int, zh: Hash, name: str, stop: Callable[[], bool] = lambda: False) -> InspectedPackage:
     """List the files of an open archive whose hash is `zh`. Blocking.
 
     Raises ArchiveError if the archive is invalid or ambiguous, or if `stop` cancels the read.
     """
-    limits, log = ArchiveLimits(), OddityLog()
+    limits, log = ArchiveLimits(), AnomalyLog()
     size = os.fstat(file).st_size
     facts = inspect_open_archive(file, limits=limits, stop=stop)
     opened = open_archive(file, size, limits, log)
-    fatal = next((anomaly.message for anomaly in (*facts.oddities, *log.oddities()) if anomaly.fatal), "")
+    fatal = next((anomaly.message for anomaly in (*facts.oddities, *log.get_anomalies()) if anomaly.fatal), "")
     if fatal:
         raise ArchiveError(f"cannot list the archive's files: {fatal}", code=ArchiveFault.WRONG_DATA)
     executables = frozenset(root_executables(opened.members))
@@ -53,12 +53,17 @@ def look_into(file: int, zh: Hash, name: str, stop: Callable[[], bool] = lambda:
         max_size=limits.unpacked_size, max_ratio=limits.ratio, ratio_floor=limits.ratio_floor, stop=stop
     )
     files: dict[str, PackageFile] = {}
-    remaining_bytes = _MAX_TEXTS
+    remaining_bytes = _MAX_TOTAL_TEXT_BYTES
     try:
         for entry in opened.placed:
-            path = _unique(entry.member.name.decode("utf-8", "surrogateescape"), files)
-            package_file = _member(
-                file, entry, budget, log, program=path in executables, keep=min(MAX_TEXT, remaining_bytes)
+            path = _deduplicate_path(entry.member.name.decode("utf-8", "surrogateescape"), files)
+            package_file = _read_member(
+                file,
+                entry,
+                budget,
+                log,
+                is_executable=path in executables,
+                max_content=min(MAX_TEXT_BYTES, remaining_bytes),
             )
             remaining_bytes -= len(package_file.content or b"")
             files[path] = package_file
@@ -66,10 +71,10 @@ def look_into(file: int, zh: Hash, name: str, stop: Callable[[], bool] = lambda:
         raise ArchiveError(f"cannot list the archive's files: {error.message}", code=ArchiveFault.WRONG_DATA) from error
     except ReadingStoppedError as error:
         raise ArchiveError("reading the archive was cancelled", code=ArchiveFault.STOPPED) from error
-    return LookedInto(zh=zh, size=size, facts=facts, tree=PackageTree(name=name, files=files))
+    return InspectedPackage(zh=zh, size=size, facts=facts, tree=PackageTree(name=name, files=files))
 
 
-def _unique(path: str, files: dict[str, PackageFile]) -> str:
+def _deduplicate_path(path: str, files: dict[str, PackageFile]) -> str:
     """Add a suffix to a repeated name so that duplicate entries stay separate."""
     candidate, number = path, 1
     while candidate in files:
@@ -78,26 +83,26 @@ def _unique(path: str, files: dict[str, PackageFile]) -> str:
     return candidate
 
 
-def _member(
-    file: int, placed: Placed, budget: UnpackBudget, log: OddityLog, *, program: bool, keep: int
+def _read_member(
+    file: int, entry: LocatedMember, budget: UnpackBudget, log: AnomalyLog, *, is_executable: bool, max_content: int
 ) -> PackageFile:
     digest, size, head, content = hashlib.sha256(), 0, b"", bytearray()
-    for chunk in content_of(file, placed, budget, log):
+    for chunk in read_member(file, entry, budget, log):
         digest.update(chunk)
         size += len(chunk)
         head = head or chunk[:HEAD]
-        if size <= keep:
+        if size <= max_content:
             content += chunk
     return PackageFile(
         digest=digest.hexdigest(),
         size=size,
-        content=bytes(content) if size <= keep else None,
-        mode=placed.member.permissions,
-        program=program_kind(head) if program else "",
+        content=bytes(content) if size <= max_content else None,
+        mode=entry.member.permissions,
+        program=program_kind(head) if is_executable else "",
     )
 
 
-def look_into_path(path: Path, name: str) -> LookedInto:
+def inspect_package_path(path: Path, name: str) -> InspectedPackage:
     """List the files of an archive on disk, working on a private copy. Blocking.
 
     Raises OSError, or ArchiveError as `inspect_package_tree` does.
@@ -105,6 +110,6 @@ def look_into_path(path: Path, name: str) -> LookedInto:
     with OpenFile(path, follow=True) as file:
         if not file.regular:
             raise ArchiveError("not a regular file", code=ArchiveFault.NOT_A_FILE)
-        copied = file.copied(Path(tempfile.gettempdir()), None, lambda: False)
+        copied = file.copy(Path(tempfile.gettempdir()), None, lambda: False)
     with copied:
-        return look_into(copied.file, zh_of_digest(copied.digest), name)
+        return inspect_package_tree(copied.file, zh_of_digest(copied.digest), name)

@@ -13,9 +13,9 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.evidence.observations import ComputedLocally, Observation, ReportedByRegistry, SignedBy
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.lockfile.model import LockedHash
-from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -49,7 +49,7 @@ class Likeness(LabelledEnum):
 _DIFFERENT: Final = frozenset(PackageComparison) - {PackageComparison.SAME_BYTES, PackageComparison.UNKNOWN}
 
 
-class AtRegistry(Struct, frozen=True, kw_only=True, dict=True):
+class RegistryRelease(Struct, frozen=True, kw_only=True, dict=True):
     """A provider version as observed at one registry."""
 
     review: ProviderReview
@@ -60,23 +60,23 @@ class AtRegistry(Struct, frozen=True, kw_only=True, dict=True):
         return self.review.address.hostname.display
 
     @cached_property
-    def answer(self) -> SourceAnswer | None:
+    def result(self) -> SourceResult | None:
         """The registry's result, or None if it was not queried."""
         return None if self.review.audit is None else self.review.audit.origin
 
     @property
     def outcome(self) -> Outcome:
-        return Outcome.NOT_ASKED if self.answer is None else self.answer.outcome
+        return Outcome.NOT_ASKED if self.result is None else self.result.outcome
 
     @property
     def detail(self) -> str:
         """Why the query failed, or what was not found."""
-        return "not a selected source" if self.answer is None else self.answer.detail
+        return "not a selected source" if self.result is None else self.result.detail
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
         """The version's platforms, or None if the registry does not list them."""
-        return None if self.answer is None else self.answer.platforms
+        return None if self.result is None else self.result.platforms
 
     @cached_property
     def signers(self) -> frozenset[str]:
@@ -90,14 +90,16 @@ class AtRegistry(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def zh(self) -> Mapping[Platform, frozenset[Hash]]:
         """The listed and computed `zh` hashes for each platform."""
-        return self._by_platform(ZH, (SignedBy, ReportedByRegistry, ComputedLocally))
+        return self._group_by_platform(ZH, (SignedBy, ReportedByRegistry, ComputedLocally))
 
     @cached_property
     def h1(self) -> Mapping[Platform, frozenset[Hash]]:
         """The `h1` of each package that was downloaded."""
-        return self._by_platform(H1, (ComputedLocally,))
+        return self._group_by_platform(H1, (ComputedLocally,))
 
-    def _by_platform(self, scheme: str, kinds: tuple[type[Observation], ...]) -> Mapping[Platform, frozenset[Hash]]:
+    def _group_by_platform(
+        self, scheme: str, kinds: tuple[type[Observation], ...]
+    ) -> Mapping[Platform, frozenset[Hash]]:
         grouped: defaultdict[Platform, set[Hash]] = defaultdict(set)
         for hash_, observation in self._observations:
             if (
@@ -111,20 +113,20 @@ class AtRegistry(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def _observations(self) -> Iterable[tuple[Hash, Observation]]:
-        return () if self.answer is None else self.answer.observations
+        return () if self.result is None else self.result.observations
 
 
 class ComparedPackage(Struct, frozen=True, kw_only=True):
     """Comparison of one platform's package at both registries."""
 
     platform: Platform
-    standing: PackageComparison
+    result: PackageComparison
     first: frozenset[Hash]
     """The `zh` hashes at the first registry. Empty if unknown."""
     second: frozenset[Hash]
 
 
-class MovedHash(Struct, frozen=True, kw_only=True):
+class ComparedHash(Struct, frozen=True, kw_only=True):
     """A locked hash and its verdict at each registry."""
 
     locked: LockedHash
@@ -134,7 +136,7 @@ class MovedHash(Struct, frozen=True, kw_only=True):
     """Whether the hash was computed from a package that one registry served and the other also lists."""
 
     @property
-    def standing(self) -> Likeness:
+    def result(self) -> Likeness:
         """Whether the hash identifies the same package at both registries, and so survives a migration."""
         if self.same_package:
             return Likeness.SAME
@@ -147,11 +149,11 @@ class MovedHash(Struct, frozen=True, kw_only=True):
 class RegistryComparison(Struct, frozen=True, kw_only=True, dict=True):
     """One locked version at two registries."""
 
-    first: AtRegistry
-    second: AtRegistry
+    first: RegistryRelease
+    second: RegistryRelease
     locked: ProviderAddress
     """The provider address in the lock file."""
-    hashes: tuple[MovedHash, ...]
+    hashes: tuple[ComparedHash, ...]
     """The locked hashes, in file order."""
 
     @property
@@ -159,7 +161,7 @@ class RegistryComparison(Struct, frozen=True, kw_only=True, dict=True):
         return self.first.review.entry.version
 
     @property
-    def there(self) -> Likeness:
+    def availability(self) -> Likeness:
         """Whether both have the version."""
         outcomes = {self.first.outcome, self.second.outcome}
         if not outcomes <= {Outcome.ANSWERED, Outcome.NOT_THERE}:
@@ -169,32 +171,34 @@ class RegistryComparison(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def platforms(self) -> Likeness:
         """Whether both have the same set of platforms."""
-        if self.there is not Likeness.SAME or self.first.platforms is None or self.second.platforms is None:
+        if self.availability is not Likeness.SAME or self.first.platforms is None or self.second.platforms is None:
             return Likeness.UNKNOWN
         return Likeness.SAME if self.first.platforms == self.second.platforms else Likeness.OTHER
 
     @cached_property
     def signers(self) -> Likeness:
         """Whether the same keys signed at both, or none at either."""
-        if self.there is not Likeness.SAME:
+        if self.availability is not Likeness.SAME:
             return Likeness.UNKNOWN
         return Likeness.SAME if self.first.signers == self.second.signers else Likeness.OTHER
 
     @cached_property
     def packages(self) -> tuple[ComparedPackage, ...]:
         """Comparisons for every platform at either registry, sorted by name."""
-        if self.there is not Likeness.SAME:
+        if self.availability is not Likeness.SAME:
             return ()
         platforms = (platform for side in (self.first, self.second) for platform in (*(side.platforms or ()), *side.zh))
-        return tuple(self._package(platform) for platform in sorted(set(platforms)))
+        return tuple(self._compare_package(platform) for platform in sorted(set(platforms)))
 
-    def _package(self, platform: Platform) -> ComparedPackage:
+    def _compare_package(self, platform: Platform) -> ComparedPackage:
         first, second = (side.zh.get(platform, frozenset()) for side in (self.first, self.second))
         return ComparedPackage(
-            platform=platform, standing=self._standing(platform, first, second), first=first, second=second
+            platform=platform, result=self._classify_package(platform, first, second), first=first, second=second
         )
 
-    def _standing(self, platform: Platform, first: frozenset[Hash], second: frozenset[Hash]) -> PackageComparison:
+    def _classify_package(
+        self, platform: Platform, first: frozenset[Hash], second: frozenset[Hash]
+    ) -> PackageComparison:
         if first and second:
             if first == second:
                 return PackageComparison.SAME_BYTES
@@ -210,20 +214,20 @@ class RegistryComparison(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def exit_code(self) -> ExitCode:
-        results = (self.there, self.platforms, self.signers)
-        differs = Likeness.OTHER in results or any(package.standing in _DIFFERENT for package in self.packages)
-        differs = differs or any(hash_.standing is Likeness.OTHER for hash_ in self.hashes)
+        results = (self.availability, self.platforms, self.signers)
+        differs = Likeness.OTHER in results or any(package.result in _DIFFERENT for package in self.packages)
+        differs = differs or any(hash_.result is Likeness.OTHER for hash_ in self.hashes)
         is_incomplete = Likeness.UNKNOWN in results or any(
-            package.standing is PackageComparison.UNKNOWN for package in self.packages
+            package.result is PackageComparison.UNKNOWN for package in self.packages
         )
-        is_incomplete = is_incomplete or any(hash_.standing is Likeness.UNKNOWN for hash_ in self.hashes)
-        return code_for(objected=differs, incomplete=is_incomplete)
+        is_incomplete = is_incomplete or any(hash_.result is Likeness.UNKNOWN for hash_ in self.hashes)
+        return select_exit_code(failed=differs, incomplete=is_incomplete)
 
 
 def compare_registries(first: ProviderReview, second: ProviderReview, locked: ProviderAddress) -> RegistryComparison:
     """Compare two reviews of the same locked hashes, one from each registry."""
     rows = [{row.hash: row for row in provider.rows if row.locked} for provider in (first, second)]
-    sides = (AtRegistry(review=first), AtRegistry(review=second))
+    sides = (RegistryRelease(review=first), RegistryRelease(review=second))
     listed = [frozenset(hash_ for zh_hashes in side.zh.values() for hash_ in zh_hashes) for side in sides]
     hashes = {hash_.hash: hash_ for hash_ in first.entry.hashes}
     return RegistryComparison(
@@ -231,18 +235,18 @@ def compare_registries(first: ProviderReview, second: ProviderReview, locked: Pr
         second=sides[1],
         locked=locked,
         hashes=tuple(
-            MovedHash(
+            ComparedHash(
                 locked=locked_hash,
                 first=rows[0][hash_].verdict,
                 second=rows[1][hash_].verdict,
-                same_package=any(_package_of(rows[side][hash_]) & listed[1 - side] for side in (0, 1)),
+                same_package=any(_find_source_archives(rows[side][hash_]) & listed[1 - side] for side in (0, 1)),
             )
             for hash_, locked_hash in hashes.items()
         ),
     )
 
 
-def _package_of(row: HashRow) -> frozenset[Hash]:
+def _find_source_archives(row: HashRow) -> frozenset[Hash]:
     """The archives that a confirmed `h1` was computed from."""
     if row.verdict is not Verdict.CONFIRMED or row.hash.scheme != H1:
         return frozenset()
@@ -259,11 +263,11 @@ class ComparedFile(Struct, frozen=True, kw_only=True):
 
     path: str
     comparisons: tuple[RegistryComparison, ...]
-    passed_over: tuple[ProviderAddress, ...]
+    skipped: tuple[ProviderAddress, ...]
     """Providers that belong to other registries."""
 
     @property
     def exit_code(self) -> ExitCode:
         """The most severe exit code, or INCOMPLETE if nothing was compared."""
         codes = [comparison.exit_code for comparison in self.comparisons]
-        return worst(codes) if codes else ExitCode.INCOMPLETE
+        return combine_exit_codes(codes) if codes else ExitCode.INCOMPLETE

@@ -18,33 +18,33 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.values.addresses import Hostname, ProviderAddress
 from lockwarden.core.values.clients import OPENTOFU_REGISTRY, TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.workspace.lock_files import Loaded
+from lockwarden.core.workspace.lock_files import LoadedLockFile
 
-_MOST_HOSTS: Final = 2
+_MAX_HOSTS: Final = 2
 
 
 class ComparedRegistries(Struct, frozen=True, kw_only=True):
     first: Hostname | None
     """None means each provider's own registry."""
     second: Hostname
-    every: bool = False
+    include_all: bool = False
     """Whether to also compare providers locked under other registries."""
 
-    def of(self, address: ProviderAddress) -> tuple[ProviderAddress, ProviderAddress] | None:
+    def resolve_addresses(self, address: ProviderAddress) -> tuple[ProviderAddress, ProviderAddress] | None:
         """Return the provider's address at each registry, or None to skip it."""
         first = address.hostname if self.first is None else self.first
-        if first == self.second or not (self.every or address.hostname in {first, self.second}):
+        if first == self.second or not (self.include_all or address.hostname in {first, self.second}):
             return None
         return replace(address, hostname=first), replace(address, hostname=self.second)
 
 
-def registries_from(hosts: Sequence[str]) -> ComparedRegistries:
+def parse_registries(hosts: Sequence[str]) -> ComparedRegistries:
     """Select the registries to compare. Raises InputError.
 
     No host selects both default registries. A single host is compared with each provider's own registry.
     """
     hostnames = [Hostname.parse(host) for host in hosts]
-    if len(hostnames) > _MOST_HOSTS:
+    if len(hostnames) > _MAX_HOSTS:
         raise InputError(f"too many registries: got {len(hostnames)}", hint="specify one or two registries")
     if not hostnames:
         return ComparedRegistries(first=Hostname.parse(OPENTOFU_REGISTRY), second=Hostname.parse(TERRAFORM_REGISTRY))
@@ -52,7 +52,7 @@ def registries_from(hosts: Sequence[str]) -> ComparedRegistries:
         return ComparedRegistries(first=None, second=hostnames[0])
     if hostnames[0] == hostnames[1]:
         raise InputError(f"cannot compare {hostnames[0]} with itself", hint="specify two different registries")
-    return ComparedRegistries(first=hostnames[0], second=hostnames[1], every=True)
+    return ComparedRegistries(first=hostnames[0], second=hostnames[1], include_all=True)
 
 
 async def compare_files(
@@ -63,13 +63,13 @@ async def compare_files(
     Raises ToolError if a required executable is missing.
     """
     lock_files = tuple(files)
-    sides: list[Loaded] = []
+    sides: list[LoadedLockFile] = []
     for number, lock_file in enumerate(lock_files):
-        pairs = [(entry, registries.of(entry.address)) for entry in lock_file.providers]
+        pairs = [(entry, registries.resolve_addresses(entry.address)) for entry in lock_file.providers]
         for side in (0, 1):
-            entries = tuple(_at(entry, pair[side]) for entry, pair in pairs if pair is not None)
+            entries = tuple(_replace_address(entry, pair[side]) for entry, pair in pairs if pair is not None)
             sides.append(
-                Loaded(
+                LoadedLockFile(
                     path=f"{number} {side}",
                     lock_file=replace(lock_file, providers=entries, moved=()),
                     problems=(),
@@ -82,7 +82,11 @@ async def compare_files(
     for number, lock_file in enumerate(lock_files):
         first, second = (reviews[f"{number} {side}"] for side in (0, 1))
         both = zip(first.providers if first else (), second.providers if second else (), strict=True)
-        locked = [provider.address for provider in lock_file.providers if registries.of(provider.address) is not None]
+        locked = [
+            provider.address
+            for provider in lock_file.providers
+            if registries.resolve_addresses(provider.address) is not None
+        ]
         compared.append(
             ComparedFile(
                 path=lock_file.path,
@@ -90,13 +94,11 @@ async def compare_files(
                     compare_registries(provider, other, address)
                     for (provider, other), address in zip(both, locked, strict=True)
                 ),
-                passed_over=tuple(
-                    provider.address for provider in lock_file.providers if provider.address not in locked
-                ),
+                skipped=tuple(provider.address for provider in lock_file.providers if provider.address not in locked),
             )
         )
     return tuple(compared)
 
 
-def _at(entry: LockedProvider, address: ProviderAddress) -> LockedProvider:
+def _replace_address(entry: LockedProvider, address: ProviderAddress) -> LockedProvider:
     return replace(entry, address=address, read_as=None, moved_from=None, beside_old=False)

@@ -14,12 +14,12 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.events import ignore
+from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.review.review import Review
-from lockwarden.core.workspace.context_finder import StandardsFinder
+from lockwarden.core.workspace.context_finder import ContextFinder
 
 if TYPE_CHECKING:
-    from lockwarden.core.conflicts.merge import Choices
+    from lockwarden.core.conflicts.merge import MergeChoices
     from lockwarden.core.conflicts.resolution import ResolvedFile
     from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 
@@ -27,38 +27,38 @@ if TYPE_CHECKING:
 class ConflictFilesOnDisk:
     """All methods except `audit_sides` are blocking and may raise LockwardenError."""
 
-    def __init__(self, options: AuditOptions, runtime: Runtime, finder: StandardsFinder) -> None:
-        self._options, self._place, self._finder = options, runtime, finder
+    def __init__(self, options: AuditOptions, runtime: Runtime, finder: ContextFinder) -> None:
+        self._options, self._runtime, self._finder = options, runtime, finder
 
     def find(self, path: Path) -> ConflictedLockFile | None:
         """Return the conflict in a lock file, or None if it has none."""
         from lockwarden.core.conflicts.loading import find_conflict
 
-        reader, client = self._place.second_reader, self._options.client
-        return find_conflict(path, reader, environ=self._place.environ, client=client)
+        reader, client = self._runtime.second_reader, self._options.client
+        return find_conflict(path, reader, environ=self._runtime.environ, client=client)
 
-    async def audited(
+    async def audit(
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
         """Audit every side and return the reviews in side order."""
         from lockwarden.core.audit.batch import audit_files
-        from lockwarden.core.conflicts.loading import sides_to_audit
-        from lockwarden.core.workspace.lock_files import within_limits
+        from lockwarden.core.conflicts.loading import load_conflict_sides
+        from lockwarden.core.workspace.lock_files import check_hash_limit
 
-        loaded = sides_to_audit(conflict, self._finder)
-        within_limits(loaded)
-        edited = sources != self._place.sources_for(self._options)
+        loaded = load_conflict_sides(conflict, self._finder)
+        check_hash_limit(loaded)
+        edited = sources != self._runtime.resolve_sources(self._options)
         options = replace(self._options, sources=sources if edited else self._options.sources, platforms=platforms)
-        result = await audit_files(loaded, options, self._place, ignore)
+        result = await audit_files(loaded, options, self._runtime, ignore_event)
         return tuple(file.review for file in result.files if file.review is not None)
 
-    def resolved(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: Choices) -> ResolvedFile:
-        from lockwarden.core.conflicts.loading import resolved
+    def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:
+        from lockwarden.core.conflicts.loading import resolve_lock_file
 
-        return resolved(conflict, reviews, choices, self._options, self._place.second_reader)
+        return resolve_lock_file(conflict, reviews, choices, self._options, self._runtime.second_reader)
 
-    def save(self, made: ResolvedFile) -> None:
+    def save(self, resolved_file: ResolvedFile) -> None:
         """Write the resolved file, unless it changed on disk since it was read."""
         from lockwarden.core.conflicts.loading import save_resolved
 
-        save_resolved(made)
+        save_resolved(resolved_file)

@@ -7,28 +7,28 @@ from typing import Final, Literal, Self
 
 from msgspec import Struct
 
-from lockwarden.core.conflicts.merge import Candidate, LeftOutHash, ResolvedProvider
+from lockwarden.core.conflicts.merge import Candidate, OmittedHash, ResolvedProvider
 from lockwarden.core.conflicts.resolution import ResolvedFile
-from lockwarden.core.conflicts.text_report import diff_line
+from lockwarden.core.conflicts.text_report import format_diff_line
 from lockwarden.core.lockfile.conflict_markers import Hunk
 from lockwarden.core.lockfile.conflict_sides import ConflictKind, ConflictSide
-from lockwarden.core.reports.model.diffs import difference
-from lockwarden.core.reports.model.json_text import json_text
-from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, ToolJson, hashes_json, platforms_json
-from lockwarden.core.reports.model.limits import Room, shortened
-from lockwarden.core.reports.model.reason_lines import reason_lines
+from lockwarden.core.reports.model.diffs import compute_diff
+from lockwarden.core.reports.model.json_text import format_json
+from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, ToolJson, encode_hashes, encode_platforms
+from lockwarden.core.reports.model.limits import SizeBudget, truncate_text
+from lockwarden.core.reports.model.reason_lines import format_reasons
 from lockwarden.core.reports.model.result import FileProblem, RunResult
-from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 
-_LONGEST: Final = 1_000
-_ROOM: Final = 16_000_000
+_MAX_LABEL_LENGTH: Final = 1_000
+_MAX_DIFF_BYTES: Final = 16_000_000
 """Approximate limit per file."""
 
 
-def _bounded(lines: list[str]) -> list[str]:
-    included = Room(_ROOM).taken("lines", lines)
+def _truncate_diff(lines: list[str]) -> list[str]:
+    included = SizeBudget(_MAX_DIFF_BYTES).take("lines", lines)
     omitted = len(lines) - len(included)
     return [*included, f"… ({omitted} more lines)"] if omitted else included
 
@@ -46,12 +46,12 @@ class HunkJson(Struct, frozen=True, kw_only=True):
     """Whether the conflict includes the merge base. The base is ignored."""
 
     @classmethod
-    def of(cls, hunk: Hunk) -> Self:
+    def from_hunk(cls, hunk: Hunk) -> Self:
         return cls(
             first=hunk.first,
             last=hunk.last,
-            ours=shortened(hunk.ours, _LONGEST),
-            theirs=shortened(hunk.theirs, _LONGEST),
+            ours=truncate_text(hunk.ours, _MAX_LABEL_LENGTH),
+            theirs=truncate_text(hunk.theirs, _MAX_LABEL_LENGTH),
             has_base=hunk.has_base,
         )
 
@@ -67,8 +67,10 @@ class SideJson(Struct, frozen=True, kw_only=True):
     """Number of locked providers."""
 
     @classmethod
-    def of(cls, side: ConflictSide) -> Self:
-        return cls(name=side.name, label=shortened(side.label, _LONGEST), providers=len(side.lock_file.providers))
+    def from_side(cls, side: ConflictSide) -> Self:
+        return cls(
+            name=side.name, label=truncate_text(side.label, _MAX_LABEL_LENGTH), providers=len(side.lock_file.providers)
+        )
 
 
 class SideHashJson(Struct, frozen=True, kw_only=True):
@@ -83,13 +85,13 @@ class SideHashJson(Struct, frozen=True, kw_only=True):
     """Empty for a confirmed hash."""
 
     @classmethod
-    def of(cls, row: HashRow) -> Self:
+    def from_row(cls, row: HashRow) -> Self:
         return cls(
             hash=row.hash.text,
             line=row.line,
             verdict=row.verdict,
-            platforms=platforms_json(row.platforms),
-            reasons=[] if row.verdict is Verdict.CONFIRMED else list(reason_lines(row.reasons)),
+            platforms=encode_platforms(row.platforms),
+            reasons=[] if row.verdict is Verdict.CONFIRMED else list(format_reasons(row.reasons)),
         )
 
 
@@ -103,13 +105,13 @@ class CandidateJson(Struct, frozen=True, kw_only=True):
     hashes: list[SideHashJson]
 
     @classmethod
-    def of(cls, candidate: Candidate) -> Self:
+    def from_candidate(cls, candidate: Candidate) -> Self:
         return cls(
             side=candidate.side,
             version=str(candidate.entry.version),
             constraints=candidate.entry.constraints,
             line=candidate.entry.line,
-            hashes=[SideHashJson.of(row) for row in candidate.review.rows if row.locked],
+            hashes=[SideHashJson.from_row(row) for row in candidate.review.rows if row.locked],
         )
 
 
@@ -125,13 +127,13 @@ class LeftOutHashJson(Struct, frozen=True, kw_only=True):
     reasons: list[str]
 
     @classmethod
-    def of(cls, left: LeftOutHash) -> Self:
+    def from_hash(cls, omitted: OmittedHash) -> Self:
         return cls(
-            hash=left.row.hash.text,
-            sides=list(left.sides),
-            verdict=left.row.verdict,
-            other_version=left.other_version,
-            reasons=list(reason_lines(left.row.reasons)),
+            hash=omitted.row.hash.text,
+            sides=list(omitted.sides),
+            verdict=omitted.row.verdict,
+            other_version=omitted.other_version,
+            reasons=list(format_reasons(omitted.row.reasons)),
         )
 
 
@@ -152,17 +154,17 @@ class ResolvedProviderJson(Struct, frozen=True, kw_only=True):
     notes: list[str]
 
     @classmethod
-    def of(cls, provider: ResolvedProvider) -> Self:
+    def from_provider(cls, provider: ResolvedProvider) -> Self:
         entry = provider.entry
         return cls(
             address=str(provider.address),
-            sides=[CandidateJson.of(candidate) for candidate in provider.candidates],
+            sides=[CandidateJson.from_candidate(candidate) for candidate in provider.candidates],
             version=str(provider.version),
-            why=provider.why,
+            why=provider.reason,
             resolved=entry is not None,
             constraints="" if entry is None else entry.constraints,
-            hashes=[] if entry is None else hashes_json(entry.hash_set),
-            left_out=[LeftOutHashJson.of(omitted) for omitted in provider.left_out],
+            hashes=[] if entry is None else encode_hashes(entry.hash_set),
+            left_out=[LeftOutHashJson.from_hash(omitted) for omitted in provider.omitted],
             notes=list(provider.notes),
         )
 
@@ -185,38 +187,38 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
     problems: list[ProblemJson]
 
     @classmethod
-    def of(cls, made: ResolvedFile, *, written: bool, problems: Iterable[FileProblem] = ()) -> Self:
-        result = made.resolution
-        lines = [] if made.after is None else difference(result.conflict.data, made.after)
+    def from_file(cls, resolved_file: ResolvedFile, *, written: bool, problems: Iterable[FileProblem] = ()) -> Self:
+        result = resolved_file.resolution
+        lines = [] if resolved_file.after is None else compute_diff(result.conflict.data, resolved_file.after)
         errors = list(problems)
         return cls(
-            path=made.path,
+            path=resolved_file.path,
             conflict=result.conflict.kind,
-            exit_code=worst((code_for(unusable=bool(errors)), made.exit_code)),
+            exit_code=combine_exit_codes((select_exit_code(unusable=bool(errors)), resolved_file.exit_code)),
             written=written,
-            hunks=[HunkJson.of(hunk) for hunk in result.conflict.hunks],
-            sides=[SideJson.of(side) for side in result.conflict.sides],
-            providers=[ResolvedProviderJson.of(provider) for provider in result.providers],
-            alike=[str(provider.address) for provider in result.alike],
-            difference=_bounded(list(map(diff_line, lines))),
-            problems=[ProblemJson.of(problem) for problem in errors],
+            hunks=[HunkJson.from_hunk(hunk) for hunk in result.conflict.hunks],
+            sides=[SideJson.from_side(side) for side in result.conflict.sides],
+            providers=[ResolvedProviderJson.from_provider(provider) for provider in result.providers],
+            alike=[str(provider.address) for provider in result.unchanged],
+            difference=_truncate_diff(list(map(format_diff_line, lines))),
+            problems=[ProblemJson.from_problem(problem) for problem in errors],
         )
 
     @classmethod
-    def without(cls, path: str, problems: Iterable[FileProblem]) -> Self:
+    def from_problems(cls, path: str, problems: Iterable[FileProblem]) -> Self:
         """Build the entry for a file that has no conflict or is unreadable."""
         errors = list(problems)
         return cls(
             path=path,
             conflict=None,
-            exit_code=code_for(unusable=bool(errors)),
+            exit_code=select_exit_code(unusable=bool(errors)),
             written=False,
             hunks=[],
             sides=[],
             providers=[],
             alike=[],
             difference=[],
-            problems=[ProblemJson.of(problem) for problem in errors],
+            problems=[ProblemJson.from_problem(problem) for problem in errors],
         )
 
 
@@ -236,7 +238,7 @@ class ResolutionJson(Struct, frozen=True, kw_only=True):
     lock_files: list[ResolvedFileJson]
 
 
-def json_resolution(
+def render_resolution_json(
     result: RunResult,
     files: Mapping[str, ResolvedFileJson],
     exit_code: ExitCode,
@@ -247,7 +249,7 @@ def json_resolution(
     document = ResolutionJson(
         tool=ToolJson(version=version),
         exit_code=exit_code,
-        sources=[SourceJson.of(source) for source in result.sources],
+        sources=[SourceJson.from_source(source) for source in result.sources],
         lock_files=list(files.values()),
     )
-    return json_text(document)
+    return format_json(document)

@@ -7,34 +7,34 @@ from collections.abc import Mapping, Sequence
 from functools import cache
 from pathlib import Path
 
-from lockwarden.core.audit.batch import audits_of, reviewed
+from lockwarden.core.audit.batch import build_review, collect_audits
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.requested_platforms import policy_choice
-from lockwarden.core.conflicts.merge import Choices
-from lockwarden.core.conflicts.resolution import Asked, ResolvedFile, resolution
+from lockwarden.core.audit.requested_platforms import add_policy_platforms
+from lockwarden.core.conflicts.merge import MergeChoices
+from lockwarden.core.conflicts.resolution import ConstraintLookup, ResolvedFile, resolve_conflict
 from lockwarden.core.git.listing import OURS, THEIRS
-from lockwarden.core.git.paths import folder_with_git
+from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.git.repository import find_repository
 from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
 from lockwarden.core.lockfile.conflict_sides import (
     ConflictedLockFile,
     ConflictKind,
-    broken_markers,
-    conflicted,
-    of_stages,
-    with_stages,
+    apply_index_stages,
+    build_markers_error,
+    parse_conflict,
+    parse_index_stages,
 )
-from lockwarden.core.lockfile.read import parse
+from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.review import Review
-from lockwarden.core.system.configuration_files import required_on_disk
-from lockwarden.core.tfconfig.requirements import Required
+from lockwarden.core.system.configuration_files import read_requirements_from_disk
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import GitError, LockFileError, LockFileInvalidError, ToolError
-from lockwarden.core.workspace.context_finder import StandardsFinder
-from lockwarden.core.workspace.files.lock_file_reading import file_of, read_bytes
-from lockwarden.core.workspace.files.lock_file_saving import save
-from lockwarden.core.workspace.lock_files import Loaded
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file, read_lock_file_bytes
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 
 def find_conflict(
@@ -46,45 +46,49 @@ def find_conflict(
     LockFileError and LockFileInvalidError.
     """
     try:
-        file = file_of(path)
+        file = locate_lock_file(path)
     except OSError as error:
         raise LockFileError(f"cannot read {path}: {error.strerror}", path=str(path)) from error
-    data = read_bytes(file)
+    data = read_lock_file_bytes(file)
     try:
-        conflict = conflicted(data, path=str(file), second_reader=second_reader, client=client)
+        conflict = parse_conflict(data, path=str(file), second_reader=second_reader, client=client)
     except (BrokenMarkersError, LockFileInvalidError) as error:
-        stages = _stages(file, environ)
+        stages = _read_index_stages(file, environ)
         if stages is None:
-            raise error if isinstance(error, LockFileInvalidError) else broken_markers(error, str(file)) from error
-        return of_stages(data, *stages, path=str(file), second_reader=second_reader, client=client)
-    if conflict is None or conflict.kind is not ConflictKind.MARKERS or (stages := _stages(file, environ)) is None:
+            raise error if isinstance(error, LockFileInvalidError) else build_markers_error(error, str(file)) from error
+        return parse_index_stages(data, *stages, path=str(file), second_reader=second_reader, client=client)
+    if (
+        conflict is None
+        or conflict.kind is not ConflictKind.MARKERS
+        or (stages := _read_index_stages(file, environ)) is None
+    ):
         return conflict
-    return with_stages(conflict, *stages, second_reader=second_reader)
+    return apply_index_stages(conflict, *stages, second_reader=second_reader)
 
 
-def _stages(file: Path, environ: Mapping[str, str]) -> tuple[bytes, bytes] | None:
+def _read_index_stages(file: Path, environ: Mapping[str, str]) -> tuple[bytes, bytes] | None:
     """Return ours and theirs from the Git index, or None if either is unavailable."""
     try:
         repository = find_repository(file, environ)
-        stages = {} if repository is None else repository.unmerged(file)
+        stages = {} if repository is None else repository.read_unmerged_stages(file)
     except (GitError, ToolError):
         return None
     return (stages[OURS], stages[THEIRS]) if OURS in stages and THEIRS in stages else None
 
 
-def sides_to_audit(conflict: ConflictedLockFile, finder: StandardsFinder) -> tuple[Loaded, ...]:
+def load_conflict_sides(conflict: ConflictedLockFile, finder: ContextFinder) -> tuple[LoadedLockFile, ...]:
     """Load each side as a lock file to audit. Raises InputError and ToolError from loading the policy."""
     return tuple(
-        Loaded(path=f"{conflict.path} ({side.name})", lock_file=side.lock_file, problems=(), standards=context)
+        LoadedLockFile(path=f"{conflict.path} ({side.name})", lock_file=side.lock_file, problems=(), context=context)
         for side in conflict.sides
-        for context in (finder.of_this_side(side.lock_file, unfinished=conflict.is_unfinished),)
+        for context in (finder.load_merge_context(side.lock_file, unfinished=conflict.is_unfinished),)
     )
 
 
-def resolved(
+def resolve_lock_file(
     conflict: ConflictedLockFile,
     reviews: Sequence[Review],
-    choices: Choices,
+    choices: MergeChoices,
     options: AuditOptions,
     second_reader: SecondReader,
 ) -> ResolvedFile:
@@ -92,34 +96,34 @@ def resolved(
 
     Raises InputError if no side locks a chosen version, and LockFileEditError if the result cannot be rendered.
     """
-    result = resolution(conflict, reviews, choices, asked=_asked_beside(conflict))
+    result = resolve_conflict(conflict, reviews, choices, get_constraints=_make_constraint_lookup(conflict))
     if result.unresolved:
         return ResolvedFile(resolution=result, after=None, review=None)
-    data = result.next_lock_file(second_reader)
-    after = parse(data, path=conflict.path, second_reader=second_reader, client=conflict.client)
-    context = reviews[0].standards
-    choice = policy_choice(options.platforms, [context])
+    data = result.render_lock_file(second_reader)
+    after = parse_lock_file(data, path=conflict.path, second_reader=second_reader, client=conflict.client)
+    context = reviews[0].context
+    choice = add_policy_platforms(options.platforms, [context])
     return ResolvedFile(
         resolution=result,
         after=data,
-        review=reviewed(after, audits_of(*reviews), reviews[0].settings, choice, context),
+        review=build_review(after, collect_audits(*reviews), reviews[0].settings, choice, context),
     )
 
 
-def _asked_beside(conflict: ConflictedLockFile) -> Asked:
+def _make_constraint_lookup(conflict: ConflictedLockFile) -> ConstraintLookup:
     """Return a lookup of the configuration's version constraints. The first lookup reads from disk."""
     directory = Path(os.path.realpath(Path(conflict.path).parent))
 
     @cache
-    def load_requirements() -> Required:
-        return required_on_disk(
-            directory, within=folder_with_git(directory / "any") or directory, client=conflict.client
+    def load_requirements() -> ConfigurationRequirements:
+        return read_requirements_from_disk(
+            directory, within=find_git_root(directory / "any") or directory, client=conflict.client
         )
 
-    return lambda address: load_requirements().constraints_on(address)
+    return lambda address: load_requirements().get_constraints(address)
 
 
-def save_resolved(made: ResolvedFile) -> None:
+def save_resolved(resolved_file: ResolvedFile) -> None:
     """Write the resolved file, unless it changed on disk since it was read. Raises the errors of `save`."""
-    if made.after is not None:
-        save(Path(made.path), made.after, expected=made.resolution.conflict.data)
+    if resolved_file.after is not None:
+        save_lock_file(Path(resolved_file.path), resolved_file.after, expected=resolved_file.resolution.conflict.data)

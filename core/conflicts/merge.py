@@ -15,7 +15,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.edit import content
+from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
@@ -30,63 +30,63 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 
-class Bound(StrEnum):
+class VersionPreference(StrEnum):
     """Which version to select when the user names none."""
 
     HIGHER = "higher"
     LOWER = "lower"
 
 
-Taken = Bound | Version | str
+VersionChoice = VersionPreference | Version | str
 """A preference, a version or a side name."""
-_EXAMPLES: Final = (
+_TAKE_HINT: Final = (
     "pass `--take` one of higher, lower, ours, theirs or a version. Prefix it with `ADDRESS=` to select one provider"
 )
 
 
-class Choices(Struct, frozen=True, kw_only=True):
+class MergeChoices(Struct, frozen=True, kw_only=True):
     """The user's version choices."""
 
-    all: Taken = Bound.HIGHER
-    of: Mapping[str, Taken] = msgspec.field(default_factory=lambda: MappingProxyType({}))
+    default: VersionChoice = VersionPreference.HIGHER
+    by_provider: Mapping[str, VersionChoice] = msgspec.field(default_factory=lambda: MappingProxyType({}))
     """Keyed by provider address or address suffix, as typed."""
 
-    def taken(self, address: ProviderAddress) -> tuple[Taken, bool]:
+    def get_choice(self, address: ProviderAddress) -> tuple[VersionChoice, bool]:
         """Return the choice for a provider, and whether the user named that provider explicitly."""
         full = str(address)
-        explicit = next((choice for name, choice in self.of.items() if f"/{full}".endswith(f"/{name}")), None)
-        return (self.all, False) if explicit is None else (explicit, True)
+        explicit = next((choice for name, choice in self.by_provider.items() if f"/{full}".endswith(f"/{name}")), None)
+        return (self.default, False) if explicit is None else (explicit, True)
 
-    def with_one(self, address: ProviderAddress, taken: Taken) -> Choices:
-        return replace(self, of=MappingProxyType({**self.of, str(address): taken}))
+    def with_choice(self, address: ProviderAddress, choice: VersionChoice) -> MergeChoices:
+        return replace(self, by_provider=MappingProxyType({**self.by_provider, str(address): choice}))
 
 
-def choices_from(words: Iterable[str]) -> Choices:
+def parse_merge_choices(arguments: Iterable[str]) -> MergeChoices:
     """Parse `--take` arguments. Raises InputError."""
-    default: Taken = Bound.HIGHER
-    by_provider: dict[str, Taken] = {}
-    for argument in words:
+    default: VersionChoice = VersionPreference.HIGHER
+    by_provider: dict[str, VersionChoice] = {}
+    for argument in arguments:
         name, equals, value = argument.rpartition("=")
         if equals:
             try:
                 ProviderAddress.parse(name)
             except InvalidAddressError as error:
-                raise InputError(f"invalid `--take` value: {error.message}", hint=_EXAMPLES) from error
-            by_provider[name] = _taken(value)
+                raise InputError(f"invalid `--take` value: {error.message}", hint=_TAKE_HINT) from error
+            by_provider[name] = _parse_choice(value)
         else:
-            default = _taken(value)
-    return Choices(all=default, of=MappingProxyType(by_provider))
+            default = _parse_choice(value)
+    return MergeChoices(default=default, by_provider=MappingProxyType(by_provider))
 
 
-def _taken(word: str) -> Taken:
-    if not word:
-        raise InputError("the `--take` value is empty", hint=_EXAMPLES)
-    if word in set(Bound):
-        return Bound(word)
+def _parse_choice(value: str) -> VersionChoice:
+    if not value:
+        raise InputError("the `--take` value is empty", hint=_TAKE_HINT)
+    if value in set(VersionPreference):
+        return VersionPreference(value)
     try:
-        return Version.parse(word)
+        return Version.parse(value)
     except InvalidVersionError:
-        return word
+        return value
 
 
 class Candidate(Struct, frozen=True, kw_only=True):
@@ -100,7 +100,7 @@ class Candidate(Struct, frozen=True, kw_only=True):
         return self.review.entry
 
 
-class LeftOutHash(Struct, frozen=True, kw_only=True):
+class OmittedHash(Struct, frozen=True, kw_only=True):
     """A hash from one of the sides that is omitted from the resolved entry."""
 
     row: HashRow
@@ -115,12 +115,12 @@ class ResolvedProvider(Struct, frozen=True, kw_only=True):
 
     candidates: tuple[Candidate, ...]
     version: Version
-    why: str
+    reason: str
     """Why this version was selected."""
     entry: LockedProvider | None
     """The entry to write, or None if no hash is confirmed."""
-    kept: tuple[HashRow, ...]
-    left_out: tuple[LeftOutHash, ...]
+    retained: tuple[HashRow, ...]
+    omitted: tuple[OmittedHash, ...]
     notes: tuple[str, ...] = ()
 
     @property
@@ -128,24 +128,24 @@ class ResolvedProvider(Struct, frozen=True, kw_only=True):
         return self.candidates[0].entry.address
 
     @property
-    def refused(self) -> bool:
+    def has_withheld_hashes(self) -> bool:
         """Whether a confirmed hash is left out because it is restricted."""
-        return any(omitted.row.withheld for omitted in self.left_out)
+        return any(omitted.row.withheld for omitted in self.omitted)
 
     @property
-    def open(self) -> bool:
+    def is_incomplete(self) -> bool:
         """Whether a hash of this version was omitted because it could not be checked."""
-        return any(omitted.row.verdict is Verdict.UNCHECKED and not omitted.other_version for omitted in self.left_out)
+        return any(omitted.row.verdict is Verdict.UNCHECKED and not omitted.other_version for omitted in self.omitted)
 
 
-def in_conflict(candidates: Sequence[Candidate], sides: Sequence[str]) -> bool:
+def has_conflict(candidates: Sequence[Candidate], sides: Sequence[str]) -> bool:
     """Return False only if each of the complete `sides` has exactly one block and all blocks are equal."""
     if [candidate.side for candidate in candidates] != list(sides):
         return True
-    return any(content(candidate.entry) != content(candidates[0].entry) for candidate in candidates)
+    return any(normalise_entry(candidate.entry) != normalise_entry(candidates[0].entry) for candidate in candidates)
 
 
-def chosen_version(candidates: Iterable[Candidate], choices: Choices) -> tuple[Version, str]:
+def select_version(candidates: Iterable[Candidate], choices: MergeChoices) -> tuple[Version, str]:
     """Return the selected version and the reason for it.
 
     A default choice of side is ignored for providers that the side does not lock. Raises InputError if a per-provider
@@ -154,51 +154,51 @@ def chosen_version(candidates: Iterable[Candidate], choices: Choices) -> tuple[V
     by_side = {candidate.side: candidate.entry.version for candidate in candidates}
     versions = sorted(set(by_side.values()), key=lambda version: (version.order_key, version.metadata))
     address = next(candidate.entry.address for candidate in candidates)
-    choice, is_explicit = choices.taken(address)
+    choice, is_explicit = choices.get_choice(address)
     if isinstance(choice, Version) and choice in versions:
         return choice, "the selected version"
-    if isinstance(choice, str) and not isinstance(choice, Bound) and choice in by_side:
+    if isinstance(choice, str) and not isinstance(choice, VersionPreference) and choice in by_side:
         return by_side[choice], f"selected from {choice}"
-    if is_explicit and not isinstance(choice, Bound):
+    if is_explicit and not isinstance(choice, VersionPreference):
         locked = ", ".join(f"{version} ({side})" for side, version in by_side.items())
         raise InputError(f"{address} has no side or version “{choice}”", hint=f"choose one of: {locked}")
     if len(versions) == 1:
         return versions[0], "the only version" if len(by_side) > 1 else f"only in {next(iter(by_side))}"
-    if choice is Bound.LOWER:
+    if choice is VersionPreference.LOWER:
         return versions[0], "the lower version, as selected"
     return versions[-1], "the higher version"
 
 
-def merged_entry(
-    candidates: Iterable[Candidate], version: Version, choices: Choices, *, asked: str | None = None
+def merge_entries(
+    candidates: Iterable[Candidate], version: Version, choices: MergeChoices, *, required: str | None = None
 ) -> LockedProvider:
     """Combine the hashes of all sides into one entry for `version`, ready for evaluation.
 
     Uses the configuration's `required` constraints if known, otherwise those of a side.
     """
     matching = [candidate for candidate in candidates if candidate.entry.version == version]
-    choice, _ = choices.taken(matching[0].entry.address)
+    choice, _ = choices.get_choice(matching[0].entry.address)
     first = next((candidate for candidate in matching if candidate.side == choice), matching[0]).entry
     hashes: dict[Hash, LockedHash] = {}
     for candidate in (*matching, *candidates):
         for locked in candidate.entry.hashes:
             hashes.setdefault(locked.hash, locked)
-    constraints = first.constraints if asked is None else asked
+    constraints = first.constraints if required is None else required
     return replace(
         first, hashes=tuple(hashes.values()), constraints=constraints, read_as=None, moved_from=None, beside_old=False
     )
 
 
 def resolve_provider(
-    candidates: tuple[Candidate, ...], judged: ProviderReview, *, why: str, asked: str | None = None
+    candidates: tuple[Candidate, ...], evaluated: ProviderReview, *, reason: str, required: str | None = None
 ) -> ResolvedProvider:
     """Keep the confirmed hashes. `evaluated` is the merged entry reviewed against the selected version."""
-    version = judged.entry.version
-    locked = [_restrict_addition(row, candidates, version) for row in judged.rows if row.locked]
+    version = evaluated.entry.version
+    locked = [_restrict_addition(row, candidates, version) for row in evaluated.rows if row.locked]
     retained = tuple(row for row in locked if row.verdict is Verdict.CONFIRMED and not row.withheld)
-    entry = replace(judged.entry, hashes=tuple(_in_order(judged.entry, retained)))
+    entry = replace(evaluated.entry, hashes=tuple(_sort_retained_hashes(evaluated.entry, retained)))
     omitted = tuple(
-        LeftOutHash(
+        OmittedHash(
             row=row,
             sides=tuple(candidate.side for candidate in candidates if row.hash in candidate.entry.hash_set),
             other_version=all(
@@ -213,11 +213,14 @@ def resolve_provider(
     return ResolvedProvider(
         candidates=candidates,
         version=version,
-        why=why,
+        reason=reason,
         entry=entry if entry.protects else None,
-        kept=retained,
-        left_out=omitted,
-        notes=(*_about_constraints(candidates, judged.entry, asked), *_about_platforms(candidates, retained)),
+        retained=retained,
+        omitted=omitted,
+        notes=(
+            *_check_constraints(candidates, evaluated.entry, required),
+            *_check_lost_platforms(candidates, retained),
+        ),
     )
 
 
@@ -238,28 +241,30 @@ def _restrict_addition(row: HashRow, candidates: Sequence[Candidate], version: V
     return replace(row, restriction=restriction, withheld=True, reasons=reasons)
 
 
-def _in_order(entry: LockedProvider, kept: Iterable[HashRow]) -> list[LockedHash]:
-    confirmed = {row.hash for row in kept}
+def _sort_retained_hashes(entry: LockedProvider, retained: Iterable[HashRow]) -> list[LockedHash]:
+    confirmed = {row.hash for row in retained}
     return sorted(
         (hash_ for hash_ in entry.hashes if hash_.hash in confirmed), key=lambda locked_hash: locked_hash.hash.text
     )
 
 
-def _about_constraints(candidates: Iterable[Candidate], entry: LockedProvider, asked: str | None) -> Iterator[str]:
+def _check_constraints(candidates: Iterable[Candidate], entry: LockedProvider, required: str | None) -> Iterator[str]:
     """Yield notes if the sides' constraints cannot be reconciled, or the configuration excludes the version."""
     matching = [candidate for candidate in candidates if candidate.entry.version == entry.version]
     recorded = {candidate.entry.constraints: candidate.side for candidate in matching}
-    if asked is None and len(recorded) > 1:
+    if required is None and len(recorded) > 1:
         details = " and ".join(f"“{text}” in {side}" for text, side in recorded.items())
         yield f"the sides have different constraints ({details}). `init` will update them from the configuration"
-    if asked is not None and not VersionConstraints.parse(asked).allows(entry.version):
-        yield f"`init` will fail: {entry.version} does not match the configured constraint “{asked}”"
+    if required is not None and not VersionConstraints.parse(required).allows(entry.version):
+        yield f"`init` will fail: {entry.version} does not match the configured constraint “{required}”"
 
 
-def _about_platforms(candidates: Iterable[Candidate], kept: Iterable[HashRow]) -> Iterator[str]:
+def _check_lost_platforms(candidates: Iterable[Candidate], retained: Iterable[HashRow]) -> Iterator[str]:
     """Yield a hint for each platform that loses its `h1` in the merge."""
-    before = _platforms(row for candidate in candidates for row in candidate.review.rows if row.locked)
-    for lost in sorted(before - _platforms(kept)):
+    before = _find_confirmed_h1_platforms(
+        row for candidate in candidates for row in candidate.review.rows if row.locked
+    )
+    for lost in sorted(before - _find_confirmed_h1_platforms(retained)):
         yield Hint(
             f"{lost} no longer has an h1 hash. Run `lockwarden lock --platform {lost}` to add it",
             Action.LOCK_LOST_PLATFORM,
@@ -267,6 +272,6 @@ def _about_platforms(candidates: Iterable[Candidate], kept: Iterable[HashRow]) -
         )
 
 
-def _platforms(rows: Iterable[HashRow]) -> frozenset[Platform]:
+def _find_confirmed_h1_platforms(rows: Iterable[HashRow]) -> frozenset[Platform]:
     confirmed = (row for row in rows if row.hash.scheme == H1 and row.verdict is Verdict.CONFIRMED)
     return frozenset(platform for row in confirmed for platform in row.platforms)

@@ -9,18 +9,18 @@ from msgspec import Struct
 
 from lockwarden.core.conflicts.merge import (
     Candidate,
-    Choices,
+    MergeChoices,
     ResolvedProvider,
-    chosen_version,
-    in_conflict,
-    merged_entry,
+    has_conflict,
+    merge_entries,
     resolve_provider,
+    select_version,
 )
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.lockfile.resolved_text import resolved_text
+from lockwarden.core.lockfile.resolved_text import render_resolved_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
@@ -30,10 +30,10 @@ class Resolution(Struct, frozen=True, kw_only=True):
     conflict: ConflictedLockFile
     reviews: tuple[Review, ...]
     """One review per side, in side order."""
-    choices: Choices
+    choices: MergeChoices
     providers: tuple[ResolvedProvider, ...]
     """The conflicting providers, sorted by address."""
-    alike: tuple[LockedProvider, ...]
+    unchanged: tuple[LockedProvider, ...]
     """Providers that are identical on all sides."""
 
     @property
@@ -44,37 +44,42 @@ class Resolution(Struct, frozen=True, kw_only=True):
     @property
     def entries(self) -> tuple[LockedProvider, ...]:
         """The entries of the resolved file."""
-        return (*self.alike, *(provider.entry for provider in self.providers if provider.entry is not None))
+        return (*self.unchanged, *(provider.entry for provider in self.providers if provider.entry is not None))
 
-    def next_lock_file(self, second_reader: SecondReader) -> bytes:
+    def render_lock_file(self, second_reader: SecondReader) -> bytes:
         """Render the resolved file. `unresolved` must be empty. Raises LockFileEditError."""
-        return resolved_text(self.conflict, self.entries, second_reader)
+        return render_resolved_lock_file(self.conflict, self.entries, second_reader)
 
-    def exit_code(self, after: Review | None) -> ExitCode:
+    def compute_exit_code(self, after: Review | None) -> ExitCode:
         """Return the exit code, given the review `after` of the resolved file.
 
         A provider without a confirmed hash is a finding. Omitting an unchecked hash makes the result incomplete
         instead.
         """
         codes = [
-            code_for(
-                objected=provider.refused or (provider.entry is None and not provider.open), incomplete=provider.open
+            select_exit_code(
+                failed=provider.has_withheld_hashes or (provider.entry is None and not provider.is_incomplete),
+                incomplete=provider.is_incomplete,
             )
             for provider in self.providers
         ]
-        return worst(codes if after is None else (*codes, after.exit_code))
+        return combine_exit_codes(codes if after is None else (*codes, after.exit_code))
 
 
-Asked = Callable[[ProviderAddress], str | None]
+ConstraintLookup = Callable[[ProviderAddress], str | None]
 """Returns a provider's configured version constraints in lock file syntax, or None if unknown."""
 
 
-def _nobody_asks(_: ProviderAddress) -> None:
+def _get_no_constraints(_: ProviderAddress) -> None:
     return None
 
 
-def resolution(
-    conflict: ConflictedLockFile, reviews: Sequence[Review], choices: Choices, *, asked: Asked = _nobody_asks
+def resolve_conflict(
+    conflict: ConflictedLockFile,
+    reviews: Sequence[Review],
+    choices: MergeChoices,
+    *,
+    get_constraints: ConstraintLookup = _get_no_constraints,
 ) -> Resolution:
     """Resolve a conflict from the reviews of its sides. Raises InputError as `select_version` does."""
     by_address: defaultdict[ProviderAddress, list[tuple[int, Candidate]]] = defaultdict(list)
@@ -86,25 +91,29 @@ def resolution(
     for address in sorted(by_address, key=lambda address: address.sort_key):
         entries = by_address[address]
         candidates = tuple(candidate for _, candidate in entries)
-        if not in_conflict(candidates, complete_sides):
+        if not has_conflict(candidates, complete_sides):
             unchanged.append(candidates[0].entry)
             continue
-        version, reason = chosen_version(candidates, choices)
-        constraints = asked(address)
-        merged = merged_entry(candidates, version, choices, asked=constraints)
+        version, reason = select_version(candidates, choices)
+        constraints = get_constraints(address)
+        merged = merge_entries(candidates, version, choices, required=constraints)
         number, selected = next(pair for pair in entries if pair[1].entry.version == version)
-        evaluated = reviews[number].judged(selected.review, merged)
-        providers.append(resolve_provider(candidates, evaluated, why=reason, asked=constraints))
+        evaluated = reviews[number].evaluate_entry(selected.review, merged)
+        providers.append(resolve_provider(candidates, evaluated, reason=reason, required=constraints))
     return Resolution(
-        conflict=conflict, reviews=tuple(reviews), choices=choices, providers=tuple(providers), alike=tuple(unchanged)
+        conflict=conflict,
+        reviews=tuple(reviews),
+        choices=choices,
+        providers=tuple(providers),
+        unchanged=tuple(unchanged),
     )
 
 
-def refuse_unknown(choices: Choices, conflicts: Iterable[ConflictedLockFile]) -> None:
+def validate_merge_choices(choices: MergeChoices, conflicts: Iterable[ConflictedLockFile]) -> None:
     """Raise InputError if there are conflicts and a choice names a provider that none of them locks."""
     sides = (side for conflict in conflicts for side in conflict.sides)
     addresses = dict.fromkeys(str(entry.address) for side in sides for entry in side.lock_file.providers)
-    for name in choices.of if addresses else ():
+    for name in choices.by_provider if addresses else ():
         if not any(f"/{address}".endswith(f"/{name}") for address in addresses):
             raise InputError(
                 f"`--take` names “{name}”, which is not locked on any side",
@@ -127,4 +136,4 @@ class ResolvedFile(Struct, frozen=True, kw_only=True):
 
     @property
     def exit_code(self) -> ExitCode:
-        return self.resolution.exit_code(self.review)
+        return self.resolution.compute_exit_code(self.review)

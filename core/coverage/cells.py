@@ -11,8 +11,8 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from lockwarden.core.coverage import reasons
-from lockwarden.core.coverage.case import CACHES, Case
-from lockwarden.core.coverage.checks import NOTHING_KNOWN, Allowed, Check
+from lockwarden.core.coverage.case import CACHE_KINDS, InstallCase
+from lockwarden.core.coverage.checks import NO_HASHES, AllowedHashes, HashCheck
 from lockwarden.core.coverage.evidence import CoverageEvidence
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind
@@ -21,13 +21,13 @@ from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.platforms import Platform, by_popularity
 
 _OUTCOMES = {
-    Check.PASSES: CoverageOutcome.ACCEPTED,
-    Check.FAILS: CoverageOutcome.REFUSED,
-    Check.COMPARES_NOTHING: CoverageOutcome.ACCEPTS_ANYTHING,
+    HashCheck.PASSES: CoverageOutcome.ACCEPTED,
+    HashCheck.FAILS: CoverageOutcome.REFUSED,
+    HashCheck.SKIPPED: CoverageOutcome.ACCEPTS_ANYTHING,
 }
 
 
-def coverage_of(
+def compute_coverage(
     entry: LockedProvider, audit: Audit, *, settings: ClientSettings, platforms: Iterable[Platform]
 ) -> tuple[Coverage, ...]:
     """Predict whether `entry` would install. Cells are ordered by platform popularity, then source.
@@ -35,14 +35,14 @@ def coverage_of(
     `audit` must be the raw audit, before any policy is applied. An accepted package matches a locked hash; that does
     not prove it is authentic.
     """
-    evidence, allowed = CoverageEvidence(audit), Allowed.of(entry)
+    evidence, allowed = CoverageEvidence(audit), AllowedHashes.from_entry(entry)
     return tuple(
-        with_readonly(
-            _cell(
-                Case(
+        add_readonly_note(
+            _evaluate_cell(
+                InstallCase(
                     entry=entry,
                     allowed=allowed,
-                    answer=result,
+                    result=result,
                     platform=platform,
                     client=settings.client,
                     evidence=evidence,
@@ -55,113 +55,131 @@ def coverage_of(
     )
 
 
-def _cell(case: Case) -> Coverage:
+def _evaluate_cell(case: InstallCase) -> Coverage:
     if case.kind is SourceKind.OCI_MIRROR and case.client is Client.TERRAFORM:
-        return _made(case, CoverageOutcome.REFUSED, reasons.wrong_client(case))
-    if case.kind in CACHES:
-        return _in_cache(case)
-    if case.absent:
-        return _made(case, CoverageOutcome.NOT_THERE, reasons.absent(case))
-    package, check = case.package, case.check(case.known)
+        return _build_cell(case, CoverageOutcome.REFUSED, reasons.explain_unsupported_source(case))
+    if case.kind in CACHE_KINDS:
+        return _evaluate_cache(case)
+    if case.is_absent:
+        return _build_cell(case, CoverageOutcome.NOT_THERE, reasons.explain_missing_package(case))
+    package, check = case.package, case.check(case.known_hashes)
     if package is not None and package.client_refusal:
-        return _made(case, CoverageOutcome.REFUSED, reasons.refused_package(case, package.client_refusal))
-    if check is Check.FAILS:
-        return _made(case, CoverageOutcome.REFUSED, reasons.mismatch(case))
+        return _build_cell(
+            case, CoverageOutcome.REFUSED, reasons.explain_rejected_package(case, package.client_refusal)
+        )
+    if check is HashCheck.FAILS:
+        return _build_cell(case, CoverageOutcome.REFUSED, reasons.explain_mismatch(case))
     # Without a directory hash the content was not inspected, so unpacking might still fail.
-    if check is Check.OPEN or not case.folder_h1:
-        return _open(case)
-    return _installed(case, check)
+    if check is HashCheck.UNKNOWN or not case.directory_h1:
+        return _evaluate_unknown(case)
+    return _evaluate_installed(case, check)
 
 
-def _installed(case: Case, check: Check) -> Coverage:
-    run = case.allowed.at_run(case.folder_h1)
+def _evaluate_installed(case: InstallCase, check: HashCheck) -> Coverage:
+    run = case.allowed.check_runtime(case.directory_h1)
     explanation = (
-        reasons.anything(case) if check is Check.COMPARES_NOTHING else reasons.matched(case, runs=run is Check.PASSES)
+        reasons.explain_skipped_check(case)
+        if check is HashCheck.SKIPPED
+        else reasons.explain_match(case, runs=run is HashCheck.PASSES)
     )
-    (h1,) = case.folder_h1
+    (h1,) = case.directory_h1
     return Coverage(
         platform=case.platform,
-        source=case.answer.source.id,
+        source=case.result.source.id,
         outcome=_OUTCOMES[check],
         runtime=_OUTCOMES[run],
         completing_h1=None if h1 in case.allowed.hashes else h1,
         reason=explanation.reason,
-        remedy=explanation.remedy,
+        hint=explanation.hint,
     )
 
 
-def _open(case: Case) -> Coverage:
+def _evaluate_unknown(case: InstallCase) -> Coverage:
     """Build the cell for an uninspected package, including the expected outcome and any certain failure."""
-    expected = _OUTCOMES.get(case.check(case.likely))
-    runs_fail = expected is not CoverageOutcome.REFUSED and case.allowed.at_run(NOTHING_KNOWN) is Check.FAILS
-    return _made(
+    expected = _OUTCOMES.get(case.check(case.likely_hashes))
+    runs_fail = expected is not CoverageOutcome.REFUSED and case.allowed.check_runtime(NO_HASHES) is HashCheck.FAILS
+    return _build_cell(
         case,
-        _how_open(case),
-        reasons.opened(case, expected=expected, runs_fail=runs_fail),
+        _classify_unknown(case),
+        reasons.explain_unknown(case, expected=expected, runs_fail=runs_fail),
         runtime=CoverageOutcome.REFUSED if runs_fail else None,
         expected=expected,
     )
 
 
-def _how_open(case: Case) -> CoverageOutcome:
+def _classify_unknown(case: InstallCase) -> CoverageOutcome:
     package = case.package
-    if case.answer.outcome is Outcome.NOT_ASKED:
+    if case.result.outcome is Outcome.NOT_ASKED:
         return CoverageOutcome.NOT_ASKED
-    if case.answer.outcome is Outcome.NO_ANSWER or (package is not None and package.outcome is Outcome.NO_ANSWER):
+    if case.result.outcome is Outcome.NO_ANSWER or (package is not None and package.outcome is Outcome.NO_ANSWER):
         return CoverageOutcome.NO_ANSWER
     return CoverageOutcome.UNKNOWN
 
 
-def _in_cache(case: Case) -> Coverage:
+def _evaluate_cache(case: InstallCase) -> Coverage:
     """Evaluate a plugin cache or installed package: used if its `h1` is locked, otherwise skipped.
 
     Does not model `plugin_cache_may_break_dependency_lock_file`, which skips the comparison.
     """
     rejection = "" if case.package is None else case.package.client_refusal
-    if case.folder_h1 & case.allowed.hashes:
-        return _used_from_cache(case, rejection)
-    if case.absent or case.folder_h1 or rejection or case.allowed.at_run(NOTHING_KNOWN) is not Check.OPEN:
-        return _made(case, CoverageOutcome.PASSED_OVER, reasons.passed_over(case), runtime=_run_of_installed(case))
-    return _made(case, _how_open(case), reasons.opened(case, expected=None, runs_fail=False))
+    if case.directory_h1 & case.allowed.hashes:
+        return _evaluate_cache_hit(case, rejection)
+    if (
+        case.is_absent
+        or case.directory_h1
+        or rejection
+        or case.allowed.check_runtime(NO_HASHES) is not HashCheck.UNKNOWN
+    ):
+        return _build_cell(
+            case,
+            CoverageOutcome.PASSED_OVER,
+            reasons.explain_skipped_cache(case),
+            runtime=_predict_installed_runtime(case),
+        )
+    return _build_cell(case, _classify_unknown(case), reasons.explain_unknown(case, expected=None, runs_fail=False))
 
 
-def _used_from_cache(case: Case, refusal: str) -> Coverage:
-    if not refusal:
+def _evaluate_cache_hit(case: InstallCase, rejection: str) -> Coverage:
+    if not rejection:
         accepted = CoverageOutcome.ACCEPTED
-        return _made(case, accepted, reasons.matched(case, runs=True), runtime=accepted)
-    explanation = reasons.refused_cache(refusal)
+        return _build_cell(case, accepted, reasons.explain_match(case, runs=True), runtime=accepted)
+    explanation = reasons.explain_unusable_cache(rejection)
     if case.kind is SourceKind.INSTALLED:  # `init` does not check installed packages for an executable
-        return _made(case, CoverageOutcome.ACCEPTED, explanation, runtime=CoverageOutcome.REFUSED)
-    return _made(case, CoverageOutcome.REFUSED, explanation)
+        return _build_cell(case, CoverageOutcome.ACCEPTED, explanation, runtime=CoverageOutcome.REFUSED)
+    return _build_cell(case, CoverageOutcome.REFUSED, explanation)
 
 
-def _run_of_installed(case: Case) -> CoverageOutcome | None:
+def _predict_installed_runtime(case: InstallCase) -> CoverageOutcome | None:
     """Predict the run-time check of an installed package that `init` has not yet replaced. None for caches."""
-    if case.kind is not SourceKind.INSTALLED or case.package is None or not case.folder_h1:
+    if case.kind is not SourceKind.INSTALLED or case.package is None or not case.directory_h1:
         return None
-    return CoverageOutcome.REFUSED if case.package.client_refusal else _OUTCOMES[case.allowed.at_run(case.folder_h1)]
+    return (
+        CoverageOutcome.REFUSED
+        if case.package.client_refusal
+        else _OUTCOMES[case.allowed.check_runtime(case.directory_h1)]
+    )
 
 
-def _made(
-    case: Case,
+def _build_cell(
+    case: InstallCase,
     outcome: CoverageOutcome,
-    why: reasons.Why,
+    explanation: reasons.CoverageReason,
     *,
     runtime: CoverageOutcome | None = None,
     expected: CoverageOutcome | None = None,
 ) -> Coverage:
     return Coverage(
         platform=case.platform,
-        source=case.answer.source.id,
+        source=case.result.source.id,
         outcome=outcome,
         runtime=runtime,
         expected=expected,
-        reason=why.reason,
-        remedy=why.remedy,
+        reason=explanation.reason,
+        hint=explanation.hint,
     )
 
 
-def with_readonly(cell: Coverage, entry: LockedProvider) -> Coverage:
+def add_readonly_note(cell: Coverage, entry: LockedProvider) -> Coverage:
     """Add a note if registry migration makes a first `init -lockfile=readonly` fail.
 
     OpenTofu changes the provider set on reading the file and compares it with the requirements after installing

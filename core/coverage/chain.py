@@ -16,23 +16,23 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.coverage.cells import coverage_of
+from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer, SourceKind
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.errors import OWN_REFUSALS, Stage
+from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, Stage
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.problem_codes import ProblemCode
 
-_LISTS: Final[Mapping[SourceKind, frozenset[Stage]]] = {
+_VERSION_LIST_STAGES: Final[Mapping[SourceKind, frozenset[Stage]]] = {
     SourceKind.DIRECT: frozenset({Stage.DISCOVERY, Stage.VERSIONS}),
     SourceKind.NETWORK_MIRROR: frozenset({Stage.INDEX}),
     SourceKind.OCI_MIRROR: frozenset({Stage.DISCOVERY, Stage.VERSIONS}),
     SourceKind.FILESYSTEM_MIRROR: frozenset({Stage.FOLDER}),
 }
-_ASKED_FIRST: Final = "but `init` tries it before the method that has this version"
-_LEAVE_OUT: Final = "or add this provider to its `exclude` list in the CLI configuration"
+_TRIED_FIRST: Final = "but `init` tries it before the method that has this version"
+_EXCLUDE_HINT: Final = "or add this provider to its `exclude` list in the CLI configuration"
 
 
 class ChainVerdict(Struct, frozen=True, kw_only=True):
@@ -41,26 +41,26 @@ class ChainVerdict(Struct, frozen=True, kw_only=True):
     platform: Platform
     source: str
     """ID of the deciding method, or empty if there is none."""
-    standing: Installability
-    word: str
+    installability: Installability
+    json_value: str
     """The outcome as the JSON report names it, taken from the method's cell if a package was reached."""
     label: str
     """The outcome as display text."""
     reason: str
     """One sentence without a full stop."""
-    remedy: str = ""
+    hint: str = ""
 
 
-class _List(Enum):
+class _VersionList(Enum):
     """The result of requesting a method's version list."""
 
-    NAMES_IT = auto()
-    DOES_NOT = auto()
-    ENDS = auto()
-    OPEN = auto()
+    LISTED = auto()
+    NOT_LISTED = auto()
+    ABORTS = auto()
+    UNKNOWN = auto()
 
 
-def chain_of(
+def evaluate_install_chain(
     entry: LockedProvider, audit: Audit, *, settings: ClientSettings, platforms: Iterable[Platform]
 ) -> tuple[ChainVerdict, ...]:
     """Return a verdict per platform in popularity order, or nothing if the sources are not installation methods.
@@ -71,130 +71,136 @@ def chain_of(
         return ()
     results = {result.source.id: result for result in audit.source_answers}
     methods = tuple(
-        results[source_id] for source_id in audit.chain if not _unknown_to(settings.client, results[source_id])
+        results[source_id] for source_id in audit.chain if not _is_unsupported(settings.client, results[source_id])
     )
-    cells = coverage_of(entry, audit, settings=settings, platforms=platforms)
+    cells = compute_coverage(entry, audit, settings=settings, platforms=platforms)
     chain = _Chain(
         version=str(entry.version),
         methods=methods,
-        lists={method.source.id: _list_of(method) for method in methods},
+        lists={method.source.id: _classify_version_list(method) for method in methods},
         cells={(cell.platform, cell.source): cell for cell in cells},
     )
-    return tuple(chain.verdict(platform) for platform in sorted(frozenset(platforms), key=by_popularity))
+    return tuple(chain.evaluate(platform) for platform in sorted(frozenset(platforms), key=by_popularity))
 
 
-def _unknown_to(client: Client, source_answer: SourceAnswer) -> bool:
+def _is_unsupported(client: Client, result: SourceResult) -> bool:
     """Return whether the client reports a configuration error and ignores the method."""
-    return client is Client.TERRAFORM and source_answer.source.kind is SourceKind.OCI_MIRROR
+    return client is Client.TERRAFORM and result.source.kind is SourceKind.OCI_MIRROR
 
 
-def _list_of(source_answer: SourceAnswer) -> _List:
-    at_list = source_answer.ended_at is None or source_answer.ended_at in _LISTS[source_answer.source.kind]
-    match source_answer.outcome:
+def _classify_version_list(result: SourceResult) -> _VersionList:
+    at_list = result.ended_at is None or result.ended_at in _VERSION_LIST_STAGES[result.source.kind]
+    match result.outcome:
         case Outcome.ANSWERED:
             return (
-                _List.ENDS
-                if any(problem.code == ProblemCode.VERSIONS_INVALID for problem in source_answer.problems)
-                else _List.NAMES_IT
+                _VersionList.ABORTS
+                if any(problem.code == ProblemCode.VERSIONS_INVALID for problem in result.problems)
+                else _VersionList.LISTED
             )
-        case Outcome.NOT_THERE if source_answer.ended_at is Stage.DISCOVERY and source_answer.source.is_origin:
-            return _List.ENDS
+        case Outcome.NOT_THERE if result.ended_at is Stage.DISCOVERY and result.source.is_origin:
+            return _VersionList.ABORTS
         case Outcome.NOT_THERE:
-            return _List.DOES_NOT
+            return _VersionList.NOT_LISTED
         case Outcome.NO_ANSWER if not at_list:
-            return _List.NAMES_IT
-        case Outcome.NO_ANSWER if not _only_ours(source_answer):
-            return _List.ENDS
+            return _VersionList.LISTED
+        case Outcome.NO_ANSWER if not _failed_lockwarden_rule(result):
+            return _VersionList.ABORTS
         case _:
-            return _List.OPEN
+            return _VersionList.UNKNOWN
 
 
-def _only_ours(source_answer: SourceAnswer) -> bool:
+def _failed_lockwarden_rule(result: SourceResult) -> bool:
     """Return whether the query failed on a Lockwarden-only restriction, so `init` may still succeed."""
-    return any(problem.code in OWN_REFUSALS for problem in source_answer.problems)
+    return any(problem.code in LOCKWARDEN_ONLY_FAILURES for problem in result.problems)
 
 
 class _Chain(Struct, frozen=True, kw_only=True):
     version: str
-    methods: Sequence[SourceAnswer]
-    lists: Mapping[str, _List]
+    methods: Sequence[SourceResult]
+    lists: Mapping[str, _VersionList]
     cells: Mapping[tuple[Platform, str], Coverage]
 
-    def verdict(self, platform: Platform) -> ChainVerdict:
-        if (failed := next(self._with(_List.ENDS), None)) is not None:
-            return _ends(
+    def evaluate(self, platform: Platform) -> ChainVerdict:
+        if (failed := next(self._filter_methods(_VersionList.ABORTS), None)) is not None:
+            return _build_abort_verdict(
                 platform,
                 failed,
                 f"`init` needs the version list from every installation method, and {failed.source.id} "
-                f"failed: {_detail(failed)}",
+                f"failed: {_describe_failure(failed)}",
             )
-        unknown = next(self._with(_List.OPEN), None)
-        if unknown is None and not any(self._with(_List.NAMES_IT)):
-            return _nowhere(platform, f"no installation method has version {self.version}{self._details()}")
+        unknown = next(self._filter_methods(_VersionList.UNKNOWN), None)
+        if unknown is None and not any(self._filter_methods(_VersionList.LISTED)):
+            return _build_not_found_verdict(
+                platform, f"no installation method has version {self.version}{self._format_details()}"
+            )
         for result in self.methods:
-            verdict = self._met(result, platform)
+            verdict = self._try_method(result, platform)
             if verdict is not None:
                 return (
-                    verdict if unknown is None or verdict.standing is Installability.FAILS else _open(platform, unknown)
+                    verdict
+                    if unknown is None or verdict.installability is Installability.FAILS
+                    else _build_unknown_verdict(platform, unknown)
                 )
-        return _nowhere(platform, f"no installation method has version {self.version} for this platform")
+        return _build_not_found_verdict(
+            platform, f"no installation method has version {self.version} for this platform"
+        )
 
-    def _with(self, answer: _List) -> Iterator[SourceAnswer]:
-        return (method for method in self.methods if self.lists[method.source.id] is answer)
+    def _filter_methods(self, state: _VersionList) -> Iterator[SourceResult]:
+        return (method for method in self.methods if self.lists[method.source.id] is state)
 
-    def _details(self) -> str:
+    def _format_details(self) -> str:
         return "".join(f"; {method.detail}" for method in self.methods if method.detail)
 
-    def _met(self, source_answer: SourceAnswer, platform: Platform) -> ChainVerdict | None:
+    def _try_method(self, result: SourceResult, platform: Platform) -> ChainVerdict | None:
         """Return the verdict at this method, or None if `init` moves on to the next."""
-        source = source_answer.source.id
+        source = result.source.id
         match self.lists[source]:
-            case _List.OPEN:
-                return _open(platform, source_answer)
-            case _List.DOES_NOT:
-                return _unlisted(source_answer, platform, self.version)
+            case _VersionList.UNKNOWN:
+                return _build_unknown_verdict(platform, result)
+            case _VersionList.NOT_LISTED:
+                return _try_unlisted_method(result, platform, self.version)
             case _:
                 pass
-        package = source_answer.package(platform)
-        if source_answer.outcome is Outcome.NO_ANSWER:
+        package = result.package(platform)
+        if result.outcome is Outcome.NO_ANSWER:
             if package is not None and package.outcome is Outcome.NOT_THERE:
                 return None  # the failure only affects other platforms
-            stage = source_answer.ended_at.label if source_answer.ended_at else "request"
-            return _stopped(
+            stage = result.ended_at.label if result.ended_at else "request"
+            return _build_error_verdict(
                 platform,
-                source_answer,
-                f"`init` will fail on the {stage} from {source}: {_detail(source_answer)}",
+                result,
+                f"`init` will fail on the {stage} from {source}: {_describe_failure(result)}",
             )
         cell = self.cells[platform, source]
         if cell.outcome is CoverageOutcome.NOT_THERE:
             return None
         if package is not None and package.outcome is Outcome.NO_ANSWER:
-            return _stopped(
-                platform, source_answer, f"`init` will fail to get the package from {source}: {package.detail}"
+            return _build_error_verdict(
+                platform, result, f"`init` will fail to get the package from {source}: {package.detail}"
             )
         return ChainVerdict(
             platform=platform,
             source=source,
-            standing=cell.standing,
-            word=cell.word,
+            installability=cell.installability,
+            json_value=cell.json_value,
             label=cell.label,
             reason=f"{source} is the first installation method with the package: {cell.reason}",
-            remedy=cell.remedy,
+            hint=cell.hint,
         )
 
 
-def _unlisted(source_answer: SourceAnswer, platform: Platform, version: str) -> ChainVerdict | None:
+def _try_unlisted_method(result: SourceResult, platform: Platform, version: str) -> ChainVerdict | None:
     """Evaluate a method that does not list the version. `init` still tries it if another method does."""
-    source, unlisted = source_answer.source.id, source_answer.unlisted
-    match source_answer.source.kind:
+    source, unlisted = result.source.id, result.unlisted
+    match result.source.kind:
         case SourceKind.FILESYSTEM_MIRROR:
             return None
         case SourceKind.OCI_MIRROR:
-            reason = f"{source} has no tag for {version}, {_ASKED_FIRST}"
-            return _ends(platform, source_answer, f"{reason}: {_detail(source_answer)}")
+            reason = f"{source} has no tag for {version}, {_TRIED_FIRST}"
+            return _build_abort_verdict(platform, result, f"{reason}: {_describe_failure(result)}")
         case SourceKind.NETWORK_MIRROR if unlisted is not None and unlisted.failure:
-            reason = f"{source} does not list {version}, {_ASKED_FIRST}"
-            return _ends(platform, source_answer, f"{reason}: {unlisted.failure}")
+            reason = f"{source} does not list {version}, {_TRIED_FIRST}"
+            return _build_abort_verdict(platform, result, f"{reason}: {unlisted.failure}")
         case SourceKind.NETWORK_MIRROR if unlisted is not None and platform not in unlisted.platforms:
             return None
         case _:
@@ -202,53 +208,57 @@ def _unlisted(source_answer: SourceAnswer, platform: Platform, version: str) -> 
             return ChainVerdict(
                 platform=platform,
                 source=source,
-                standing=Installability.OPEN,
-                word=CoverageOutcome.UNKNOWN.value,
+                installability=Installability.OPEN,
+                json_value=CoverageOutcome.UNKNOWN.value,
                 label=CoverageOutcome.UNKNOWN.label,
                 reason=f"`init` tries {source} first. {detail}",
-                remedy=f"add version {version} to {source}, {_LEAVE_OUT}",
+                hint=f"add version {version} to {source}, {_EXCLUDE_HINT}",
             )
 
 
-def _stopped(platform: Platform, source_answer: SourceAnswer, reason: str) -> ChainVerdict:
-    return _open(platform, source_answer) if _only_ours(source_answer) else _ends(platform, source_answer, reason)
-
-
-def _ends(platform: Platform, source_answer: SourceAnswer, reason: str) -> ChainVerdict:
-    return ChainVerdict(
-        platform=platform,
-        source=source_answer.source.id,
-        standing=Installability.FAILS,
-        word="init ends",
-        label="init fails",
-        reason=reason,
-        remedy=f"make the provider available from {source_answer.source.id}, {_LEAVE_OUT}",
+def _build_error_verdict(platform: Platform, result: SourceResult, reason: str) -> ChainVerdict:
+    return (
+        _build_unknown_verdict(platform, result)
+        if _failed_lockwarden_rule(result)
+        else _build_abort_verdict(platform, result, reason)
     )
 
 
-def _nowhere(platform: Platform, reason: str) -> ChainVerdict:
+def _build_abort_verdict(platform: Platform, result: SourceResult, reason: str) -> ChainVerdict:
+    return ChainVerdict(
+        platform=platform,
+        source=result.source.id,
+        installability=Installability.FAILS,
+        json_value="init ends",
+        label="init fails",
+        reason=reason,
+        hint=f"make the provider available from {result.source.id}, {_EXCLUDE_HINT}",
+    )
+
+
+def _build_not_found_verdict(platform: Platform, reason: str) -> ChainVerdict:
     return ChainVerdict(
         platform=platform,
         source="",
-        standing=Installability.FAILS,
-        word=CoverageOutcome.NOT_THERE.value,
+        installability=Installability.FAILS,
+        json_value=CoverageOutcome.NOT_THERE.value,
         label=CoverageOutcome.NOT_THERE.label,
         reason=reason,
-        remedy="publish the package to a configured source, add a source that has it, or select an available version",
+        hint="publish the package to a configured source, add a source that has it, or select an available version",
     )
 
 
-def _open(platform: Platform, source_answer: SourceAnswer) -> ChainVerdict:
+def _build_unknown_verdict(platform: Platform, result: SourceResult) -> ChainVerdict:
     return ChainVerdict(
         platform=platform,
-        source=source_answer.source.id,
-        standing=Installability.OPEN,
-        word=CoverageOutcome.UNKNOWN.value,
+        source=result.source.id,
+        installability=Installability.OPEN,
+        json_value=CoverageOutcome.UNKNOWN.value,
         label=CoverageOutcome.UNKNOWN.label,
-        reason=f"`init` depends on {source_answer.source.id}, which could not be checked: {_detail(source_answer)}",
-        remedy="check again when the source is reachable",
+        reason=f"`init` depends on {result.source.id}, which could not be checked: {_describe_failure(result)}",
+        hint="check again when the source is reachable",
     )
 
 
-def _detail(source_answer: SourceAnswer) -> str:
-    return source_answer.detail or next((problem.message for problem in source_answer.problems), "no usable response")
+def _describe_failure(result: SourceResult) -> str:
+    return result.detail or next((problem.message for problem in result.problems), "no usable response")

@@ -18,7 +18,7 @@ from lockwarden.core.evidence.observations import (
     ReportedByRegistry,
     ReportedByTrustedMirror,
 )
-from lockwarden.core.evidence.source_answers import Audit, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.platforms import Platform
 
@@ -27,18 +27,18 @@ class CoverageEvidence(Struct, frozen=True, dict=True):
     audit: Audit
 
     @cached_property
-    def platforms_of(self) -> Mapping[Hash, frozenset[Platform]]:
+    def platforms_by_hash(self) -> Mapping[Hash, frozenset[Platform]]:
         """The platforms that each hash is known to belong to.
 
         Uses hashes computed from installable packages and `zh` hashes listed by the origin registry. Mirror listings
         and a registry's `h1` hashes are only claims.
         """
         index: defaultdict[Hash, set[Platform]] = defaultdict(set)
-        for hash_, platform in self._known():
+        for hash_, platform in self._iter_known_hashes():
             index[hash_].add(platform)
         return {hash_: frozenset(platforms) for hash_, platforms in index.items()}
 
-    def _known(self) -> Iterator[tuple[Hash, Platform]]:
+    def _iter_known_hashes(self) -> Iterator[tuple[Hash, Platform]]:
         for result in self.audit.source_answers:
             for package in result.packages:
                 if not package.client_refusal:
@@ -52,16 +52,16 @@ class CoverageEvidence(Struct, frozen=True, dict=True):
                 ):
                     yield hash_, observation.platform
 
-    def promised(self, answer: SourceAnswer, platform: Platform) -> frozenset[Hash]:
+    def get_advertised(self, result: SourceResult, platform: Platform) -> frozenset[Hash]:
         """Return the hashes that a source advertises for a platform, whether or not they were verified."""
-        return self._promises[answer.source.id].get(platform, frozenset())
+        return self._advertised[result.source.id].get(platform, frozenset())
 
-    def remembered(self, answer: SourceAnswer, platform: Platform) -> datetime | None:
+    def get_cache_time(self, result: SourceResult, platform: Platform) -> datetime | None:
         """Return when the cached package was hashed, or None if this audit downloaded it."""
-        return self._remembered.get((answer.source.id, platform))
+        return self._cache_times.get((result.source.id, platform))
 
     @cached_property
-    def _remembered(self) -> Mapping[tuple[str, Platform], datetime]:
+    def _cache_times(self) -> Mapping[tuple[str, Platform], datetime]:
         return {
             (result.source.id, observation.platform): observation.computed_on
             for result in self.audit.source_answers
@@ -70,13 +70,13 @@ class CoverageEvidence(Struct, frozen=True, dict=True):
         }
 
     @cached_property
-    def _promises(self) -> Mapping[str, Mapping[Platform, frozenset[Hash]]]:
-        return {result.source.id: _promises(result) for result in self.audit.source_answers}
+    def _advertised(self) -> Mapping[str, Mapping[Platform, frozenset[Hash]]]:
+        return {result.source.id: _collect_advertised(result) for result in self.audit.source_answers}
 
 
-def _promises(answer: SourceAnswer) -> Mapping[Platform, frozenset[Hash]]:
+def _collect_advertised(result: SourceResult) -> Mapping[Platform, frozenset[Hash]]:
     by_platform: defaultdict[Platform, set[Hash]] = defaultdict(set)
-    for hash_, observation in answer.observations:
+    for hash_, observation in result.observations:
         if not isinstance(observation, ReportedByRegistry | ReportedByTrustedMirror | ListedByMirror):
             continue
         if observation.platform is not None and not observation.refused and hash_.usable:

@@ -10,16 +10,16 @@ from typing import Final, Self
 
 from msgspec import Struct
 
-from lockwarden.core.coverage.cells import coverage_of
-from lockwarden.core.coverage.chain import ChainVerdict, chain_of
+from lockwarden.core.coverage.cells import compute_coverage
+from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import Audit, SourceRef
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.platforms import Platform
 
-_NAMED: Final = 3
-_SAID: Final[Mapping[Installability, tuple[str, str]]] = {
+_MAX_LISTED: Final = 3
+_SUMMARIES: Final[Mapping[Installability, tuple[str, str]]] = {
     Installability.FAILS: ("`init` would fail for all checked platforms and sources", "`init` would fail on"),
     Installability.ANYTHING: (
         "`init` would accept any package for all checked platforms and sources",
@@ -45,15 +45,15 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
     """Combined verdicts if the sources are configured installation methods, otherwise empty."""
 
     @classmethod
-    def of(
+    def from_audit(
         cls, entry: LockedProvider, audit: Audit, *, settings: ClientSettings, platforms: Iterable[Platform]
     ) -> Self:
         """Build the table. See `compute_coverage`."""
         platforms = frozenset(platforms)
-        cells = coverage_of(entry, audit, settings=settings, platforms=platforms)
+        cells = compute_coverage(entry, audit, settings=settings, platforms=platforms)
         sources = tuple(result.source for result in audit.source_answers)
         rows = (tuple(row) for _, row in groupby(cells, key=lambda cell: cell.platform))
-        chain = chain_of(entry, audit, settings=settings, platforms=platforms)
+        chain = evaluate_install_chain(entry, audit, settings=settings, platforms=platforms)
         return cls(sources=sources, rows=tuple(rows), chain=chain)
 
     @property
@@ -70,8 +70,10 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
         """The worst result of the chain, or else of any cell. UNUSED if no source would be used."""
         order = list(Installability)
         if self.chain:
-            return min((verdict.standing for verdict in self.chain), key=order.index)
-        return min((cell.standing for row in self.rows for cell in row), key=order.index, default=Installability.UNUSED)
+            return min((verdict.installability for verdict in self.chain), key=order.index)
+        return min(
+            (cell.installability for row in self.rows for cell in row), key=order.index, default=Installability.UNUSED
+        )
 
     @property
     def summary(self) -> str:
@@ -84,9 +86,11 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
         groups: defaultdict[Installability, list[Coverage]] = defaultdict(list)
         for row in self.rows:
             for cell in row:
-                groups[cell.standing].append(cell)
+                groups[cell.installability].append(cell)
         parts = [
-            self._said(installability, groups[installability]) for installability in _SAID if groups[installability]
+            self._summarize(installability, groups[installability])
+            for installability in _SUMMARIES
+            if groups[installability]
         ]
         if parts:
             return "; ".join(parts)
@@ -94,24 +98,24 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
             return "`init` would succeed for all checked platforms and sources"
         return "`init` would not install from any of the checked sources"
 
-    def _said(self, standing: Installability, cells: list[Coverage]) -> str:
-        everywhere, prefix = _SAID[standing]
-        if len(cells) == sum(cell.standing is not Installability.UNUSED for row in self.rows for cell in row):
+    def _summarize(self, installability: Installability, cells: list[Coverage]) -> str:
+        everywhere, prefix = _SUMMARIES[installability]
+        if len(cells) == sum(cell.installability is not Installability.UNUSED for row in self.rows for cell in row):
             return everywhere
-        labels = list(self._places(cells))
-        more = f", and {len(labels) - _NAMED} more" if len(labels) > _NAMED else ""
-        return f"{prefix} {', '.join(labels[:_NAMED])}{more}"
+        labels = list(self._label_cells(cells))
+        more = f", and {len(labels) - _MAX_LISTED} more" if len(labels) > _MAX_LISTED else ""
+        return f"{prefix} {', '.join(labels[:_MAX_LISTED])}{more}"
 
-    def _places(self, cells: list[Coverage]) -> Iterator[str]:
+    def _label_cells(self, cells: list[Coverage]) -> Iterator[str]:
         for platform in self.platforms:
             sources = [cell.source for cell in cells if cell.platform == platform]
             if sources:
                 yield f"{platform} from {' and '.join(sources)}"
 
 
-def named_platforms(audit: Audit, asked: Iterable[Platform]) -> frozenset[Platform]:
+def collect_release_platforms(audit: Audit, requested: Iterable[Platform]) -> frozenset[Platform]:
     """Return the platforms that were requested, inspected, or listed by any source."""
-    platforms = set(asked)
+    platforms = set(requested)
     for result in audit.source_answers:
         platforms |= result.platforms or frozenset()
         platforms.update(package.platform for package in result.packages)

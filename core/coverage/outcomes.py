@@ -70,10 +70,10 @@ class Coverage(Struct, frozen=True, kw_only=True):
     """The `h1` that `init` adds to a writable lock file. None if already locked, unknown or not installed."""
     reason: str
     """Shown next to the platform and source. Has no final full stop."""
-    remedy: str = ""
+    hint: str = ""
 
     @property
-    def standing(self) -> Installability:
+    def installability(self) -> Installability:
         match self.outcome:
             case CoverageOutcome.REFUSED | CoverageOutcome.NOT_THERE:
                 return Installability.FAILS
@@ -91,7 +91,7 @@ class Coverage(Struct, frozen=True, kw_only=True):
                 assert_never(self.outcome)
 
     @property
-    def word(self) -> str:
+    def json_value(self) -> str:
         """The outcome as the JSON report names it. These values must not change."""
         return "accepted at install only" if self._fails_after_install else self.outcome.value
 

@@ -51,10 +51,10 @@ class HashDisposition(Struct, frozen=True, kw_only=True):
         )
 
 
-NOTHING = HashDisposition()
+EMPTY_DISPOSITION = HashDisposition()
 
 
-def disposition_of(observation: Observation) -> HashDisposition:
+def derive_disposition(observation: Observation) -> HashDisposition:
     """Return the disposition of one observation. An unaccepted one contributes only its platform."""
     platforms = frozenset() if observation.platform is None else frozenset({observation.platform})
     if isinstance(observation, ListedByMirror) or not observation.vouches:
@@ -78,11 +78,11 @@ def disposition_of(observation: Observation) -> HashDisposition:
             assert_never(observation)
 
 
-def fold(observations: Iterable[Observation]) -> HashDisposition:
+def merge_observations(observations: Iterable[Observation]) -> HashDisposition:
     """Combine all observations of one hash into its disposition."""
-    disposition = NOTHING
+    disposition = EMPTY_DISPOSITION
     for observation in observations:
-        disposition = disposition.merge(disposition_of(observation))
+        disposition = disposition.merge(derive_disposition(observation))
     return disposition
 
 
@@ -109,3 +109,9 @@ def summarize(dispositions: Iterable[HashDisposition], *, promise_kept: bool) ->
     if promise_kept:
         return Summary.VERIFIED_CHECKSUM
     return Summary.UNAUTHENTICATED
+
+
+# Aliases for backward compatibility.
+NOTHING = EMPTY_DISPOSITION
+disposition_of = derive_disposition
+fold = merge_observations

@@ -123,5 +123,9 @@ AuditEvent = (
 Report = Callable[[AuditEvent], None]
 
 
-def ignore(event: AuditEvent) -> None:
+def ignore_event(event: AuditEvent) -> None:
     """Discard the event."""
+
+
+# Aliases for backward compatibility.
+ignore = ignore_event

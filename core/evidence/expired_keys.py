@@ -6,15 +6,15 @@ from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import KeyJudgement, SignatureState
+from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 
 
-def describe_expiry(judgement: KeyJudgement) -> str:
+def describe_expiry(judgement: KeyEvaluation) -> str:
     """Say what expired. The text names no release, because one key usually signs many."""
     return f"signing key {judgement.key_id}: {judgement.detail or judgement.state.label}"
 
 
-def build_expiry_warning(judgement: KeyJudgement, *, source: str) -> Problem:
+def build_expiry_warning(judgement: KeyEvaluation, *, source: str) -> Problem:
     """Build the warning, which is the same for every release that the key signed."""
     hint = "ask the publisher to sign the release again"
     if judgement.state is SignatureState.EXPIRED_KEY:

@@ -79,7 +79,7 @@ class SignedBy(Struct, frozen=True, kw_only=True):
     refused: str = ""
     """Reason for rejection, other than the signature's state."""
     signed_after_expiry: bool = False
-    """See `KeyJudgement.signed_after_expiry`."""
+    """See `KeyEvaluation.signed_after_expiry`."""
 
     @property
     def key_id(self) -> str:

@@ -6,7 +6,7 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.values.platforms import POPULARITY, Platform
 
 
-def meant_platform(platform: Platform, audit: Audit | None) -> str:
+def suggest_platform(platform: Platform, audit: Audit | None) -> str:
     """Return a similar platform name, or an empty string if there is none or `platform` is already known.
 
     This is only a suggestion: a platform may exist although no queried source lists it.
@@ -19,3 +19,7 @@ def meant_platform(platform: Platform, audit: Audit | None) -> str:
 
     matches = get_close_matches(str(platform).lower(), sorted({*map(str, listed), *POPULARITY}), n=1)
     return "".join(matches)
+
+
+# Aliases for backward compatibility.
+meant_platform = suggest_platform

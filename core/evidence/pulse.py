@@ -19,16 +19,16 @@ from lockwarden.core.evidence.events import (
     RequestSent,
     RetryScheduled,
 )
-from lockwarden.core.values.amounts import in_bytes
+from lockwarden.core.values.amounts import format_size
 from lockwarden.core.values.errors import Stage
 
-PATIENCE: Final = 1.0
+STALL_SECONDS: Final = 1.0
 """Time without data after which a host is reported as stalled."""
-_OVER: Final = 5.0
-_BETWEEN: Final = 30.0
+_RATE_WINDOW_SECONDS: Final = 5.0
+_LOG_INTERVAL_SECONDS: Final = 30.0
 
 
-class Silent(Struct, frozen=True, kw_only=True):
+class StalledRequest(Struct, frozen=True, kw_only=True):
     """A request whose response has not started or has stopped arriving."""
 
     host: str
@@ -46,7 +46,7 @@ class ScheduledRetry(Struct, frozen=True, kw_only=True):
     reason: str
 
 
-class Pulse(Struct, frozen=True, kw_only=True):
+class ProgressSnapshot(Struct, frozen=True, kw_only=True):
     """Audit progress: elapsed time, bytes downloaded, stalled hosts and pending retries."""
 
     elapsed: float
@@ -59,7 +59,7 @@ class Pulse(Struct, frozen=True, kw_only=True):
     """Total size of the downloads started so far, or None if any size is unknown."""
     rate: float = 0.0
     """Recent bytes per second."""
-    silent: tuple[Silent, ...] = ()
+    silent: tuple[StalledRequest, ...] = ()
     """One stalled request per host, longest first."""
     retries: tuple[ScheduledRetry, ...] = ()
     """Pending retries, soonest first."""
@@ -75,13 +75,13 @@ class Pulse(Struct, frozen=True, kw_only=True):
 class _Request(Struct):
     host: str
     stage: Stage
-    heard: float
+    last_activity: float
     received: int = 0
     total: int | None = None
     is_package: bool = False
 
 
-class Watch(Struct):
+class ProgressTracker(Struct):
     """Accumulates timestamped audit events into progress snapshots."""
 
     begun: float
@@ -89,11 +89,11 @@ class Watch(Struct):
     _done: int = 0
     _planned: int = 0
     _requests: dict[int, _Request] = msgspec.field(default_factory=dict)
-    _arrived: int = 0
+    _completed_bytes: int = 0
     _samples: deque[tuple[float, int]] = msgspec.field(default_factory=deque)
-    _again: dict[str, tuple[float, RetryScheduled]] = msgspec.field(default_factory=dict)
+    _retries: dict[str, tuple[float, RetryScheduled]] = msgspec.field(default_factory=dict)
 
-    def hear(self, event: AuditEvent, now: float) -> None:
+    def record_event(self, event: AuditEvent, now: float) -> None:
         match event:
             case AuditPlanned():
                 self._planned += len(event.releases)
@@ -104,35 +104,35 @@ class Watch(Struct):
             case BytesArrived() if (request := self._requests.get(event.number)) is not None:
                 self._sample(event.received - request.received, now)
                 request.received, request.total = event.received, event.total
-                request.heard, request.is_package = now, True
+                request.last_activity, request.is_package = now, True
             case RequestEnded() if (request := self._requests.pop(event.number, None)) is not None:
-                self._arrived += request.received
+                self._completed_bytes += request.received
             case RetryScheduled():
-                self._again[event.url] = (now + event.delay, event)
+                self._retries[event.url] = (now + event.delay, event)
             case _:
                 pass
 
     def _sample(self, size: int, now: float) -> None:
         self._samples.append((now, size))
-        while self._samples and self._samples[0][0] < now - _OVER:
+        while self._samples and self._samples[0][0] < now - _RATE_WINDOW_SECONDS:
             self._samples.popleft()
 
-    def moment(self, now: float) -> Pulse:
+    def take_snapshot(self, now: float) -> ProgressSnapshot:
         packages = [request for request in self._requests.values() if request.is_package]
         unknown = any(package.total is None for package in packages)
-        received = self._arrived + sum(package.received for package in packages)
-        total_size = self._arrived + sum(package.total or 0 for package in packages)
-        window = min(_OVER, now - self.begun)
-        recent_bytes = sum(size for at, size in self._samples if at > now - _OVER)
-        due = sorted(((at, retry) for at, retry in self._again.values() if at > now), key=itemgetter(0))
-        return Pulse(
+        received = self._completed_bytes + sum(package.received for package in packages)
+        total_size = self._completed_bytes + sum(package.total or 0 for package in packages)
+        window = min(_RATE_WINDOW_SECONDS, now - self.begun)
+        recent_bytes = sum(size for at, size in self._samples if at > now - _RATE_WINDOW_SECONDS)
+        due = sorted(((at, retry) for at, retry in self._retries.values() if at > now), key=itemgetter(0))
+        return ProgressSnapshot(
             elapsed=max(0.0, now - self.begun),
             done=self._done,
             total=self._planned,
             received=received,
             size=None if unknown else total_size,
             rate=recent_bytes / window if window > 0 else 0.0,
-            silent=tuple(self._silent(now)),
+            silent=tuple(self._find_stalled(now)),
             retries=tuple(
                 ScheduledRetry(
                     host=retry.host or "a server", seconds=at - now, attempt=retry.attempt, reason=retry.reason
@@ -141,46 +141,50 @@ class Watch(Struct):
             ),
         )
 
-    def _silent(self, now: float) -> Iterator[Silent]:
+    def _find_stalled(self, now: float) -> Iterator[StalledRequest]:
         reported: set[str] = set()
-        for request in sorted(self._requests.values(), key=lambda request: request.heard):
-            seconds = now - request.heard
-            if seconds >= PATIENCE and request.host not in reported:
+        for request in sorted(self._requests.values(), key=lambda request: request.last_activity):
+            seconds = now - request.last_activity
+            if seconds >= STALL_SECONDS and request.host not in reported:
                 reported.add(request.host)
-                yield Silent(host=request.host, stage=request.stage, seconds=seconds)
+                yield StalledRequest(host=request.host, stage=request.stage, seconds=seconds)
+
+    # Aliases for backward compatibility.
+    hear = record_event
+    moment = take_snapshot
 
 
-def pulse_in_words(pulse: Pulse) -> Iterator[str]:
+def describe_progress(pulse: ProgressSnapshot) -> Iterator[str]:
     """Yield progress messages, most urgent first. Yields nothing during the first second."""
-    if pulse.elapsed < PATIENCE:
+    if pulse.elapsed < STALL_SECONDS:
         return
-    yield duration(pulse.elapsed)
-    yield from map(silent_words, pulse.silent)
-    yield from map(retry_words, pulse.retries)
+    yield format_duration(pulse.elapsed)
+    yield from map(describe_stall, pulse.silent)
+    yield from map(describe_retry, pulse.retries)
     if pulse.received:
-        yield arriving_words(pulse)
+        yield describe_download(pulse)
 
 
-def silent_words(silent: Silent) -> str:
-    return f"waiting for {silent.host} ({silent.stage.label}, {duration(silent.seconds)})"
+def describe_stall(silent: StalledRequest) -> str:
+    return f"waiting for {silent.host} ({silent.stage.label}, {format_duration(silent.seconds)})"
 
 
-def retry_words(retry: ScheduledRetry) -> str:
-    return f"retrying {retry.host} in {duration(retry.seconds)} (attempt {retry.attempt}): {retry.reason}"
+def describe_retry(retry: ScheduledRetry) -> str:
+    return f"retrying {retry.host} in {format_duration(retry.seconds)} (attempt {retry.attempt}): {retry.reason}"
 
 
-def arriving_words(pulse: Pulse) -> str:
+def describe_download(pulse: ProgressSnapshot) -> str:
     """Format the downloaded size, rate and remaining time."""
     if pulse.size is None or pulse.size <= pulse.received:
-        text = in_bytes(pulse.received)
+        text = format_size(pulse.received)
     else:
-        text = f"{in_bytes(pulse.received)} of {in_bytes(pulse.size)}"
+        text = f"{format_size(pulse.received)} of {format_size(pulse.size)}"
     if pulse.rate >= 1:
-        text += f", {in_bytes(int(pulse.rate))}/s"
-    return text if pulse.left is None else f"{text}, {duration(pulse.left)} left"
+        text += f", {format_size(int(pulse.rate))}/s"
+    return text if pulse.left is None else f"{text}, {format_duration(pulse.left)} left"
 
 
-def duration(seconds: float) -> str:
+def format_duration(seconds: float) -> str:
     """Format whole seconds as `4 s`, `1:05` or `2:00:00`."""
     whole = int(seconds)
     if whole < 60:
@@ -192,4 +196,16 @@ def duration(seconds: float) -> str:
 
 def is_due(begun: float, told: float | None, now: float) -> bool:
     """Return whether the next progress line is due. `told` is the time of the previous one."""
-    return now - (begun if told is None else told) >= _BETWEEN
+    return now - (begun if told is None else told) >= _LOG_INTERVAL_SECONDS
+
+
+# Aliases for backward compatibility.
+PATIENCE = STALL_SECONDS
+Silent = StalledRequest
+Pulse = ProgressSnapshot
+Watch = ProgressTracker
+pulse_in_words = describe_progress
+silent_words = describe_stall
+retry_words = describe_retry
+arriving_words = describe_download
+duration = format_duration

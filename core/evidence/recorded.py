@@ -36,7 +36,7 @@ class RecordedEvidence(Struct, frozen=True, kw_only=True):
     @property
     def when(self) -> str:
         """The creation time and age, for display."""
-        return f"{self.made:%Y-%m-%d %H:%M} UTC, {age_in_words(self.age)}"
+        return f"{self.made:%Y-%m-%d %H:%M} UTC, {format_age(self.age)}"
 
     @property
     def maker(self) -> str:
@@ -44,7 +44,7 @@ class RecordedEvidence(Struct, frozen=True, kw_only=True):
         return self.signer if self.vouched else "an unverified author"
 
 
-def age_in_words(age: timedelta) -> str:
+def format_age(age: timedelta) -> str:
     """Format an age, rounding down."""
     if age < -timedelta(minutes=5):
         return "which is in the future"
@@ -54,3 +54,7 @@ def age_in_words(age: timedelta) -> str:
         hours = age // _HOUR
         return f"{hours} {'hour' if hours == 1 else 'hours'} ago"
     return f"{age // _DAY} days ago"
+
+
+# Aliases for backward compatibility.
+age_in_words = format_age

@@ -74,7 +74,7 @@ class SeenSignature(Struct, frozen=True, kw_only=True):
         return self.state is EvidenceState.GOOD and bool(self.rule)
 
 
-def signature_in_words(seen: SeenSignature) -> str:
+def describe_other_signature(seen: SeenSignature) -> str:
     """Describe the verification result of a non-GPG signature."""
     document = seen.document.name or str(seen.document.kind)
     signer = seen.signer.name
@@ -91,7 +91,7 @@ def signature_in_words(seen: SeenSignature) -> str:
     return f"the {seen.scheme} signature{attribution} on {document} is not accepted ({seen.state.label}){detail}"
 
 
-def signature_evidence(seen: SeenSignature) -> tuple[str, ...]:
+def list_signature_evidence(seen: SeenSignature) -> tuple[str, ...]:
     claims = tuple(f"the signer claims {name}: {value}" for name, value in seen.claims)
     proven = "verified timestamp" if seen.signed_at else "no verified timestamp"
     return (
@@ -101,3 +101,8 @@ def signature_evidence(seen: SeenSignature) -> tuple[str, ...]:
         f"log: {seen.log.label}, {proven}",
         *claims,
     )
+
+
+# Aliases for backward compatibility.
+signature_in_words = describe_other_signature
+signature_evidence = list_signature_evidence

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.core.evidence.observations import ListShape, ReportedByRegistry, ReportedByTrustedMirror, SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceAnswer, SourceKind
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -22,34 +22,38 @@ from lockwarden.core.values.platforms import Platform
 _READ_BY_CLIENTS: Final = frozenset({ListShape.SUMS, ListShape.PACKAGES})
 
 
-def recorded(audit: Audit, *, settings: ClientSettings, platforms: frozenset[Platform]) -> dict[Hash, str]:
+def predict_recorded_hashes(
+    audit: Audit, *, settings: ClientSettings, platforms: frozenset[Platform]
+) -> dict[Hash, str]:
     """Map each hash that the client would record to the reason.
 
     Sources whose packages the client rejects contribute nothing. A recorded hash is not necessarily authentic.
     """
     reasons: dict[Hash, str] = {}
     for result in audit.source_answers:
-        for hash_, reason in _of_answer(result, audit.address.hostname.ascii, settings, platforms):
+        for hash_, reason in _select_from_source(result, audit.address.hostname.ascii, settings, platforms):
             if hash_.usable:
                 reasons.setdefault(hash_, reason)
     return reasons
 
 
-def _of_answer(
-    answer: SourceAnswer, host: str, settings: ClientSettings, platforms: frozenset[Platform]
+def _select_from_source(
+    result: SourceResult, host: str, settings: ClientSettings, platforms: frozenset[Platform]
 ) -> Iterator[tuple[Hash, str]]:
     installed = [
         package
-        for package in answer.packages
+        for package in result.packages
         if package.outcome is Outcome.ANSWERED and not package.client_refusal and package.platform in platforms
     ]
     for package in installed:
-        yield from _of_package(package, answer.source.kind, settings)
+        yield from _select_from_package(package, result.source.kind, settings)
     if installed:
-        yield from _trusted(answer, host, settings)
+        yield from _select_trusted(result, host, settings)
 
 
-def _of_package(package: PackageFacts, kind: SourceKind, settings: ClientSettings) -> Iterator[tuple[Hash, str]]:
+def _select_from_package(
+    package: PackageFacts, kind: SourceKind, settings: ClientSettings
+) -> Iterator[tuple[Hash, str]]:
     if package.h1_directory is not None:
         yield package.h1_directory, f"computed from the {package.platform} package"
     if kind is SourceKind.DIRECT or settings.client is Client.OPENTOFU:
@@ -59,9 +63,9 @@ def _of_package(package: PackageFacts, kind: SourceKind, settings: ClientSetting
         yield package.zh, f"computed from the {package.platform} archive in the filesystem mirror"
 
 
-def _trusted(answer: SourceAnswer, host: str, settings: ClientSettings) -> Iterator[tuple[Hash, str]]:
-    accepts_unsigned = settings.takes_unsigned(host)
-    for hash_, observation in answer.observations:
+def _select_trusted(result: SourceResult, host: str, settings: ClientSettings) -> Iterator[tuple[Hash, str]]:
+    accepts_unsigned = settings.accepts_unsigned(host)
+    for hash_, observation in result.observations:
         match observation:
             case SignedBy() if observation.vouches:
                 yield hash_, f"signed by {observation.key_id}"
@@ -73,3 +77,7 @@ def _trusted(answer: SourceAnswer, host: str, settings: ClientSettings) -> Itera
                 yield hash_, "reported by a trusted mirror"
             case _:
                 pass
+
+
+# Aliases for backward compatibility.
+recorded = predict_recorded_hashes

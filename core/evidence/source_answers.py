@@ -10,7 +10,7 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.dispositions import HashDisposition, Summary, fold, summarize
+from lockwarden.core.evidence.dispositions import HashDisposition, Summary, merge_observations, summarize
 from lockwarden.core.evidence.observations import Basis, Document, Observation
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.seen_signatures import SeenSignature
@@ -21,7 +21,7 @@ from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import Conclusion, KeyJudgement, KeySeen
+from lockwarden.core.values.signing_keys import Conclusion, KeyEvaluation, KeySeen
 from lockwarden.core.values.versions import Version
 
 DIRECT: Final = "direct"
@@ -144,7 +144,7 @@ class DocumentSignature(Struct, frozen=True, kw_only=True):
     """A document's verification result for each offered key, and the client's conclusion."""
 
     document: Document
-    judgements: tuple[KeyJudgement, ...]
+    judgements: tuple[KeyEvaluation, ...]
     issuers: tuple[str, ...]
     conclusion: Conclusion
 
@@ -161,7 +161,7 @@ class Unlisted(Struct, frozen=True, kw_only=True):
     """Why the archive list is unavailable. Empty on success."""
 
 
-class SourceAnswer(Struct, frozen=True, kw_only=True):
+class SourceResult(Struct, frozen=True, kw_only=True):
     """One source's result for one provider version. Failures are values, not exceptions."""
 
     source: SourceRef
@@ -204,7 +204,7 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
 
     address: ProviderAddress
     version: Version
-    source_answers: tuple[SourceAnswer, ...]
+    source_answers: tuple[SourceResult, ...]
     problems: tuple[Problem, ...] = ()
     """Problems caused by the user's settings rather than by a source."""
     chain: tuple[str, ...] = ()
@@ -223,7 +223,7 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def dispositions(self) -> Mapping[Hash, HashDisposition]:
-        return {hash_: fold(observations) for hash_, observations in self.observations.items()}
+        return {hash_: merge_observations(observations) for hash_, observations in self.observations.items()}
 
     @cached_property
     def summary(self) -> Summary | None:
@@ -238,6 +238,10 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
         return summarize(self.dispositions.values(), promise_kept=checksum_verified)
 
     @cached_property
-    def origin(self) -> SourceAnswer | None:
+    def origin(self) -> SourceResult | None:
         """The origin registry's result, or None if it is not among the sources."""
         return next((result for result in self.source_answers if result.source.is_origin), None)
+
+
+# Aliases for backward compatibility.
+SourceAnswer = SourceResult

@@ -7,49 +7,49 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.git.errors import refusal
+from lockwarden.core.git.errors import build_git_error
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import GitLimits
 from lockwarden.core.git.repository import open_repository
 from lockwarden.core.values.errors import GitError
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 
 _GIT: Final = ".git"
-_FOLDERS: Final = ("objects", "refs")
+_BARE_DIRECTORIES: Final = ("objects", "refs")
 
 
-def is_clone(folder: Path) -> bool:
+def is_clone(directory: Path) -> bool:
     """Return whether a directory looks like a clone, without running Git."""
-    return os.path.lexists(folder / _GIT) or looks_bare(folder)
+    return os.path.lexists(directory / _GIT) or looks_bare(directory)
 
 
-def looks_bare(folder: Path) -> bool:
+def looks_bare(directory: Path) -> bool:
     """Return whether a directory has the layout of a bare repository."""
     # Unlike os.path, pathlib raises on permission errors.
-    return os.path.isfile(folder / "HEAD") and all(os.path.isdir(folder / name) for name in _FOLDERS)  # noqa: PTH112, PTH113
+    return os.path.isfile(directory / "HEAD") and all(os.path.isdir(directory / name) for name in _BARE_DIRECTORIES)  # noqa: PTH112, PTH113
 
 
-def open_clone(folder: Path, environ: Mapping[str, str], *, limits: GitLimits | None = None) -> Git:
+def open_clone(directory: Path, environ: Mapping[str, str], *, limits: GitLimits | None = None) -> Git:
     """Open the clone at an absolute, symlink-free path for reading commits. Performs blocking I/O.
 
     Raises ToolError if Git is missing, and GitError if the directory is not a readable clone that Git trusts.
     """
-    if os.path.lexists(folder / _GIT):
-        return open_repository(folder, environ, limits=limits).git
-    display_path = reveal(str(folder))
-    if not looks_bare(folder):
+    if os.path.lexists(directory / _GIT):
+        return open_repository(directory, environ, limits=limits).git
+    display_path = escape_controls(str(directory))
+    if not looks_bare(directory):
         raise GitError(
             f"{display_path} is not a Git repository",
             code="not-a-repository",
             hint="check the path, or clone the repository there",
         )
-    git = Git.at(folder, environ, limits, bare=True)
+    git = Git.create(directory, environ, limits, bare=True)
     operation = "open the repository"
-    result = git.ask("rev-parse", "--is-bare-repository", "--absolute-git-dir", doing=operation)
+    result = git.run("rev-parse", "--is-bare-repository", "--absolute-git-dir", operation=operation)
     if result.exit_code != 0:
-        raise refusal(result, doing=operation, folder=folder)
-    is_bare, _, git_dir = result.printed.removesuffix(b"\n").partition(b"\n")
-    if is_bare != b"true" or os.path.realpath(git_dir) != os.fsencode(folder):
+        raise build_git_error(result, operation=operation, directory=directory)
+    is_bare, _, git_dir = result.stdout.removesuffix(b"\n").partition(b"\n")
+    if is_bare != b"true" or os.path.realpath(git_dir) != os.fsencode(directory):
         raise GitError(
             f"{display_path} looks like a bare repository, but Git does not recognize it as one",
             code="not-a-repository",

@@ -8,13 +8,13 @@ from typing import Final
 
 from lockwarden.core.git.process import GitOutput
 from lockwarden.core.values.errors import GitError
-from lockwarden.core.values.late_patterns import LatePattern
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.late_patterns import LazyPattern
+from lockwarden.core.values.printable import escape_controls
 
-MAX_WORDS: Final = 200
+MAX_STDERR_LENGTH: Final = 200
 """Maximum number of characters quoted from Git's error output."""
-_PREFIX: Final = LatePattern(r"^(?:fatal|error): ")
-_SECRETS: Final = LatePattern(r"(://)[^/@\s]*@")
+_PREFIX: Final = LazyPattern(r"^(?:fatal|error): ")
+_SECRETS: Final = LazyPattern(r"(://)[^/@\s]*@")
 _UNTRUSTED: Final = ("dubious ownership", "unsafe repository")
 _NO_REPOSITORY: Final = "not a git repository"
 _BAD_SETTING: Final = "bad config"
@@ -22,16 +22,16 @@ _NOT_FETCHED: Final = ("could not fetch", "lazy fetching disabled", "promisor", 
 """Git's messages for an object it may not fetch. The last is from versions without GIT_NO_LAZY_FETCH."""
 
 
-def refusal(answer: GitOutput, *, doing: str, folder: Path) -> GitError:
+def build_git_error(result: GitOutput, *, operation: str, directory: Path) -> GitError:
     """Build the error for a failed command. `operation` completes the phrase "git could not ..."."""
-    stderr = answer.complaint
-    display_path = reveal(str(folder))
+    stderr = result.stderr
+    display_path = escape_controls(str(directory))
     if any(marker in stderr for marker in _UNTRUSTED):
         return GitError(
             f"git does not trust the repository {display_path} because another user owns it",
             code="untrusted-repository",
             hint="if you trust the owner, run `git config --global --add safe.directory "
-            f"{reveal(shlex.quote(str(folder)))}`",
+            f"{escape_controls(shlex.quote(str(directory)))}`",
         )
     if _NO_REPOSITORY in stderr:
         return GitError(
@@ -41,37 +41,38 @@ def refusal(answer: GitOutput, *, doing: str, folder: Path) -> GitError:
         )
     if _BAD_SETTING in stderr:
         return GitError(
-            f"git could not {doing} in {display_path}: {words_of(answer)}",
+            f"git could not {operation} in {display_path}: {extract_git_message(result)}",
             code="bad-configuration",
-            hint=f"fix the Git configuration, then check it with `git -C {reveal(shlex.quote(str(folder)))} "
+            hint="fix the Git configuration, then check it with `git -C "
+            f"{escape_controls(shlex.quote(str(directory)))} "
             "config --list`",
         )
     if any(marker in stderr for marker in _NOT_FETCHED):
-        return missing(doing)
+        return build_missing_object_error(operation)
     return GitError(
-        f"git could not {doing} in {display_path}: {words_of(answer)}",
+        f"git could not {operation} in {display_path}: {extract_git_message(result)}",
         code="damaged",
         hint="run `git fsck` to check the repository for corruption",
     )
 
 
-def is_refused(answer: GitOutput) -> bool:
+def is_open_failure(result: GitOutput) -> bool:
     """Return whether Git failed to open the repository."""
-    return any(marker in answer.complaint for marker in (*_UNTRUSTED, _NO_REPOSITORY))
+    return any(marker in result.stderr for marker in (*_UNTRUSTED, _NO_REPOSITORY))
 
 
-def missing(doing: str) -> GitError:
+def build_missing_object_error(operation: str) -> GitError:
     """Build the error for an object that the clone lacks. Lockwarden never fetches objects."""
     return GitError(
-        f"git could not {doing}: required objects are missing from this clone",
+        f"git could not {operation}: required objects are missing from this clone",
         code="missing-object",
         hint="in a partial clone, run `git fetch --refetch --no-filter`. Otherwise, run `git fsck`",
     )
 
 
-def words_of(answer: GitOutput) -> str:
+def extract_git_message(result: GitOutput) -> str:
     """Return Git's main error line, redacted and escaped for display."""
-    lines = [line for line in answer.complaint.splitlines() if line.strip()]
+    lines = [line for line in result.stderr.splitlines() if line.strip()]
     error_line = next((line for line in lines if _PREFIX.match(line)), lines[-1] if lines else "")
-    message = reveal(_SECRETS.sub(r"\1", _PREFIX.sub("", error_line)))[:MAX_WORDS]
-    return message or f"exit code {answer.exit_code} with no error message"
+    message = escape_controls(_SECRETS.sub(r"\1", _PREFIX.sub("", error_line)))[:MAX_STDERR_LENGTH]
+    return message or f"exit code {result.exit_code} with no error message"

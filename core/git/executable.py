@@ -17,18 +17,24 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.git.errors import refusal
+from lockwarden.core.git.errors import build_git_error
 from lockwarden.core.git.model import GitLimits
 from lockwarden.core.git.object_reader import ObjectReader
-from lockwarden.core.git.process import INSTALL_HINT, GitOutput, git_bounds, keep, run
-from lockwarden.core.system.processes import Bounds, find_program, search_path
+from lockwarden.core.git.process import (
+    INSTALL_HINT,
+    GitOutput,
+    build_process_limits,
+    run_git_process,
+    start_git_process,
+)
+from lockwarden.core.system.processes import ProcessLimits, find_program, get_search_path
 from lockwarden.core.values.errors import ToolError
 
 if TYPE_CHECKING:
     from lockwarden.core.git.model import Entry, Revision
-    from lockwarden.core.system.persistent_process import KeptProgram
+    from lockwarden.core.system.persistent_process import PersistentProcess
 
-_KEPT: Final = (
+_INHERITED_VARIABLES: Final = (
     "HOME",
     "XDG_CONFIG_HOME",
     "GIT_CONFIG_GLOBAL",  # Locates the user's configuration but sets no values.
@@ -36,7 +42,7 @@ _KEPT: Final = (
     "GIT_CONFIG_NOSYSTEM",
     "SUDO_UID",  # Determines which repositories are trusted under sudo.
 )
-_FIXED: Final = {
+_FORCED_VARIABLES: Final = {
     "LC_ALL": "C",  # Error classification needs untranslated messages.
     # Also blocks fetching in Git versions without GIT_NO_LAZY_FETCH.
     "GIT_ALLOW_PROTOCOL": "",
@@ -69,14 +75,14 @@ class Git(Struct, frozen=True, kw_only=True):
     """Runs Git commands in one directory and caches their results."""
 
     program: Path
-    folder: Path
+    directory: Path
     environ: Mapping[str, str]
     limits: GitLimits
     bare: bool = False
     """Whether the directory may be a bare repository."""
     full_names: dict[tuple[str, str], str] = msgspec.field(default_factory=dict)
     """Full ref names by revision and object ID. Many lock files share one base."""
-    folders: dict[str, dict[bytes, Entry]] = msgspec.field(default_factory=dict)
+    trees: dict[str, dict[bytes, Entry]] = msgspec.field(default_factory=dict)
     """Tree entries by tree ID."""
     objects: dict[tuple[str, str], bytes] = msgspec.field(default_factory=dict)
     """Small objects by type and ID."""
@@ -89,52 +95,52 @@ class Git(Struct, frozen=True, kw_only=True):
     """Repository configuration values by key."""
 
     @classmethod
-    def at(
-        cls, folder: Path, environ: Mapping[str, str], limits: GitLimits | None = None, *, bare: bool = False
+    def create(
+        cls, directory: Path, environ: Mapping[str, str], limits: GitLimits | None = None, *, bare: bool = False
     ) -> Git:
         """Use the Git executable on `environ`'s PATH. Raises ToolError if there is none."""
         return cls(
             program=find_git(environ),
-            folder=folder,
-            environ=safe_environment(environ),
+            directory=directory,
+            environ=build_git_environment(environ),
             limits=limits or GitLimits(),
             bare=bare,
         )
 
     @property
-    def _words(self) -> tuple[str, ...]:
+    def _base_command(self) -> tuple[str, ...]:
         return (str(self.program), *_OPTIONS, *(_BARE if self.bare else ()))
 
-    def ask(self, *arguments: str, doing: str, given: bytes = b"", at_most: int | None = None) -> GitOutput:
+    def run(self, *arguments: str, operation: str, stdin: bytes = b"", max_bytes: int | None = None) -> GitOutput:
         """Run a command and return its result, whatever the exit code.
 
         Raises ToolError if Git cannot start, and GitError if it times out or prints more than `max_bytes`.
         """
-        return run(
-            [*self._words, *arguments],
+        return run_git_process(
+            [*self._base_command, *arguments],
             environ=self.environ,
-            folder=self.folder,
-            given=given,
-            bounds=self.bounds(at_most),
-            doing=doing,
+            directory=self.directory,
+            stdin=stdin,
+            limits=self.get_process_limits(max_bytes),
+            operation=operation,
         )
 
-    def keep(self, *arguments: str, doing: str) -> KeptProgram:
+    def start(self, *arguments: str, operation: str) -> PersistentProcess:
         """Start a persistent batch command. Raises ToolError if Git cannot start."""
-        command = [*self._words, *arguments]
-        return keep(command, environ=self.environ, folder=self.folder, doing=doing)
+        command = [*self._base_command, *arguments]
+        return start_git_process(command, environ=self.environ, directory=self.directory, operation=operation)
 
-    def bounds(self, at_most: int | None = None) -> Bounds:
+    def get_process_limits(self, max_bytes: int | None = None) -> ProcessLimits:
         """Return the limits for one command or batch request."""
-        limit = self.limits.listing_bytes if at_most is None else at_most
-        return git_bounds(seconds=self.limits.seconds, output_bytes=limit)
+        limit = self.limits.listing_bytes if max_bytes is None else max_bytes
+        return build_process_limits(seconds=self.limits.seconds, output_bytes=limit)
 
-    def tell(self, *arguments: str, doing: str, given: bytes = b"", at_most: int | None = None) -> bytes:
+    def check_output(self, *arguments: str, operation: str, stdin: bytes = b"", max_bytes: int | None = None) -> bytes:
         """Like `run`, but return stdout and raise GitError on a non-zero exit code."""
-        result = self.ask(*arguments, doing=doing, given=given, at_most=at_most)
+        result = self.run(*arguments, operation=operation, stdin=stdin, max_bytes=max_bytes)
         if result.exit_code != 0:
-            raise refusal(result, doing=doing, folder=self.folder)
-        return result.printed
+            raise build_git_error(result, operation=operation, directory=self.directory)
+        return result.stdout
 
 
 def find_git(environ: Mapping[str, str]) -> Path:
@@ -144,10 +150,15 @@ def find_git(environ: Mapping[str, str]) -> Path:
     raise ToolError("git is not installed", hint=INSTALL_HINT)
 
 
-def safe_environment(environ: Mapping[str, str], *, extra: tuple[str, ...] = ()) -> dict[str, str]:
+def build_git_environment(environ: Mapping[str, str], *, extra: tuple[str, ...] = ()) -> dict[str, str]:
     """Return a restricted environment for Git. `extra` lists additional variables to pass through."""
-    inherited = {name: environ[name] for name in (*_KEPT, *extra) if name in environ}
-    return {**inherited, **_extract_safe_directories(environ), **_FIXED, "PATH": os.pathsep.join(search_path(environ))}
+    inherited = {name: environ[name] for name in (*_INHERITED_VARIABLES, *extra) if name in environ}
+    return {
+        **inherited,
+        **_extract_safe_directories(environ),
+        **_FORCED_VARIABLES,
+        "PATH": os.pathsep.join(get_search_path(environ)),
+    }
 
 
 def _extract_safe_directories(environ: Mapping[str, str]) -> dict[str, str]:

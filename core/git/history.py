@@ -9,9 +9,9 @@ from typing import Final
 
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import PastRevision, Revision, Suggestion
-from lockwarden.core.git.renames import paths_at, source_of
-from lockwarden.core.git.revisions import current_branch, resolve, touching
-from lockwarden.core.git.trees import find, read_file
+from lockwarden.core.git.renames import filter_committed_paths, find_rename_source
+from lockwarden.core.git.revisions import get_current_branch, list_path_history, resolve_revision
+from lockwarden.core.git.trees import find_tree_file, read_tree_file
 from lockwarden.core.values.errors import UnknownRevisionError
 
 _DEFAULT_BRANCHES: Final = ("origin/main", "origin/master", "main", "master")
@@ -19,13 +19,13 @@ _DEFAULT_BRANCHES: Final = ("origin/main", "origin/master", "main", "master")
 _REMOTE_HEAD: Final = "refs/remotes/origin/HEAD"
 
 
-def recent(
+def list_recent_changes(
     git: Git,
-    places: Sequence[bytes],
-    now: bytes | None,
+    file_paths: Sequence[bytes],
+    current_data: bytes | None,
     *,
     limit: int,
-    still_there: Callable[[Collection[bytes]], Collection[bytes]],
+    filter_existing: Callable[[Collection[bytes]], Collection[bytes]],
 ) -> tuple[PastRevision, ...]:
     """List the commits up to HEAD that changed a file, following renames. Raises GitError.
 
@@ -33,20 +33,20 @@ def recent(
     skips that. See `find_rename_source` for `filter_existing`.
     """
     try:
-        start = resolve(git, "HEAD").id
+        start = resolve_revision(git, "HEAD").id
     except UnknownRevisionError:
         return ()
     revisions: dict[str, PastRevision] = {}
-    paths = list(places)
+    paths = list(file_paths)
     for _ in range(git.limits.renames):
-        page = touching(git, start, paths, limit=limit - len(revisions))
+        page = list_path_history(git, start, paths, limit=limit - len(revisions))
         for revision in page:
             revisions.setdefault(revision.id, PastRevision(revision=revision, path=os.fsdecode(paths[0])))
         if len(revisions) >= limit:
             break
-        earlier = _before_rename(git, page[-1], paths[-1]) if page else None
-        if not page and not revisions and now is not None and find(git, start, paths[-1]) is None:
-            source = source_of(git, start, paths[-1], now, still_there=still_there)
+        earlier = _follow_rename(git, page[-1], paths[-1]) if page else None
+        if not page and not revisions and current_data is not None and find_tree_file(git, start, paths[-1]) is None:
+            source = find_rename_source(git, start, paths[-1], current_data, filter_existing=filter_existing)
             earlier = None if source is None else (start, source)
         if earlier is None:
             break
@@ -54,42 +54,44 @@ def recent(
     return tuple(revisions.values())
 
 
-def _before_rename(git: Git, oldest: Revision, path: bytes) -> tuple[str, bytes] | None:
+def _follow_rename(git: Git, oldest: Revision, path: bytes) -> tuple[str, bytes] | None:
     """Return the parent commit and previous path if `oldest` renamed the file, otherwise None."""
     if not oldest.parents:
         return None
     parent = oldest.parents[0]
-    if find(git, parent, path) is not None:
+    if find_tree_file(git, parent, path) is not None:
         return None
-    new = read_file(git, oldest.id, path)
+    new = read_tree_file(git, oldest.id, path)
     if new is None:
         return None
-    source = source_of(git, parent, path, new[1], still_there=lambda candidates: paths_at(git, oldest.id, candidates))
+    source = find_rename_source(
+        git, parent, path, new[1], filter_existing=lambda candidates: filter_committed_paths(git, oldest.id, candidates)
+    )
     return None if source is None else (parent, source)
 
 
-def suggestions(git: Git) -> tuple[Suggestion, ...]:
+def suggest_base_branches(git: Git) -> tuple[Suggestion, ...]:
     """Return the default branch and the upstream branch, without duplicate commits. Raises GitError."""
-    branch = current_branch(git)
-    names = [(name, "the default branch") for name in _default_branch(git) if name != branch][:1]
-    upstream = git.ask("rev-parse", "--abbrev-ref", "--verify", "--quiet", "@{upstream}", doing="find the upstream")
+    branch = get_current_branch(git)
+    names = [(name, "the default branch") for name in _find_default_branches(git) if name != branch][:1]
+    upstream = git.run("rev-parse", "--abbrev-ref", "--verify", "--quiet", "@{upstream}", operation="find the upstream")
     if upstream.exit_code == 0:
-        names.append((os.fsdecode(upstream.printed).removesuffix("\n"), "the upstream of the current branch"))
+        names.append((os.fsdecode(upstream.stdout).removesuffix("\n"), "the upstream of the current branch"))
     by_commit: dict[str, Suggestion] = {}
     for name, reason in names:
         with suppress(UnknownRevisionError):
-            revision = resolve(git, name)
+            revision = resolve_revision(git, name)
             by_commit.setdefault(revision.id, Suggestion(revision=revision, reason=reason))
     return tuple(by_commit.values())
 
 
-def _default_branch(git: Git) -> list[str]:
+def _find_default_branches(git: Git) -> list[str]:
     """Return the existing candidates for the default branch, most likely first."""
-    head = git.ask("symbolic-ref", "--quiet", "--short", _REMOTE_HEAD, doing="find the default branch")
-    configured = [os.fsdecode(head.printed).removesuffix("\n")] if head.exit_code == 0 else []
+    head = git.run("symbolic-ref", "--quiet", "--short", _REMOTE_HEAD, operation="find the default branch")
+    configured = [os.fsdecode(head.stdout).removesuffix("\n")] if head.exit_code == 0 else []
     existing = []
     for name in (*configured, *_DEFAULT_BRANCHES):
         with suppress(UnknownRevisionError):
-            resolve(git, name)
+            resolve_revision(git, name)
             existing.append(name)
     return existing

@@ -10,52 +10,52 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.git.executable import Git, safe_environment
+from lockwarden.core.git.executable import Git, build_git_environment
 from lockwarden.core.values.errors import GitError, InputError, ToolError
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 
-_NAMES: Final = ("GIT_AUTHOR_NAME", "GIT_AUTHOR_EMAIL")
+_AUTHOR_VARIABLES: Final = ("GIT_AUTHOR_NAME", "GIT_AUTHOR_EMAIL")
 _IDENTITY: Final = re.compile(r"(.+ <[^<>]+>) \d+ [+-]\d+\n?")
 _MAX_LENGTH: Final = 300
-_DOING: Final = "read the author identity"
+_IDENTITY_OPERATION: Final = "read the author identity"
 
 
-_WHICH_KEY: Final = "read the signing key configuration"
+_KEY_OPERATION: Final = "read the signing key configuration"
 _HINT: Final = "specify an SSH key, for example `--key ~/.ssh/id_ed25519`"
 
 
-def identity(folder: Path, environ: Mapping[str, str]) -> str:
+def read_git_identity(directory: Path, environ: Mapping[str, str]) -> str:
     """Return the commit author as `Name <email>`, escaped for display. The identity is not authenticated.
 
     Returns an empty string if Git is missing, rejects the repository, or would have to guess the identity.
     """
     try:
-        git = Git.at(folder, environ)
-        author_git = replace(git, environ=safe_environment(environ, extra=_NAMES))
-        result = author_git.ask("var", "GIT_AUTHOR_IDENT", doing=_DOING)
+        git = Git.create(directory, environ)
+        author_git = replace(git, environ=build_git_environment(environ, extra=_AUTHOR_VARIABLES))
+        result = author_git.run("var", "GIT_AUTHOR_IDENT", operation=_IDENTITY_OPERATION)
     except (GitError, ToolError):
         return ""
-    match = _IDENTITY.fullmatch(result.printed.decode("utf-8", "replace"))
-    return reveal(match[1])[:_MAX_LENGTH] if result.exit_code == 0 and match else ""
+    match = _IDENTITY.fullmatch(result.stdout.decode("utf-8", "replace"))
+    return escape_controls(match[1])[:_MAX_LENGTH] if result.exit_code == 0 and match else ""
 
 
-def ssh_signing_key(folder: Path, environ: Mapping[str, str]) -> str:
+def read_ssh_signing_key(directory: Path, environ: Mapping[str, str]) -> str:
     """Return `user.signingkey` as a literal public key or a path resolved against `directory`.
 
     Raises InputError if no SSH key is configured, and ToolError if Git is missing.
     """
-    git = Git.at(folder, environ)
-    key_format = _setting(git, "gpg.format")
-    key = _setting(git, "user.signingkey", "--type=path")
+    git = Git.create(directory, environ)
+    key_format = _read_setting(git, "gpg.format")
+    key = _read_setting(git, "user.signingkey", "--type=path")
     if not key:
         raise InputError("no signing key: neither `--key` nor Git's `user.signingkey` is set", hint=_HINT)
     if key_format != "ssh":
         raise InputError("cannot use Git's `user.signingkey` because `gpg.format` is not `ssh`", hint=_HINT)
     if key.startswith(("key::", "ssh-", "ecdsa-", "sk-")):
         return key
-    return os.path.join(folder, key)  # noqa: PTH118 - an absolute path is preserved
+    return os.path.join(directory, key)  # noqa: PTH118 - an absolute path is preserved
 
 
-def _setting(git: Git, name: str, *how: str) -> str:
-    result = git.ask("config", *how, "--get", name, doing=_WHICH_KEY)
-    return os.fsdecode(result.printed).removesuffix("\n") if result.exit_code == 0 else ""
+def _read_setting(git: Git, name: str, *flags: str) -> str:
+    result = git.run("config", *flags, "--get", name, operation=_KEY_OPERATION)
+    return os.fsdecode(result.stdout).removesuffix("\n") if result.exit_code == 0 else ""

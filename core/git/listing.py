@@ -10,11 +10,11 @@ from msgspec import Struct
 
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.objects import kind_of, read_object
+from lockwarden.core.git.objects import classify_mode, read_object
 
 _LINE: Final = re.compile(rb"(?:([A-Za-z?]) )?([0-7]{6}) (?:[a-z]+ )?([0-9a-f]+)(?: ([0-3]))?\t(.+)", re.DOTALL)
-_KEPT_BYTES: Final = 64 * 1024 * 1024
-_MOST_KEPT: Final = 4
+_MAX_CACHED_LISTING_BYTES: Final = 64 * 1024 * 1024
+_MAX_CACHED_LISTINGS: Final = 4
 """Enough for both ends of a change, HEAD and one more commit."""
 _NOT_CHECKED_OUT: Final = b"S"
 """The `ls-files -t` tag for files that a sparse checkout excludes."""
@@ -27,7 +27,7 @@ THEIRS: Final = 3
 _UNMERGED: Final = re.compile(rb"([0-7]{6}) ([0-9a-f]+) ([1-3])\t(.+)", re.DOTALL)
 
 
-class Listed(Struct, frozen=True, kw_only=True):
+class ListedFile(Struct, frozen=True, kw_only=True):
     """A file, symlink or submodule."""
 
     path: bytes
@@ -38,54 +38,56 @@ class Listed(Struct, frozen=True, kw_only=True):
     """False for skip-worktree entries, as in a sparse checkout."""
 
 
-def tracked(git: Git, wanted: Callable[[bytes], bool]) -> tuple[Listed, ...]:
+def list_tracked_files(git: Git, include: Callable[[bytes], bool]) -> tuple[ListedFile, ...]:
     """List the index's files that match `include`, plus all symlinks and submodules. Raises GitError."""
-    stdout = git.tell("ls-files", "-z", "--stage", "-t", doing="list the tracked files")
-    return tuple(_listed(stdout, wanted))
+    stdout = git.check_output("ls-files", "-z", "--stage", "-t", operation="list the tracked files")
+    return tuple(_parse_listing(stdout, include))
 
 
-def files_of(git: Git, commit: str, wanted: Callable[[bytes], bool]) -> tuple[Listed, ...]:
+def list_commit_files(git: Git, commit: str, include: Callable[[bytes], bool]) -> tuple[ListedFile, ...]:
     """Like `list_tracked_files`, but for a full commit ID."""
-    return tuple(_listed(listing_of(git, commit, doing=f"list the files of {commit[:12]}"), wanted))
+    return tuple(
+        _parse_listing(read_commit_listing(git, commit, operation=f"list the files of {commit[:12]}"), include)
+    )
 
 
-def listing_of(git: Git, commit: str, *, doing: str) -> bytes:
+def read_commit_listing(git: Git, commit: str, *, operation: str) -> bytes:
     """Return the output of `ls-tree -r -z` for a full commit ID, cached within limits. Raises GitError."""
     listing = git.listings.get(commit)
     if listing is None:
-        listing = git.tell("ls-tree", "-r", "-z", "--full-tree", commit, doing=doing)
-        if len(listing) <= _KEPT_BYTES and len(git.listings) < _MOST_KEPT:
+        listing = git.check_output("ls-tree", "-r", "-z", "--full-tree", commit, operation=operation)
+        if len(listing) <= _MAX_CACHED_LISTING_BYTES and len(git.listings) < _MAX_CACHED_LISTINGS:
             git.listings[commit] = listing
     return listing
 
 
-def _listed(printed: bytes, wanted: Callable[[bytes], bool]) -> Iterator[Listed]:
-    for line in _lines(printed):
+def _parse_listing(stdout: bytes, include: Callable[[bytes], bool]) -> Iterator[ListedFile]:
+    for line in _split_records(stdout):
         match = _LINE.fullmatch(line)
-        kind = None if match is None else kind_of(int(match[2], 8))
-        if match is not None and kind is not None and (kind is not ObjectKind.FILE or wanted(match[5])):
+        kind = None if match is None else classify_mode(int(match[2], 8))
+        if match is not None and kind is not None and (kind is not ObjectKind.FILE or include(match[5])):
             checked_out = match[1] != _NOT_CHECKED_OUT
-            yield Listed(path=match[5], kind=kind, id=match[3].decode(), checked_out=checked_out)
+            yield ListedFile(path=match[5], kind=kind, id=match[3].decode(), checked_out=checked_out)
 
 
-def _lines(printed: bytes) -> Iterable[bytes]:
-    return printed.split(b"\0")
+def _split_records(stdout: bytes) -> Iterable[bytes]:
+    return stdout.split(b"\0")
 
 
-def unmerged(git: Git, places: Collection[bytes]) -> Mapping[int, bytes]:
+def read_unmerged_stages(git: Git, paths: Collection[bytes]) -> Mapping[int, bytes]:
     """Return "ours" and "theirs" by stage number for the first unmerged path. Raises GitError.
 
     Symlink and submodule stages are omitted. The result is empty if no path is unmerged.
     """
     operation = "list the unmerged files"
     stages_by_path: dict[bytes, dict[int, str]] = {}
-    for line in git.tell("ls-files", "--unmerged", "-z", doing=operation).split(b"\0"):
+    for line in git.check_output("ls-files", "--unmerged", "-z", operation=operation).split(b"\0"):
         match = _UNMERGED.fullmatch(line)
-        if match is not None and match[4] in places and kind_of(int(match[1], 8)) is ObjectKind.FILE:
+        if match is not None and match[4] in paths and classify_mode(int(match[1], 8)) is ObjectKind.FILE:
             stages_by_path.setdefault(match[4], {})[int(match[3])] = match[2].decode()
-    stages = next((stages_by_path[path] for path in places if path in stages_by_path), {})
+    stages = next((stages_by_path[path] for path in paths if path in stages_by_path), {})
     return {
-        number: read_object(git, id_, "blob", limit=git.limits.file_bytes, doing="read a side of the merge")
+        number: read_object(git, id_, "blob", limit=git.limits.file_bytes, operation="read a side of the merge")
         for number, id_ in stages.items()
         if number != BASE
     }

@@ -13,15 +13,15 @@ from typing import Final
 
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import ObjectKind, PastRevision, Revision
-from lockwarden.core.git.objects import commit_of, kind_of, read_object
-from lockwarden.core.git.renames import source_of
-from lockwarden.core.git.revisions import changing_any
-from lockwarden.core.git.trees import find
+from lockwarden.core.git.objects import classify_mode, read_object, resolve_commit_id
+from lockwarden.core.git.renames import find_rename_source
+from lockwarden.core.git.revisions import list_filename_history
+from lockwarden.core.git.trees import find_tree_file
 from lockwarden.core.values.errors import GitError
 
-MOST: Final = 1_000
+MAX_MAINLINE_COMMITS: Final = 1_000
 """Limit on first-parent commits inspected per filename."""
-_AT_ONCE: Final = 100
+_BATCH_SIZE: Final = 100
 _BLOB: Final = "blob"
 
 
@@ -34,37 +34,44 @@ MAX_FILES: Final = 1000
 MAX_BYTES: Final = 32 * 1024 * 1024
 """Limit on the total size of the blobs read."""
 _CHANGE: Final = re.compile(rb":([0-7]{6}) ([0-7]{6}) ([0-9a-f]+) ([0-9a-f]+) [A-Z]")
-_AS_IT_IS: Final = ("--no-follow", "--no-relative", "--no-renames", "--no-ext-diff", "--no-abbrev", f"-O{os.devnull}")
+_RAW_LOG_OPTIONS: Final = (
+    "--no-follow",
+    "--no-relative",
+    "--no-renames",
+    "--no-ext-diff",
+    "--no-abbrev",
+    f"-O{os.devnull}",
+)
 """Overrides for configuration that would change the output of `git log`."""
 
 
-def earlier_states(
+def list_earlier_versions(
     git: Git,
     start: str,
     path: bytes,
-    now: bytes,
+    current_data: bytes,
     *,
     limit: int,
-    still_there: Callable[[Collection[bytes]], Collection[bytes]],
+    filter_existing: Callable[[Collection[bytes]], Collection[bytes]],
 ) -> tuple[PastRevision, ...]:
     """Return a first-parent commit for each distinct version of a file, newest first. Raises GitError.
 
     `start` is a full commit ID. A rename since `start` is detected with `find_rename_source`. Earlier renames are not
     followed, because each would require a full file listing.
     """
-    if find(git, start, path) is None:
-        source = source_of(git, start, path, now, still_there=still_there)
+    if find_tree_file(git, start, path) is None:
+        source = find_rename_source(git, start, path, current_data, filter_existing=filter_existing)
         if source is None:
             return ()
         path = source
     if b"\n" in path:
         return ()  # A newline would terminate the cat-file request.
     name, operation = os.fsdecode(path), f"read the history of {start[:12]}"
-    commits = _commits(git, start, path.rpartition(b"/")[2])
+    commits = _get_mainline_commits(git, start, path.rpartition(b"/")[2])
     by_blob: dict[str, PastRevision] = {}
-    for offset in range(0, len(commits), _AT_ONCE):
-        batch = commits[offset : offset + _AT_ONCE]
-        objects, _ = git.reader.look_up(git, [f"{revision.id}:{name}" for revision in batch], doing=operation)
+    for offset in range(0, len(commits), _BATCH_SIZE):
+        batch = commits[offset : offset + _BATCH_SIZE]
+        objects, _ = git.reader.look_up(git, [f"{revision.id}:{name}" for revision in batch], operation=operation)
         for commit, info in zip(batch, objects, strict=True):
             if info is None or info.kind != _BLOB or len(by_blob) >= limit:
                 return tuple(by_blob.values())
@@ -72,29 +79,29 @@ def earlier_states(
     return tuple(by_blob.values())
 
 
-def _commits(git: Git, start: str, name: bytes) -> tuple[Revision, ...]:
+def _get_mainline_commits(git: Git, start: str, name: bytes) -> tuple[Revision, ...]:
     key = (start, name)
     if key not in git.mainlines:
-        git.mainlines[key] = tuple(changing_any(git, start, name, limit=MOST))
+        git.mainlines[key] = tuple(list_filename_history(git, start, name, limit=MAX_MAINLINE_COMMITS))
     return git.mainlines[key]
 
 
-def earlier_files(git: Git, start: str, name: str) -> Iterator[bytes]:
+def iter_earlier_files(git: Git, start: str, name: str) -> Iterator[bytes]:
     """Yield past contents of all files with this name up to the full commit ID `start`, newest first.
 
     Skips unreadable objects, and merges, whose contents were committed earlier. Raises GitError.
     """
     operation = f"list the commits that changed a {name}"
-    oldest = commit_of(git, f"{start}~{MAX_COMMITS}", doing=operation)
+    oldest = resolve_commit_id(git, f"{start}~{MAX_COMMITS}", operation=operation)
     commits = ("--no-merges", f"--max-count={MAX_CHANGES}", start, *([f"^{oldest}"] if oldest else []))
-    format_options = ("--raw", "-z", "--root", "--format=", *_AS_IT_IS)
+    format_options = ("--raw", "-z", "--root", "--format=", *_RAW_LOG_OPTIONS)
     arguments = ("--no-literal-pathspecs", "log", *format_options, *commits, "--", f":(glob)**/{name}")
-    changes = git.tell(*arguments, doing=operation)
+    changes = git.check_output(*arguments, operation=operation)
     remaining_bytes = MAX_BYTES
-    for id_ in tuple(_blobs(changes))[:MAX_FILES]:
+    for id_ in tuple(_parse_blob_ids(changes))[:MAX_FILES]:
         try:
             data = read_object(
-                git, id_, "blob", limit=min(remaining_bytes, git.limits.file_bytes), doing=f"read a {name}"
+                git, id_, "blob", limit=min(remaining_bytes, git.limits.file_bytes), operation=f"read a {name}"
             )
         except GitError:
             continue
@@ -102,11 +109,11 @@ def earlier_files(git: Git, start: str, name: str) -> Iterator[bytes]:
         yield data
 
 
-def _blobs(changes: bytes) -> dict[str, None]:
+def _parse_blob_ids(changes: bytes) -> dict[str, None]:
     """Return the distinct old and new blob IDs of regular files in `git log --raw -z` output."""
     blob_ids: dict[str, None] = {}
     for match in filter(None, map(_CHANGE.fullmatch, changes.split(b"\0"))):
         for mode, id_ in ((match[2], match[4]), (match[1], match[3])):
-            if kind_of(int(mode, 8)) is ObjectKind.FILE:
+            if classify_mode(int(mode, 8)) is ObjectKind.FILE:
                 blob_ids.setdefault(id_.decode("ascii"))
     return blob_ids

@@ -10,7 +10,7 @@ from typing import Final
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Revision, Side
 from lockwarden.core.git.objects import OBJECT_ID
-from lockwarden.core.git.revisions import current_branch, resolve
+from lockwarden.core.git.revisions import get_current_branch, resolve_revision
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.errors import UnknownRevisionError
 
@@ -18,62 +18,66 @@ _MERGE_HEAD: Final = "MERGE_HEAD"
 _MERGE_HEAD_BYTES: Final = 64 * 1024
 """MERGE_HEAD has one line per head, so even an octopus merge needs only a few kilobytes."""
 _MAX_HEADS: Final = 16
-_REBASE_FOLDERS: Final = ("rebase-merge", "rebase-apply")
+_REBASE_DIRECTORIES: Final = ("rebase-merge", "rebase-apply")
 
 
-def sides(git: Git) -> tuple[Side, ...]:
+def find_merge_sides(git: Git) -> tuple[Side, ...]:
     """Return our side followed by the incoming sides, or nothing if no operation is in progress.
 
     In a rebase, the user's own replayed commit is the incoming side. Raises GitError.
     """
     operation = "check for a merge in progress"
-    git_dir = Path(os.fsdecode(git.tell("rev-parse", "--absolute-git-dir", doing=operation).removesuffix(b"\n")))
-    if merged := _merge_heads(git_dir):
-        return _both(git, merged, "being merged")
-    if any((git_dir / name).is_dir() for name in _REBASE_FOLDERS):
-        return _both(git, _own("REBASE_HEAD", git), "being rebased", here="the rebase target")
-    return _both(git, _own("CHERRY_PICK_HEAD", git), "being cherry-picked")
+    git_dir = Path(
+        os.fsdecode(git.check_output("rev-parse", "--absolute-git-dir", operation=operation).removesuffix(b"\n"))
+    )
+    if merged := _read_merge_heads(git_dir):
+        return _build_sides(git, merged, "being merged")
+    if any((git_dir / name).is_dir() for name in _REBASE_DIRECTORIES):
+        return _build_sides(git, _find_pseudoref("REBASE_HEAD", git), "being rebased", our_role="the rebase target")
+    return _build_sides(git, _find_pseudoref("CHERRY_PICK_HEAD", git), "being cherry-picked")
 
 
-def _own(name: str, git: Git) -> list[str]:
+def _find_pseudoref(name: str, git: Git) -> list[str]:
     """Return `[name]` if it is a pseudoref, rather than a branch or tag with that name."""
-    result = git.ask("rev-parse", "--symbolic-full-name", "--verify", "--quiet", name, doing="find the incoming commit")
-    return [name] if result.exit_code == 0 and result.printed.strip() == name.encode() else []
+    result = git.run(
+        "rev-parse", "--symbolic-full-name", "--verify", "--quiet", name, operation="find the incoming commit"
+    )
+    return [name] if result.exit_code == 0 and result.stdout.strip() == name.encode() else []
 
 
-def _both(git: Git, names: list[str], coming: str, here: str = "this branch") -> tuple[Side, ...]:
+def _build_sides(git: Git, names: list[str], their_role: str, our_role: str = "this branch") -> tuple[Side, ...]:
     if not names:
         return ()
     try:
-        ours = resolve(git, "HEAD")
-        theirs = [resolve(git, name) for name in names]
+        ours = resolve_revision(git, "HEAD")
+        theirs = [resolve_revision(git, name) for name in names]
     except UnknownRevisionError:
         return ()
-    our_name = current_branch(git) or ours.short
+    our_name = get_current_branch(git) or ours.short
     return (
-        Side(label=f"{our_name}, {here}", revision=ours),
-        *(Side(label=f"{_name_of(git, revision)}, {coming}", revision=revision) for revision in theirs),
+        Side(label=f"{our_name}, {our_role}", revision=ours),
+        *(Side(label=f"{_find_branch_name(git, revision)}, {their_role}", revision=revision) for revision in theirs),
     )
 
 
-def _name_of(git: Git, revision: Revision) -> str:
+def _find_branch_name(git: Git, revision: Revision) -> str:
     """Return a branch that points to the commit, or else its short ID."""
-    stdout = git.tell(
+    stdout = git.check_output(
         "for-each-ref",
         "--count=1",
         f"--points-at={revision.id}",
         "--format=%(refname:short)",
         "refs/heads",
         "refs/remotes",
-        doing="find the name of the incoming branch",
+        operation="find the name of the incoming branch",
     )
     return os.fsdecode(stdout).removesuffix("\n") or revision.short
 
 
-def _merge_heads(folder: Path) -> list[str]:
+def _read_merge_heads(git_dir: Path) -> list[str]:
     """Read MERGE_HEAD directly, because Git resolves only its first ID."""
     try:
-        descriptor = open_to_read(folder / _MERGE_HEAD, follow=False)
+        descriptor = open_to_read(git_dir / _MERGE_HEAD, follow=False)
     except OSError:
         return []
     with open(descriptor, "rb", closefd=True) as stream:  # noqa: PTH123

@@ -90,7 +90,7 @@ class ObjectKind(StrEnum):
     """Kinds of tree entry."""
 
     FILE = "file"
-    FOLDER = "folder"
+    DIRECTORY = "folder"
     SYMLINK = "symbolic link"
     SUBMODULE = "submodule"
 

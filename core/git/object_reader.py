@@ -11,20 +11,20 @@ from typing import Final, Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.git.errors import refusal
+from lockwarden.core.git.errors import build_git_error
 from lockwarden.core.git.model import GitLimits
-from lockwarden.core.git.process import GitOutput, complaint_of, stopped
-from lockwarden.core.system.persistent_process import KeptProgram, ProgramEndedError
-from lockwarden.core.system.processes import Bounds, ProgramStoppedError
+from lockwarden.core.git.process import GitOutput, build_limit_error, decode_stderr
+from lockwarden.core.system.persistent_process import PersistentProcess, ProcessExitedError
+from lockwarden.core.system.processes import ProcessLimitError, ProcessLimits
 
-_AT_ONCE: Final = 200
+_BATCH_SIZE: Final = 200
 """Names per request, small enough to fit in the pipe buffer."""
-_LINE: Final = 16 * 1024
+_MAX_HEADER_BYTES: Final = 16 * 1024
 """The header echoes the requested name if the object is missing."""
 _FIELDS: Final = 3
 
 
-class Known(Struct, frozen=True, kw_only=True):
+class ObjectInfo(Struct, frozen=True, kw_only=True):
     """An object's `cat-file` header."""
 
     id: str
@@ -33,20 +33,20 @@ class Known(Struct, frozen=True, kw_only=True):
     size: int
 
 
-class KeepsCommands(Protocol):
+class BatchRunner(Protocol):
     """The subset of `Git` that `ObjectReader` needs."""
 
     @property
-    def folder(self) -> Path: ...
+    def directory(self) -> Path: ...
 
     @property
     def limits(self) -> GitLimits: ...
 
-    def keep(self, *arguments: str, doing: str) -> KeptProgram:
+    def start(self, *arguments: str, operation: str) -> PersistentProcess:
         """Start a persistent batch command. Raises ToolError if Git cannot start."""
         ...
 
-    def bounds(self) -> Bounds:
+    def get_process_limits(self) -> ProcessLimits:
         """Return the limits for one command or batch request."""
         ...
 
@@ -59,66 +59,66 @@ class ObjectReader:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._kept: dict[str, KeptProgram] = {}
-        self._nothing = f"..{secrets.token_hex(16)}"
+        self._processes: dict[str, PersistentProcess] = {}
+        self._sentinel = f"..{secrets.token_hex(16)}"
         """An unpredictable name that never resolves, because ref names cannot contain `..`."""
 
-    def look_up(self, git: KeepsCommands, names: Sequence[str], *, doing: str) -> tuple[list[Known | None], str]:
+    def look_up(self, git: BatchRunner, names: Sequence[str], *, operation: str) -> tuple[list[ObjectInfo | None], str]:
         """Return each name's object (None if missing or ambiguous) and Git's error output.
 
         Raises ToolError if Git cannot start, and GitError if it exits or times out.
         """
-        objects: list[Known | None] = []
+        objects: list[ObjectInfo | None] = []
         stderr = b""
-        with self._lock, self._asking(git, "--batch-check", doing) as process:
-            for offset in range(0, len(names), _AT_ONCE):
-                batch = names[offset : offset + _AT_ONCE]
-                process.ask(_lines(batch), seconds=git.limits.seconds)
-                objects += [_known(process.line(at_most=_LINE)) for _ in batch]
+        with self._lock, self._use_process(git, "--batch-check", operation) as process:
+            for offset in range(0, len(names), _BATCH_SIZE):
+                batch = names[offset : offset + _BATCH_SIZE]
+                process.send(_encode_request(batch), seconds=git.limits.seconds)
+                objects += [_parse_header(process.read_line(max_bytes=_MAX_HEADER_BYTES)) for _ in batch]
                 if any(info is None for info in objects[offset:]):
-                    stderr += process.complaint
-        return objects, complaint_of(stderr)
+                    stderr += process.stderr
+        return objects, decode_stderr(stderr)
 
-    def data_of(self, git: KeepsCommands, id_: str, *, at_most: int, doing: str) -> bytes | None:
+    def read(self, git: BatchRunner, id_: str, *, max_bytes: int, operation: str) -> bytes | None:
         """Return an object's contents by full ID, or None if it is missing or too large. Raises like `look_up`."""
-        with self._lock, self._asking(git, "--batch", doing) as process:
+        with self._lock, self._use_process(git, "--batch", operation) as process:
             # A corrupt object may be shorter than its declared size, so the response to the sentinel marks the end. The
             # sentinel is random, so an object cannot imitate it.
-            process.ask(_lines([id_, self._nothing]), seconds=git.limits.seconds)
-            info = _known(process.line(at_most=_LINE))
-            terminator = f"{self._nothing} missing\n".encode()
+            process.send(_encode_request([id_, self._sentinel]), seconds=git.limits.seconds)
+            info = _parse_header(process.read_line(max_bytes=_MAX_HEADER_BYTES))
+            terminator = f"{self._sentinel} missing\n".encode()
             if info is None:
-                process.until(terminator, at_most=0)
+                process.read_until(terminator, max_bytes=0)
                 return None
-            if info.size > at_most:
-                process.end()
+            if info.size > max_bytes:
+                process.close()
                 return None
-            return process.until(b"\n" + terminator, at_most=at_most)
+            return process.read_until(b"\n" + terminator, max_bytes=max_bytes)
 
     @contextlib.contextmanager
-    def _asking(self, git: KeepsCommands, how: str, doing: str) -> Iterator[KeptProgram]:
-        process = self._kept.get(how)
-        if process is None or process.ended:
-            process = self._kept[how] = git.keep("cat-file", how, doing=doing)
+    def _use_process(self, git: BatchRunner, mode: str, operation: str) -> Iterator[PersistentProcess]:
+        process = self._processes.get(mode)
+        if process is None or process.closed:
+            process = self._processes[mode] = git.start("cat-file", mode, operation=operation)
         try:
             yield process
-        except ProgramStoppedError as error:
-            raise stopped(error.stop, git.bounds(), doing) from error
-        except ProgramEndedError as error:
-            stderr = complaint_of(error.complaint)
-            result = GitOutput(exit_code=error.exit_code, printed=b"", complaint=stderr)
-            raise refusal(result, doing=doing, folder=git.folder) from error
+        except ProcessLimitError as error:
+            raise build_limit_error(error.stop, git.get_process_limits(), operation) from error
+        except ProcessExitedError as error:
+            stderr = decode_stderr(error.stderr)
+            result = GitOutput(exit_code=error.exit_code, stdout=b"", stderr=stderr)
+            raise build_git_error(result, operation=operation, directory=git.directory) from error
         except BaseException:  # Includes KeyboardInterrupt.
-            process.end()  # A partial response would be mistaken for the next one.
+            process.close()  # A partial response would be mistaken for the next one.
             raise
 
 
-def _lines(names: Sequence[str]) -> bytes:
+def _encode_request(names: Sequence[str]) -> bytes:
     return "".join(f"{name}\n" for name in names).encode("utf-8", "surrogateescape")
 
 
-def _known(line: bytes) -> Known | None:
+def _parse_header(line: bytes) -> ObjectInfo | None:
     fields = line.decode("ascii", "replace").rsplit(" ", _FIELDS - 1)
     if len(fields) != _FIELDS or not fields[2].isdecimal():
         return None
-    return Known(id=fields[0], kind=fields[1], size=int(fields[2]))
+    return ObjectInfo(id=fields[0], kind=fields[1], size=int(fields[2]))

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.git.errors import missing, refusal
+from lockwarden.core.git.errors import build_git_error, build_missing_object_error
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Entry, ObjectKind
 from lockwarden.core.git.process import GitOutput
@@ -20,17 +20,17 @@ from lockwarden.core.values.errors import GitError
 OBJECT_ID: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
 """A SHA-1 or SHA-256 object ID."""
 _SHA1_DIGITS: Final = 40
-_DAMAGED: Final = "run `git fsck`, or clone the repository again"
+_CORRUPTION_HINT: Final = "run `git fsck`, or clone the repository again"
 _TREE_ENTRY: Final = re.compile(rb"([0-7]{5,6}) ([^\0]+)\0")
 _REGULAR: Final = frozenset((0o100644, 0o100755, 0o100664))
 _SYMLINK: Final = 0o120000
 _SUBMODULE: Final = 0o160000
-_FOLDER: Final = 0o040000
-_MOST_KNOWN: Final = 2_000
-_SMALL: Final = 16 * 1024
+_DIRECTORY: Final = 0o040000
+_MAX_CACHED_OBJECTS: Final = 2_000
+_MAX_CACHED_OBJECT_BYTES: Final = 16 * 1024
 
 
-def object_id(kind: str, data: bytes, *, like: str) -> str:
+def compute_object_id(kind: str, data: bytes, *, like: str) -> str:
     """Compute an object ID with the same hash algorithm as the ID `like`."""
     algorithm = "sha1" if len(like) == _SHA1_DIGITS else "sha256"
     digest = hashlib.new(algorithm, b"%s %d\0" % (kind.encode(), len(data)), usedforsecurity=False)
@@ -38,26 +38,28 @@ def object_id(kind: str, data: bytes, *, like: str) -> str:
     return digest.hexdigest()
 
 
-def sizes(git: Git, ids: Sequence[str], *, doing: str) -> list[tuple[str, int] | None]:
+def read_object_sizes(git: Git, ids: Sequence[str], *, operation: str) -> list[tuple[str, int] | None]:
     """Return each object's type and size, or None if it is missing or unreadable. Raises GitError."""
-    objects, stderr = git.reader.look_up(git, ids, doing=doing)
+    objects, stderr = git.reader.look_up(git, ids, operation=operation)
     if "error:" in stderr or "fatal:" in stderr:
-        raise refusal(GitOutput(exit_code=0, printed=b"", complaint=stderr), doing=doing, folder=git.folder)
+        raise build_git_error(
+            GitOutput(exit_code=0, stdout=b"", stderr=stderr), operation=operation, directory=git.directory
+        )
     return [None if info is None else (info.kind, info.size) for info in objects]
 
 
-def object_named(git: Git, name: str, *, doing: str) -> str:
+def resolve_object_id(git: Git, name: str, *, operation: str) -> str:
     """Return the full object ID for a name, or an empty string. Raises GitError."""
-    (info,), _ = git.reader.look_up(git, [name], doing=doing)
+    (info,), _ = git.reader.look_up(git, [name], operation=operation)
     return "" if info is None or OBJECT_ID.fullmatch(info.id) is None else info.id
 
 
-def commit_of(git: Git, name: str, *, doing: str) -> str:
+def resolve_commit_id(git: Git, name: str, *, operation: str) -> str:
     """Return the full commit ID for a name, or an empty string. Raises GitError."""
-    return object_named(git, f"{name}^{{commit}}", doing=doing)
+    return resolve_object_id(git, f"{name}^{{commit}}", operation=operation)
 
 
-def read_object(git: Git, id_: str, kind: str, *, limit: int, doing: str) -> bytes:
+def read_object(git: Git, id_: str, kind: str, *, limit: int, operation: str) -> bytes:
     """Read and verify a blob, tree or commit of at most `limit` bytes. Small objects are cached.
 
     Raises GitError if it is missing, corrupt, too large or of another type. The size is checked first, so an oversized
@@ -66,77 +68,79 @@ def read_object(git: Git, id_: str, kind: str, *, limit: int, doing: str) -> byt
     cached = git.objects.get((kind, id_))
     if cached is not None and len(cached) <= limit:
         return cached
-    (header,) = sizes(git, [id_], doing=doing)
+    (header,) = read_object_sizes(git, [id_], operation=operation)
     if header is None:
-        raise missing(doing)
+        raise build_missing_object_error(operation)
     if header[0] != kind:
-        raise GitError(f"git could not {doing}: {id_} is a {header[0]}, not a {kind}", code="damaged", hint=_DAMAGED)
+        raise GitError(
+            f"git could not {operation}: {id_} is a {header[0]}, not a {kind}", code="damaged", hint=_CORRUPTION_HINT
+        )
     if header[1] > limit:
-        raise too_large(doing, limit)
-    data = git.reader.data_of(git, id_, at_most=header[1], doing=doing)
-    if data is None or object_id(kind, data, like=id_) != id_:
-        raise _damaged(doing)
-    if len(data) <= _SMALL and len(git.objects) < _MOST_KNOWN:
+        raise build_size_error(operation, limit)
+    data = git.reader.read(git, id_, max_bytes=header[1], operation=operation)
+    if data is None or compute_object_id(kind, data, like=id_) != id_:
+        raise _build_corruption_error(operation)
+    if len(data) <= _MAX_CACHED_OBJECT_BYTES and len(git.objects) < _MAX_CACHED_OBJECTS:
         git.objects[kind, id_] = data
     return data
 
 
-def too_large(doing: str, limit: int) -> GitError:
+def build_size_error(operation: str, limit: int) -> GitError:
     return GitError(
-        f"git could not {doing}: the object is larger than the limit of {limit} bytes",
+        f"git could not {operation}: the object is larger than the limit of {limit} bytes",
         code="too-large",
         hint="inspect the committed file. Lock files rarely exceed a few hundred kilobytes",
     )
 
 
-def tree_of(git: Git, commit: str, *, doing: str) -> str:
+def read_root_tree_id(git: Git, commit: str, *, operation: str) -> str:
     """Return the ID of a commit's root tree. Raises GitError."""
-    data = read_object(git, commit, "commit", limit=git.limits.object_bytes, doing=doing)
+    data = read_object(git, commit, "commit", limit=git.limits.object_bytes, operation=operation)
     keyword, _, rest = data.partition(b"\n")[0].partition(b" ")
     tree = rest.decode("ascii", "replace")
     if keyword != b"tree" or OBJECT_ID.fullmatch(tree) is None:
-        raise _damaged(doing)
+        raise _build_corruption_error(operation)
     return tree
 
 
-def read_folder(git: Git, tree: str, *, doing: str) -> dict[bytes, Entry]:
+def read_tree(git: Git, tree: str, *, operation: str) -> dict[bytes, Entry]:
     """Return a tree's entries by name. Raises GitError."""
-    entries = git.folders.get(tree)
+    entries = git.trees.get(tree)
     if entries is None:
-        entries = _folder(git, tree, doing=doing)
-        if len(git.folders) < _MOST_KNOWN:
-            git.folders[tree] = entries
+        entries = _read_tree_uncached(git, tree, operation=operation)
+        if len(git.trees) < _MAX_CACHED_OBJECTS:
+            git.trees[tree] = entries
     return entries
 
 
-def _folder(git: Git, tree: str, *, doing: str) -> dict[bytes, Entry]:
-    data = read_object(git, tree, "tree", limit=git.limits.object_bytes, doing=doing)
+def _read_tree_uncached(git: Git, tree: str, *, operation: str) -> dict[bytes, Entry]:
+    data = read_object(git, tree, "tree", limit=git.limits.object_bytes, operation=operation)
     entries: dict[bytes, Entry] = {}
-    for name, entry in _entries(data, width=len(tree) // 2, doing=doing):
+    for name, entry in _parse_tree(data, width=len(tree) // 2, operation=operation):
         if entries.setdefault(name, entry) is not entry:
-            raise _damaged(doing)
+            raise _build_corruption_error(operation)
     return entries
 
 
-def _entries(data: bytes, *, width: int, doing: str) -> Iterator[tuple[bytes, Entry]]:
+def _parse_tree(data: bytes, *, width: int, operation: str) -> Iterator[tuple[bytes, Entry]]:
     """Parse tree entries: an octal mode, a space, a name, a NUL and a `width`-byte ID."""
     position = 0
     while position < len(data):
         head = _TREE_ENTRY.match(data, position)
         end = 0 if head is None else head.end() + width
-        kind = None if head is None else kind_of(int(head[1], 8))
+        kind = None if head is None else classify_mode(int(head[1], 8))
         if head is None or kind is None or end > len(data):
-            raise _damaged(doing)
+            raise _build_corruption_error(operation)
         yield head[2], Entry(kind=kind, id=data[head.end() : end].hex())
         position = end
 
 
-def kind_of(mode: int) -> ObjectKind | None:
+def classify_mode(mode: int) -> ObjectKind | None:
     """Return the entry kind for a file mode, or None if Git never writes that mode."""
     if mode in _REGULAR:
         return ObjectKind.FILE
-    return {_FOLDER: ObjectKind.FOLDER, _SYMLINK: ObjectKind.SYMLINK, _SUBMODULE: ObjectKind.SUBMODULE}.get(mode)
+    return {_DIRECTORY: ObjectKind.DIRECTORY, _SYMLINK: ObjectKind.SYMLINK, _SUBMODULE: ObjectKind.SUBMODULE}.get(mode)
 
 
-def _damaged(doing: str) -> GitError:
-    return GitError(f"git could not {doing}: an object is corrupt", code="damaged", hint=_DAMAGED)
+def _build_corruption_error(operation: str) -> GitError:
+    return GitError(f"git could not {operation}: an object is corrupt", code="damaged", hint=_CORRUPTION_HINT)

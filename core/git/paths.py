@@ -9,42 +9,42 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.values.errors import GitError
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 
 _SEPARATOR: Final = os.sep.encode()
-_MOST_LINKS: Final = 40
+_MAX_SYMLINKS: Final = 40
 """Matches the operating system's limit per path."""
 
 
-def entry_of(path: Path) -> Path:
+def resolve_parent(path: Path) -> Path:
     """Return the absolute path, resolving symlinks except in the last component. Raises GitError if invalid."""
     if "\0" in str(path):
         raise GitError(
-            f"invalid path: {reveal(str(path))}", code="outside", hint="specify a lock file or its directory"
+            f"invalid path: {escape_controls(str(path))}", code="outside", hint="specify a lock file or its directory"
         )
-    return _real(path) if path.name in {"", ".."} else _real(path.parent) / path.name
+    return _resolve(path) if path.name in {"", ".."} else _resolve(path.parent) / path.name
 
 
-def places_of(path: Path, root: Path) -> tuple[bytes, ...]:
+def get_repository_paths(path: Path, root: Path) -> tuple[bytes, ...]:
     """Return the repository paths of a file and of its symlink target. Raises GitError if both are outside `root`."""
-    entry = entry_of(path)
-    candidates = [inside(candidate, root) for candidate in (entry, _real(entry))]
+    entry = resolve_parent(path)
+    candidates = [to_git_path(candidate, root) for candidate in (entry, _resolve(entry))]
     paths = tuple(dict.fromkeys(candidate for candidate in candidates if candidate))
     if not paths:
         raise GitError(
-            f"{reveal(str(path))} is not a file in the repository {reveal(str(root))}",
+            f"{escape_controls(str(path))} is not a file in the repository {escape_controls(str(root))}",
             code="outside",
             hint="specify a file inside the working tree",
         )
     return paths
 
 
-def folder_with_git(path: Path) -> Path | None:
+def find_git_root(path: Path) -> Path | None:
     """Return the nearest ancestor that contains `.git`, without checking that it is a valid repository.
 
     For a symlink to a file, the link's location is tried first. See `find_repository`.
     """
-    entry = entry_of(path)
+    entry = resolve_parent(path)
     target = Path(os.path.realpath(entry))
     for start in (target,) if target.is_dir() else (entry, target):
         for directory in (start, *start.parents):
@@ -53,7 +53,7 @@ def folder_with_git(path: Path) -> Path | None:
     return None
 
 
-class Way(Struct, frozen=True, kw_only=True):
+class PathTrace(Struct, frozen=True, kw_only=True):
     """The result of resolving a path through a working tree."""
 
     names: tuple[bytes, ...]
@@ -62,7 +62,7 @@ class Way(Struct, frozen=True, kw_only=True):
     """Whether any component is inside the tree, so that a change to the tree could redirect the path."""
 
 
-def way_of(path: Path, root: Path) -> Way:
+def trace_path(path: Path, root: Path) -> PathTrace:
     """Resolve an absolute path, including every symlink, and record its names under `root`.
 
     A change can replace any directory with a symlink or the reverse, so all of these names identify the path.
@@ -84,7 +84,7 @@ def way_of(path: Path, root: Path) -> Way:
             full_path = os.path.normpath(os.path.join(entry, *reversed(remaining)))  # noqa: PTH118
             if full_path.startswith(root_prefix):
                 names.setdefault(os.fsencode(full_path.removeprefix(root_prefix)).replace(_SEPARATOR, b"/"))
-        text = _link(entry) if links < _MOST_LINKS else None
+        text = _read_symlink(entry) if links < _MAX_SYMLINKS else None
         if text is None:
             current = entry
             continue
@@ -92,17 +92,17 @@ def way_of(path: Path, root: Path) -> Way:
         target = PurePath(text)
         current = target.anchor if target.is_absolute() else current
         remaining.extend(target.parts[: 0 if target.is_absolute() else None : -1])
-    return Way(names=tuple(names), enters=enters)
+    return PathTrace(names=tuple(names), enters=enters)
 
 
-def _link(entry: str) -> str | None:
+def _read_symlink(entry: str) -> str | None:
     try:
         return os.readlink(entry)  # noqa: PTH115
     except (OSError, ValueError):
         return None
 
 
-def inside(path: Path, root: Path) -> bytes | None:
+def to_git_path(path: Path, root: Path) -> bytes | None:
     """Return a Git-style path relative to `root`: empty for the root itself, None if outside it."""
     try:
         relative = path.relative_to(root)
@@ -111,6 +111,6 @@ def inside(path: Path, root: Path) -> bytes | None:
     return os.fsencode(relative).replace(_SEPARATOR, b"/") if relative.parts else b""
 
 
-def _real(path: Path) -> Path:
+def _resolve(path: Path) -> Path:
     """Like `Path.resolve`, but tolerates symlink loops."""
     return Path(os.path.realpath(path))

@@ -9,12 +9,12 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.system import processes as programs
-from lockwarden.core.system.persistent_process import KeptProgram
-from lockwarden.core.system.processes import Bounds, NotStartedError, ProgramStoppedError, Stop
+from lockwarden.core.system.persistent_process import PersistentProcess
+from lockwarden.core.system.processes import NotStartedError, ProcessLimitError, ProcessLimits, StopReason
 from lockwarden.core.values.errors import GitError, ToolError
 
 INSTALL_HINT: Final = "install Git 2.30 or newer and add it to PATH"
-_COMPLAINT: Final = 16 * 1024
+_MAX_STDERR_BYTES: Final = 16 * 1024
 """Further error output is read and discarded."""
 
 
@@ -23,18 +23,26 @@ class GitOutput(Struct, frozen=True, kw_only=True):
 
     exit_code: int
     """Negative for a signal."""
-    printed: bytes
-    complaint: str
+    stdout: bytes
+    stderr: str
     """Untranslated error output. May contain untrusted text."""
 
 
-def git_bounds(*, seconds: float, output_bytes: int) -> Bounds:
+def build_process_limits(*, seconds: float, output_bytes: int) -> ProcessLimits:
     """Return limits under which excess stderr is truncated rather than fatal."""
-    return Bounds(seconds=seconds, output_bytes=output_bytes, complaint_bytes=_COMPLAINT, cuts_complaint=True)
+    return ProcessLimits(
+        seconds=seconds, output_bytes=output_bytes, stderr_bytes=_MAX_STDERR_BYTES, truncate_stderr=True
+    )
 
 
-def run(
-    command: Sequence[str], *, environ: Mapping[str, str], folder: Path, given: bytes, bounds: Bounds, doing: str
+def run_git_process(
+    command: Sequence[str],
+    *,
+    environ: Mapping[str, str],
+    directory: Path,
+    stdin: bytes,
+    limits: ProcessLimits,
+    operation: str,
 ) -> GitOutput:
     """Run Git to completion and return its result, whatever the exit code.
 
@@ -42,40 +50,42 @@ def run(
     cannot start. If it exceeds a limit, kills its process group and raises GitError.
     """
     try:
-        result = programs.run(command, environ=environ, folder=folder, given=given, bounds=bounds)
+        result = programs.run(command, environ=environ, directory=directory, stdin=stdin, limits=limits)
     except NotStartedError as error:
-        raise _not_started(error, doing) from error
-    except ProgramStoppedError as error:
-        raise stopped(error.stop, bounds, doing) from error
-    stderr = complaint_of(result.complaint)
-    return GitOutput(exit_code=result.exit_code, printed=result.printed, complaint=stderr)
+        raise _build_start_error(error, operation) from error
+    except ProcessLimitError as error:
+        raise build_limit_error(error.stop, limits, operation) from error
+    stderr = decode_stderr(result.stderr)
+    return GitOutput(exit_code=result.exit_code, stdout=result.stdout, stderr=stderr)
 
 
-def keep(command: Sequence[str], *, environ: Mapping[str, str], folder: Path, doing: str) -> KeptProgram:
+def start_git_process(
+    command: Sequence[str], *, environ: Mapping[str, str], directory: Path, operation: str
+) -> PersistentProcess:
     """Start a persistent batch command. Raises ToolError if Git cannot start."""
     try:
-        return KeptProgram(command, environ=environ, folder=folder, complaint_bytes=_COMPLAINT)
+        return PersistentProcess(command, environ=environ, directory=directory, stderr_bytes=_MAX_STDERR_BYTES)
     except NotStartedError as error:
-        raise _not_started(error, doing) from error
+        raise _build_start_error(error, operation) from error
 
 
-def complaint_of(said: bytes) -> str:
-    return said.decode("utf-8", "backslashreplace")
+def decode_stderr(stderr: bytes) -> str:
+    return stderr.decode("utf-8", "backslashreplace")
 
 
-def _not_started(error: NotStartedError, doing: str) -> ToolError:
-    return ToolError(f"cannot start git to {doing}: {error}", hint=INSTALL_HINT)
+def _build_start_error(error: NotStartedError, operation: str) -> ToolError:
+    return ToolError(f"cannot start git to {operation}: {error}", hint=INSTALL_HINT)
 
 
-def stopped(stop: Stop, bounds: Bounds, doing: str) -> GitError:
-    if stop is Stop.SIZE:
+def build_limit_error(stop: StopReason, limits: ProcessLimits, operation: str) -> GitError:
+    if stop is StopReason.SIZE:
         return GitError(
-            f"git could not {doing}: the output exceeds the limit of {bounds.output_bytes} bytes",
+            f"git could not {operation}: the output exceeds the limit of {limits.output_bytes} bytes",
             code="too-large",
             hint="check the repository for unusually large files or directories",
         )
     return GitError(
-        f"git could not {doing}: timed out after {bounds.seconds:g} seconds",
+        f"git could not {operation}: timed out after {limits.seconds:g} seconds",
         code="timeout",
         hint="check for a slow disk, or run `git fsck` to check for corruption",
     )

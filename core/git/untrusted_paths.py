@@ -14,66 +14,66 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.git.paths import entry_of
-from lockwarden.core.system.symlinks import way_to
+from lockwarden.core.git.paths import resolve_parent
+from lockwarden.core.system.symlinks import iter_resolution_steps
 from lockwarden.core.values.errors import GitError
 
 _GIT_FILE: Final = "gitdir: "
 """Prefix of the `.git` file in a submodule or linked worktree."""
 
 
-class Entered(Struct, frozen=True):
+class TreeLocation(Struct, frozen=True):
     """The first working tree that a path enters, and the rest of the path."""
 
     root: Path
-    below: str
+    relative_path: str
     """Unresolved, with forward slashes. Empty for the root itself."""
 
 
-class Reach(Struct, frozen=True):
+class UntrustedPaths(Struct, frozen=True):
     """The working trees under review."""
 
     roots: tuple[Path, ...] = ()
     """Absolute paths without symlinks."""
 
     @classmethod
-    def of(cls, paths: Iterable[str], *, recursive: bool = False) -> Reach:
+    def from_paths(cls, paths: Iterable[str], *, recursive: bool = False) -> UntrustedPaths:
         """Collect the working trees that contain `paths` and, if `recursive`, any lock files below them."""
         roots: set[Path] = set()
         for path in map(Path, paths):
             # Invalid paths are reported when they are read.
             with contextlib.suppress(OSError, ValueError, GitError):
-                roots.update(_trees_around(path))
+                roots.update(_iter_working_trees(path))
                 if recursive and path.is_dir():
-                    from lockwarden.core.system.lock_file_search import FoundLockFile, files_below
+                    from lockwarden.core.system.lock_file_search import FoundLockFile, walk_lock_files
 
-                    lock_files = (entry for entry in files_below(path) if isinstance(entry, FoundLockFile))
-                    roots.update(root for file in lock_files for root in _trees_around(file.path))
+                    lock_files = (entry for entry in walk_lock_files(path) if isinstance(entry, FoundLockFile))
+                    roots.update(root for file in lock_files for root in _iter_working_trees(file.path))
         return cls(tuple(sorted(roots)))
 
-    def entered(self, path: str | PurePath, directory: str | PurePath) -> Entered | None:
+    def locate(self, path: str | PurePath, directory: str | PurePath) -> TreeLocation | None:
         """Return where a path relative to `directory` enters a working tree, or None if the path is trusted."""
         if not self.roots or "\0" in str(path):
             return None
-        roots_by_id = {_identity(root): root for root in self.roots}
-        for step, remaining in way_to(os.path.join(directory, path)):  # noqa: PTH118 - preserve dot components
-            root = Path(step) if Path(step) in self.roots else roots_by_id.get(_identity(step))
+        roots_by_id = {_get_file_id(root): root for root in self.roots}
+        for step, remaining in iter_resolution_steps(os.path.join(directory, path)):  # noqa: PTH118 - preserve dot components
+            root = Path(step) if Path(step) in self.roots else roots_by_id.get(_get_file_id(step))
             # A change cannot replace the root itself, so "root/.." is safe.
             if root is not None and remaining[:1] != [".."]:
-                return Entered(root, "/".join(remaining))
+                return TreeLocation(root, "/".join(remaining))
         return None
 
 
-NO_REACH: Final = Reach()
+NO_UNTRUSTED_PATHS: Final = UntrustedPaths()
 """Used when no change is under review."""
 
 
-def _trees_around(path: Path) -> Iterator[Path]:
+def _iter_working_trees(path: Path) -> Iterator[Path]:
     """Yield the working trees that contain a path or its symlink target.
 
     Superprojects are included, because they control the contents of their submodules.
     """
-    entry = entry_of(path.absolute())
+    entry = resolve_parent(path.absolute())
     for start in {entry, Path(os.path.realpath(entry))}:
         inner: Path | None = None
         for directory in (start, *start.parents):
@@ -87,11 +87,11 @@ def _trees_around(path: Path) -> Iterator[Path]:
 
 def _is_submodule(inner: Path, outer: Path) -> bool:
     """Return whether `inner`'s Git directory is under `outer`'s `modules` directory."""
-    modules = Path(os.path.realpath(_git_folder(outer) / "modules"))
-    return modules in Path(os.path.realpath(_git_folder(inner))).parents
+    modules = Path(os.path.realpath(_find_git_dir(outer) / "modules"))
+    return modules in Path(os.path.realpath(_find_git_dir(inner))).parents
 
 
-def _git_folder(root: Path) -> Path:
+def _find_git_dir(root: Path) -> Path:
     """Return a working tree's Git directory, following a `.git` file."""
     entry = root / ".git"
     try:
@@ -102,10 +102,10 @@ def _git_folder(root: Path) -> Path:
     return root / first_line.removeprefix(_GIT_FILE) if first_line.startswith(_GIT_FILE) else entry
 
 
-def _identity(place: str | Path) -> tuple[int, int] | None:
+def _get_file_id(path: str | Path) -> tuple[int, int] | None:
     """Return the device and inode numbers, or None if the path does not exist."""
     try:
-        status = os.lstat(place)
+        status = os.lstat(path)
     except (OSError, ValueError):
         return None
     return status.st_dev, status.st_ino

@@ -12,24 +12,33 @@ from typing import Final, assert_never
 
 from msgspec import Struct
 
-from lockwarden.core.hcl.diagnostics import BlockDiagnostics, listed, meant, shown_name
+from lockwarden.core.hcl.diagnostics import BlockDiagnostics, join_names, quote_name, suggest_name
 from lockwarden.core.hcl.parser import read_hcl
-from lockwarden.core.hcl.syntax import HclBody, HclItem, HclList, Literal, LiteralKind, SyntaxProblem, Value, decoded
+from lockwarden.core.hcl.syntax import (
+    HclBody,
+    HclItem,
+    HclList,
+    Literal,
+    LiteralKind,
+    SyntaxProblem,
+    Value,
+    decode_config_text,
+)
 
 MAX_BLOCKS: Final = 10_000
-MAX_WHOLE: Final = 10**15 - 1
-_DIGITS: Final = 16
+MAX_INTEGER: Final = 10**15 - 1
+_MAX_DIGITS: Final = 16
 """Enough digits to detect that a number is too large."""
 
 
-class PlacedText(Struct, frozen=True):
+class LocatedString(Struct, frozen=True):
     """A string value and its line number."""
 
     value: str
     line: int
 
 
-class BlockKind(Struct, frozen=True, kw_only=True):
+class BlockSchema(Struct, frozen=True, kw_only=True):
     """The label and arguments that a block type accepts."""
 
     label: str
@@ -49,73 +58,73 @@ class BlockReader:
         self.diagnostics = diagnostics
         self._settings = settings
 
-    def line_of(self, name: str) -> int:
+    def get_line(self, name: str) -> int:
         """Return the line of an argument, or of the block if the argument is not set."""
         return self._settings[name].line if name in self._settings else self.line
 
-    def text(self, name: str, *, required: bool = False) -> PlacedText | None:
+    def read_string(self, name: str, *, required: bool = False) -> LocatedString | None:
         """Read a non-empty string."""
-        value = self._value(name, required=required)
-        return None if value is None else self._text(value, name, "a quoted string")
+        value = self._get_value(name, required=required)
+        return None if value is None else self._check_string(value, name, "a quoted string")
 
-    def texts(self, name: str, *, required: bool = False) -> tuple[PlacedText, ...] | None:
+    def read_strings(self, name: str, *, required: bool = False) -> tuple[LocatedString, ...] | None:
         """Read a non-empty list of strings, dropping invalid elements."""
-        value = self._value(name, required=required)
+        value = self._get_value(name, required=required)
         if value is None:
             return None
         if not isinstance(value, HclList):
-            self._wrong(value, name, "a list of strings")
+            self._report_wrong_type(value, name, "a list of strings")
             return None
         if not value.elements:
             self.diagnostics.add(
                 value.line,
-                f"{shown_name(name)} must not be an empty list",
+                f"{quote_name(name)} must not be an empty list",
                 hint="add at least one value" + ("" if required else ", or remove the argument"),
             )
             return None
-        texts = (self._text(element, name, "quoted strings") for element in value.elements)
+        texts = (self._check_string(element, name, "quoted strings") for element in value.elements)
         return tuple(text for text in texts if text is not None)
 
-    def truth(self, name: str, *, required: bool = False) -> bool | None:
-        value = self._value(name, required=required)
+    def read_bool(self, name: str, *, required: bool = False) -> bool | None:
+        value = self._get_value(name, required=required)
         if value is None:
             return None
         if isinstance(value, Literal) and value.kind is LiteralKind.BOOL:
             return value.value == "true"
-        self._wrong(value, name, "`true` or `false` (unquoted)")
+        self._report_wrong_type(value, name, "`true` or `false` (unquoted)")
         return None
 
-    def whole(self, name: str, *, required: bool = False) -> int | None:
+    def read_integer(self, name: str, *, required: bool = False) -> int | None:
         """Read an integer from 1 to MAX_INTEGER."""
-        value = self._value(name, required=required)
+        value = self._get_value(name, required=required)
         if value is None:
             return None
         if not (isinstance(value, Literal) and value.kind is LiteralKind.NUMBER):
-            self._wrong(value, name, "a whole number (unquoted)")
+            self._report_wrong_type(value, name, "a whole number (unquoted)")
             return None
-        if not (value.value.isascii() and value.value.isdigit() and 0 < int(value.value[:_DIGITS]) <= MAX_WHOLE):
-            self.diagnostics.add(value.line, f"{shown_name(name)} must be a whole number from 1 to {MAX_WHOLE}")
+        if not (value.value.isascii() and value.value.isdigit() and 0 < int(value.value[:_MAX_DIGITS]) <= MAX_INTEGER):
+            self.diagnostics.add(value.line, f"{quote_name(name)} must be a whole number from 1 to {MAX_INTEGER}")
             return None
-        return int(value.value[:_DIGITS])
+        return int(value.value[:_MAX_DIGITS])
 
-    def _value(self, name: str, *, required: bool) -> Value | None:
+    def _get_value(self, name: str, *, required: bool) -> Value | None:
         item = self._settings.get(name)
         if item is None:
             if required:
-                self.diagnostics.add(self.line, f"missing required argument {shown_name(name)} in `{self.name}` block")
+                self.diagnostics.add(self.line, f"missing required argument {quote_name(name)} in `{self.name}` block")
             return None
         return item.value
 
-    def _text(self, value: Value, name: str, wanted: str) -> PlacedText | None:
+    def _check_string(self, value: Value, name: str, expected: str) -> LocatedString | None:
         if not (isinstance(value, Literal) and value.kind is LiteralKind.TEXT):
-            self._wrong(value, name, wanted)
+            self._report_wrong_type(value, name, expected)
             return None
         if not value.value.strip():
-            self.diagnostics.add(value.line, f"{shown_name(name)} must not contain an empty string")
+            self.diagnostics.add(value.line, f"{quote_name(name)} must not contain an empty string")
             return None
-        return PlacedText(value.value, value.line)
+        return LocatedString(value.value, value.line)
 
-    def _wrong(self, value: Value, name: str, wanted: str) -> None:
+    def _report_wrong_type(self, value: Value, name: str, expected: str) -> None:
         match value:
             case Literal(kind=LiteralKind.BOOL):
                 actual = "a boolean"
@@ -127,11 +136,11 @@ class BlockReader:
                 actual = "an object"
             case _:
                 assert_never(value)
-        self.diagnostics.add(value.line, f"{shown_name(name)} requires {wanted}, not {actual}")
+        self.diagnostics.add(value.line, f"{quote_name(name)} requires {expected}, not {actual}")
 
 
 def read_blocks(
-    data: bytes, kinds: Mapping[str, BlockKind], diagnostics: BlockDiagnostics, *, limit: int
+    data: bytes, kinds: Mapping[str, BlockSchema], diagnostics: BlockDiagnostics, *, limit: int
 ) -> tuple[BlockReader, ...]:
     """Return the valid blocks in file order, and add diagnostics for the rest.
 
@@ -148,24 +157,24 @@ def read_blocks(
     if len(items) > MAX_BLOCKS:
         diagnostics.add(items[MAX_BLOCKS].line, f"the file has more than {MAX_BLOCKS} blocks")
         return ()
-    blocks = (_block(item, kinds, diagnostics) for item in items)
+    blocks = (_read_block(item, kinds, diagnostics) for item in items)
     return tuple(block for block in blocks if block is not None)
 
 
 def _decode_lines(data: bytes) -> str:
     """Decode a file, rejecting CR line endings. CR does not end a comment, so later rules would be silently lost."""
-    text = decoded(data)
+    text = decode_config_text(data)
     if match := re.search(r"\r[ \t]*\S", text):
         line = text.count("\n", 0, match.start()) + 1
         raise SyntaxProblem(line, "carriage return (CR) without a line feed", hint="use LF or CRLF line endings")
     return text
 
 
-def _block(item: HclItem, kinds: Mapping[str, BlockKind], diagnostics: BlockDiagnostics) -> BlockReader | None:
+def _read_block(item: HclItem, kinds: Mapping[str, BlockSchema], diagnostics: BlockDiagnostics) -> BlockReader | None:
     kind = kinds.get(item.name)
     if kind is None:
         item_type = "argument" if item.assigned else "block"
-        _unknown(item, f"unsupported {item_type} {shown_name(item.name)}", kinds, diagnostics)
+        _report_unknown_name(item, f"unsupported {item_type} {quote_name(item.name)}", kinds, diagnostics)
         return None
     if item.assigned or not isinstance(item.value, HclBody):
         diagnostics.add(item.line, f"`{item.name}` is a block, not an argument", hint="remove the `=`")
@@ -174,23 +183,25 @@ def _block(item: HclItem, kinds: Mapping[str, BlockKind], diagnostics: BlockDiag
         expected = f"one quoted label ({kind.label})" if kind.label else "no label"
         diagnostics.add(item.line, f"the `{item.name}` block takes {expected}")
         return None
-    settings = _settings(item.value.items, item.name, kind.settings, diagnostics)
+    settings = _collect_arguments(item.value.items, item.name, kind.settings, diagnostics)
     return BlockReader(item.name, "".join(item.labels), item.line, settings, diagnostics)
 
 
-def _settings(
-    items: Iterable[HclItem], block: str, known: tuple[str, ...], diagnostics: BlockDiagnostics
+def _collect_arguments(
+    items: Iterable[HclItem], block: str, allowed: tuple[str, ...], diagnostics: BlockDiagnostics
 ) -> Mapping[str, HclItem]:
     arguments: dict[str, HclItem] = {}
     for item in items:
-        if item.name not in known:
-            _unknown(item, f"unsupported argument {shown_name(item.name)} in `{block}` block", known, diagnostics)
+        if item.name not in allowed:
+            _report_unknown_name(
+                item, f"unsupported argument {quote_name(item.name)} in `{block}` block", allowed, diagnostics
+            )
         elif not item.assigned:
-            diagnostics.add(item.line, f"{shown_name(item.name)} is an argument and must be followed by `=`")
+            diagnostics.add(item.line, f"{quote_name(item.name)} is an argument and must be followed by `=`")
         elif item.name in arguments:
             diagnostics.add(
                 item.line,
-                f"{shown_name(item.name)} is already set on line {arguments[item.name].line}",
+                f"{quote_name(item.name)} is already set on line {arguments[item.name].line}",
                 hint="remove one of the definitions",
             )
         else:
@@ -198,8 +209,8 @@ def _settings(
     return arguments
 
 
-def _unknown(item: HclItem, message: str, known: Iterable[str], diagnostics: BlockDiagnostics) -> None:
-    names = tuple(known)
-    suggestion = meant(item.name, names)
-    hint = f"did you mean `{suggestion}`?" if suggestion else f"valid names: {listed(names)}"
+def _report_unknown_name(item: HclItem, message: str, allowed: Iterable[str], diagnostics: BlockDiagnostics) -> None:
+    names = tuple(allowed)
+    suggestion = suggest_name(item.name, names)
+    hint = f"did you mean `{suggestion}`?" if suggestion else f"valid names: {join_names(names)}"
     diagnostics.add(item.line, message, hint=hint)

@@ -10,7 +10,7 @@ from lockwarden.core.values.diagnostics import Diagnostic
 MAX_DIAGNOSTICS: Final = 100
 """Validation stops after this many errors."""
 
-_LONGEST_NAME: Final = 64
+_MAX_NAME_LENGTH: Final = 64
 """Longer names are truncated in messages. All valid names are much shorter."""
 
 
@@ -31,25 +31,25 @@ class BlockDiagnostics:
             raise TooManyDiagnostics
 
     @property
-    def in_order(self) -> tuple[Diagnostic, ...]:
+    def sorted_diagnostics(self) -> tuple[Diagnostic, ...]:
         return tuple(sorted(self.diagnostics, key=lambda diagnostic: diagnostic.line))
 
 
-def shown_name(name: str) -> str:
+def quote_name(name: str) -> str:
     """Quote a name for a message, truncating it if necessary."""
-    return f"“{name if len(name) <= _LONGEST_NAME else name[:_LONGEST_NAME] + '…'}”"
+    return f"“{name if len(name) <= _MAX_NAME_LENGTH else name[:_MAX_NAME_LENGTH] + '…'}”"
 
 
-def meant(name: str, known: Iterable[str]) -> str:
+def suggest_name(name: str, candidates: Iterable[str]) -> str:
     """Return the closest candidate for a misspelt name, or an empty string."""
-    if len(name) > _LONGEST_NAME:
+    if len(name) > _MAX_NAME_LENGTH:
         return ""
     import difflib
 
-    return next(iter(difflib.get_close_matches(name.lower(), tuple(known), n=1, cutoff=0.6)), "")
+    return next(iter(difflib.get_close_matches(name.lower(), tuple(candidates), n=1, cutoff=0.6)), "")
 
 
-def listed(names: Iterable[str]) -> str:
+def join_names(names: Iterable[str]) -> str:
     """Join names as `a, b and c`."""
     *first, last = names
     return f"{', '.join(first)} and {last}" if first else last

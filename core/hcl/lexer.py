@@ -12,12 +12,12 @@ from enum import StrEnum
 from typing import Final, NamedTuple
 
 from lockwarden.core.hcl.syntax import SyntaxProblem
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
-MAX_WORDS: Final = 200_000
+MAX_TOKENS: Final = 200_000
 """Real files have a few hundred tokens."""
 
-_TOKEN: Final = LatePattern(
+_TOKEN: Final = LazyPattern(
     r"""(?:[ \t\r\n]|(?:\#|//)[^\n]*)*+(?:
         (?P<comment>/\*)
       | (?P<name>[^\W\d](?:[\w.-])*)
@@ -30,12 +30,12 @@ _TOKEN: Final = LatePattern(
     )""",
     re.VERBOSE,
 )
-_RESERVED: Final = LatePattern("[\0\ue123\ud800-\udfff]")
-_PIECE: Final = LatePattern(
+_RESERVED: Final = LazyPattern("[\0\ue123\ud800-\udfff]")
+_STRING_PART: Final = LazyPattern(
     r'(?P<plain>[^"\\$\n]++)|(?P<escape>\\(?:[abfnrtv\\"]|[0-7]{3}|x[0-9A-Fa-f]{2}|u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}))'
     r'|(?P<open>\$\{)|(?P<dollar>\$)|(?P<quote>")'
 )
-_IN_BRACES: Final = LatePattern(r"[^{}\\]++|\\.|[{}]", re.DOTALL)
+_IN_BRACES: Final = LazyPattern(r"[^{}\\]++|\\.|[{}]", re.DOTALL)
 _ESCAPES: Final = {
     "a": b"\a",
     "b": b"\b",
@@ -75,35 +75,37 @@ class HclScanner:
     def __init__(self, text: str) -> None:
         self._text = text
         self._position = 0
-        self._words = 0
-        self._feeds = [match.start() for match in re.finditer("\n", text)]
+        self._token_count = 0
+        self._newline_offsets = [match.start() for match in re.finditer("\n", text)]
         if reserved := _RESERVED.search(text):
-            raise SyntaxProblem(self._line(reserved.start()), f"invalid character U+{ord(reserved[0]):04X}")
+            raise SyntaxProblem(self._get_line(reserved.start()), f"invalid character U+{ord(reserved[0]):04X}")
 
     def next(self) -> HclToken:
         """Return the next token, or END once the input is exhausted."""
-        self._words += 1
-        if self._words > MAX_WORDS:
-            raise SyntaxProblem(self._line(self._position), f"the file exceeds the limit of {MAX_WORDS} HCL tokens")
+        self._token_count += 1
+        if self._token_count > MAX_TOKENS:
+            raise SyntaxProblem(
+                self._get_line(self._position), f"the file exceeds the limit of {MAX_TOKENS} HCL tokens"
+            )
         while True:
             match = _TOKEN.match(self._text, self._position)
             if match is None:
-                raise self._bad_character()
+                raise self._build_character_error()
             group = match.lastgroup if match.lastgroup != "anchor" else "heredoc"
             start, self._position = match.span(group or 0)
-            line = self._line(start)
+            line = self._get_line(start)
             match group:
                 case "comment":
                     self._skip_comment(line)
                 case "quote":
-                    return HclToken(HclTokenKind.TEXT, self._quoted(line), line)
+                    return HclToken(HclTokenKind.TEXT, self._scan_string(line), line)
                 case "heredoc":
-                    return HclToken(HclTokenKind.HEREDOC, self._heredoc(match, line), line)
+                    return HclToken(HclTokenKind.HEREDOC, self._scan_heredoc(match, line), line)
                 case _:
                     return HclToken(HclTokenKind(group or ""), match[group or 0], line)
 
-    def _line(self, position: int) -> int:
-        return bisect_left(self._feeds, position) + 1
+    def _get_line(self, position: int) -> int:
+        return bisect_left(self._newline_offsets, position) + 1
 
     def _skip_comment(self, line: int) -> None:
         end = self._text.find("*/", self._position)
@@ -111,34 +113,34 @@ class HclScanner:
             raise SyntaxProblem(line, "unterminated comment", hint="close the comment with `*/`")
         self._position = end + 2
 
-    def _bad_character(self) -> SyntaxProblem:
+    def _build_character_error(self) -> SyntaxProblem:
         position = self._position
         while self._text[position] in " \t\r\n":
             position += 1
-        line = self._line(position)
+        line = self._get_line(position)
         if self._text.startswith("<<", position):
             return SyntaxProblem(line, "`<<` must be followed by a heredoc marker and a newline")
         return SyntaxProblem(line, f"unexpected character U+{ord(self._text[position]):04X}")
 
-    def _quoted(self, line: int) -> str:
+    def _scan_string(self, line: int) -> str:
         """Decode a string, starting after its opening quote."""
         value = bytearray()
-        while match := _PIECE.match(self._text, self._position):
+        while match := _STRING_PART.match(self._text, self._position):
             self._position = match.end()
             match match.lastgroup:
                 case "quote":
                     return value.decode("utf-8", "replace")
                 case "escape":
-                    value += self._escaped(match["escape"][1:], line)
+                    value += self._decode_escape(match["escape"][1:], line)
                 case "open":
-                    value += b"${" + self._braced(line).encode()
+                    value += b"${" + self._scan_interpolation(line).encode()
                 case _:
                     value += match[0].encode()
         if self._text.startswith("\\", self._position):
-            raise SyntaxProblem(self._line(self._position), "invalid escape sequence in string")
+            raise SyntaxProblem(self._get_line(self._position), "invalid escape sequence in string")
         raise SyntaxProblem(line, "unterminated string", hint='close the string with `"` on the same line')
 
-    def _escaped(self, sequence: str, line: int) -> bytes:
+    def _decode_escape(self, sequence: str, line: int) -> bytes:
         if sequence in _ESCAPES:
             return _ESCAPES[sequence]
         code = int(sequence, 8) if sequence.isdigit() else int(sequence[1:], 16)
@@ -150,7 +152,7 @@ class HclScanner:
             raise SyntaxProblem(line, "invalid escape sequence in string")
         return bytes([code])
 
-    def _braced(self, line: int) -> str:
+    def _scan_interpolation(self, line: int) -> str:
         """Return the source of an interpolation, including its closing brace."""
         start, depth = self._position, 1
         while depth and (match := _IN_BRACES.match(self._text, self._position)):
@@ -160,7 +162,7 @@ class HclScanner:
             raise SyntaxProblem(line, "unterminated `${` in string", hint='close the string with `}"`')
         return self._text[start : self._position]
 
-    def _heredoc(self, match: re.Match[str], line: int) -> str:
+    def _scan_heredoc(self, match: re.Match[str], line: int) -> str:
         indented = match["heredoc"].startswith("<<-")
         anchor = ("+" if indented else "*") + ")" + re.escape(match["anchor"])
         end = re.compile(rf"^([ \t\v\f\r]{anchor}\r*\n", re.MULTILINE).search(self._text, self._position)
@@ -168,10 +170,10 @@ class HclScanner:
             raise SyntaxProblem(line, f"unterminated heredoc: expected a closing “{match['anchor']}” line")
         content = self._text[self._position : end.start()] + end[1]
         self._position = end.end()
-        return _unindented(content) if indented else content
+        return _dedent_heredoc(content) if indented else content
 
 
-def _unindented(content: str) -> str:
+def _dedent_heredoc(content: str) -> str:
     """Remove the closing marker's indentation if every line starts with it."""
     *lines, prefix = content.split("\n")
     if all(line.startswith(prefix) for line in lines):

@@ -68,7 +68,7 @@ class SyntaxProblem(Exception):  # noqa: N818
         self.hint = hint
 
 
-def decoded(data: bytes) -> str:
+def decode_config_text(data: bytes) -> str:
     """Decode UTF-8 without a byte order mark. Raises SyntaxProblem for anything else."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")):
         raise SyntaxProblem(

@@ -9,23 +9,23 @@ NamedValue: TypeAlias = tuple[str, str | bool | int | Sequence[str]]
 
 _WIDTH: Final = 100
 """Lists that reach this width are written one element per line."""
-_FOUR_DIGITS: Final = 0x10000
+_BMP_END: Final = 0x10000
 
 
-def escaped(value: str) -> str:
+def escape_hcl_string(value: str) -> str:
     """Escape a string's characters, except for the template sequences `${` and `%{`."""
-    return "".join(map(_escaped_character, value))
+    return "".join(map(_escape_character, value))
 
 
-def quoted(value: str) -> str:
+def quote_hcl_string(value: str) -> str:
     """Quote a string, avoiding sequences that HCL 1 and HCL 2 interpret differently."""
-    text = escaped(value).replace("${", r"\u0024{").replace("%{", r"\u0025{")
+    text = escape_hcl_string(value).replace("${", r"\u0024{").replace("%{", r"\u0025{")
     return f'"{text}"'
 
 
-def block_text(name: str, label: str, settings: Iterable[NamedValue]) -> str:
+def format_hcl_block(name: str, label: str, settings: Iterable[NamedValue]) -> str:
     """Format a block with a trailing newline. An empty label is omitted."""
-    lines = [f"{name} {quoted(label)} {{" if label else f"{name} {{"]
+    lines = [f"{name} {quote_hcl_string(label)} {{" if label else f"{name} {{"]
     aligned: list[tuple[str, str]] = []
     for key, value in settings:
         if isinstance(value, bool):
@@ -33,17 +33,17 @@ def block_text(name: str, label: str, settings: Iterable[NamedValue]) -> str:
         elif isinstance(value, int):
             aligned.append((key, str(value)))
         elif isinstance(value, str):
-            aligned.append((key, quoted(value)))
-        elif _fits(key, value):
-            aligned.append((key, f"[{', '.join(map(quoted, value))}]"))
+            aligned.append((key, quote_hcl_string(value)))
+        elif _fits_on_line(key, value):
+            aligned.append((key, f"[{', '.join(map(quote_hcl_string, value))}]"))
         else:
-            lines += _aligned(aligned)
+            lines += _align_arguments(aligned)
             aligned = []
-            lines += [f"  {key} = [", *(f"    {quoted(element)}," for element in value), "  ]"]
-    return "\n".join([*lines, *_aligned(aligned), "}", ""])
+            lines += [f"  {key} = [", *(f"    {quote_hcl_string(element)}," for element in value), "  ]"]
+    return "\n".join([*lines, *_align_arguments(aligned), "}", ""])
 
 
-def appended(data: bytes, text: str) -> bytes:
+def append_hcl_block(data: bytes, text: str) -> bytes:
     """Append `text` after a blank line, using the file's dominant line ending."""
     crlf = data.count(b"\r\n")
     line_end = b"\r\n" if 2 * crlf > data.count(b"\n") else b"\n"
@@ -54,17 +54,17 @@ def appended(data: bytes, text: str) -> bytes:
     return data + separator + text.encode("utf-8", "replace").replace(b"\n", line_end)
 
 
-def _fits(key: str, values: Sequence[str]) -> bool:
+def _fits_on_line(key: str, values: Sequence[str]) -> bool:
     return len(values) < 2 or len(key) + sum(len(value) + len('"", ') for value in values) < _WIDTH
 
 
-def _aligned(settings: Iterable[tuple[str, str]]) -> list[str]:
+def _align_arguments(settings: Iterable[tuple[str, str]]) -> list[str]:
     pairs = list(settings)
     width = max((len(key) for key, _ in pairs), default=0)
     return [f"  {key:<{width}} = {value}" for key, value in pairs]
 
 
-def _escaped_character(char: str) -> str:
+def _escape_character(char: str) -> str:
     match char:
         case "\n":
             return r"\n"
@@ -77,4 +77,4 @@ def _escaped_character(char: str) -> str:
     if char.isprintable():
         return char
     code = ord(char)
-    return f"\\u{code:04x}" if code < _FOUR_DIGITS else f"\\U{code:08x}"
+    return f"\\u{code:04x}" if code < _BMP_END else f"\\U{code:08x}"

@@ -8,7 +8,7 @@ from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
-REFUSED_BY_A_PUBLIC_REGISTRY: Final = (
+PUBLIC_REGISTRY_DENIED_HINT: Final = (
     "this registry needs no credentials, so a proxy, a firewall or the registry may be blocking your "
     "network. Open it in a browser, or try another network"
 )
@@ -19,23 +19,23 @@ def may_be_hidden(document: HttpDocument, host: Hostname) -> bool:
     return not document.credentials_sent and host.ascii not in DEFAULT_REGISTRIES
 
 
-def if_hidden(document: HttpDocument, host: Hostname, otherwise: str) -> str:
+def get_not_found_hint(document: HttpDocument, host: Hostname, default: str) -> str:
     """Return a hint for "not found", which private registries also send to unauthorised users."""
     if host.ascii in DEFAULT_REGISTRIES:
-        return otherwise
+        return default
     if document.credentials_sent:
         return f"if it is private, check that your token for {host.display} has read access"
-    return f"no credentials were sent. If it is private, {how_to_give_credentials(host)}"
+    return f"no credentials were sent. If it is private, {get_credentials_hint(host)}"
 
 
-def if_refused(document: HttpDocument, host: Hostname) -> str:
+def get_access_denied_hint(document: HttpDocument, host: Hostname) -> str:
     """Return a hint for a 401 or 403 response."""
     if document.credentials_sent:
         return f"renew the token for {host.display}, or check its permissions"
-    return REFUSED_BY_A_PUBLIC_REGISTRY if host.ascii in DEFAULT_REGISTRIES else how_to_give_credentials(host)
+    return PUBLIC_REGISTRY_DENIED_HINT if host.ascii in DEFAULT_REGISTRIES else get_credentials_hint(host)
 
 
-def how_to_give_credentials(host: Hostname | str) -> str:
+def get_credentials_hint(host: Hostname | str) -> str:
     """Explain how to configure a token. A string `host` must be normalised."""
     name = host if isinstance(host, str) else host.ascii
     hint = f"add a `credentials` block for {name} to the CLI configuration"

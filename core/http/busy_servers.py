@@ -6,23 +6,23 @@ import contextlib
 from http import HTTPStatus
 from typing import Final
 
-from lockwarden.core.http.documents import some_body
+from lockwarden.core.http.documents import read_partial_body
 from lockwarden.core.http.exchanges import HttpResponse, Stopwatch
-from lockwarden.core.http.retries import LONGEST_WAIT, Retry, limits_requests, pause_asked
-from lockwarden.core.http.server_messages import quoted, words_in
+from lockwarden.core.http.retries import MAX_RETRY_DELAY, Retry, get_requested_delay, is_rate_limited
+from lockwarden.core.http.server_messages import extract_server_message, quote_server_message
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of
+from lockwarden.core.values.urls import get_url_host
 
-_LIMITED: Final = Hint(
+_RATE_LIMIT_HINT: Final = Hint(
     "the server is rate limiting requests. Try again later, or lower `--jobs`",
     Action.REDUCE_JOBS,
 )
 
 
-async def busy_server(
-    reply: HttpResponse, watch: Stopwatch, stage: Stage, secrets: frozenset[str], *, now: float
+async def build_server_retry(
+    reply: HttpResponse, stopwatch: Stopwatch, stage: Stage, secrets: frozenset[str], *, now: float
 ) -> Retry:
     """Build a retry that honours the server's requested delay. `now` is the Unix time.
 
@@ -30,22 +30,26 @@ async def busy_server(
     """
     server_message, status = "", reply.response.status_code
     with contextlib.suppress(TimeoutError):
-        async with watch.running():
-            server_message = words_in(await some_body(reply, stage), secrets=secrets, status=status)
-    delay = pause_asked(reply.response.headers, now)
+        async with stopwatch.run():
+            server_message = extract_server_message(
+                await read_partial_body(reply, stage), secrets=secrets, status=status
+            )
+    delay = get_requested_delay(reply.response.headers, now)
     delay_note = f" (retry after {delay:.0f} seconds)" if delay else ""
     error = NoAnswerError(
-        f"{host_of(reply.url)} returned {status} {phrase(status)}".rstrip() + delay_note + quoted(server_message),
+        f"{get_url_host(reply.url)} returned {status} {get_status_phrase(status)}".rstrip()
+        + delay_note
+        + quote_server_message(server_message),
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
-        hint=_LIMITED
-        if limits_requests(status, reply.response.headers)
+        hint=_RATE_LIMIT_HINT
+        if is_rate_limited(status, reply.response.headers)
         else "the server is overloaded or failing. Try again later",
-    ).with_response(status=status, host=host_of(reply.url), server_message=server_message)
-    return Retry(error=error, after=None if delay is None else min(delay, LONGEST_WAIT))
+    ).with_response(status=status, host=get_url_host(reply.url), server_message=server_message)
+    return Retry(error=error, after=None if delay is None else min(delay, MAX_RETRY_DELAY))
 
 
-def phrase(status: int) -> str:
+def get_status_phrase(status: int) -> str:
     """Return the standard reason phrase, rather than the one the server sent."""
     try:
         return HTTPStatus(status).phrase

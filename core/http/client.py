@@ -15,39 +15,39 @@ from typing import TYPE_CHECKING, Final, Self, TypeVar
 import httpx
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import Report, RetryScheduled, ignore
+from lockwarden.core.evidence.events import Report, RetryScheduled, ignore_event
 from lockwarden.core.http.documents import HttpDocument, read_document
 from lockwarden.core.http.exchanges import (
+    ConcurrencyLimiter,
     HostSlots,
     HttpRequest,
     HttpResponse,
     SendError,
-    Slots,
     Stopwatch,
     exchange,
 )
-from lockwarden.core.http.host_tokens import CredentialsLookup, HostTokens, no_credentials
-from lockwarden.core.http.interceptor import LIVE, DocumentQuestion, Tape
-from lockwarden.core.http.redirect_policy import MOST_REDIRECTS
-from lockwarden.core.http.request_reporting import RequestReporting
-from lockwarden.core.http.retries import Retry, RetryBudget, limits_requests, may_pass
-from lockwarden.core.http.server_messages import secrets_of, unmistakable
+from lockwarden.core.http.host_tokens import CredentialsLookup, HostTokens, find_no_credentials
+from lockwarden.core.http.interceptor import LIVE, DocumentRequest, RequestInterceptor
+from lockwarden.core.http.redirect_policy import MAX_REDIRECTS
+from lockwarden.core.http.request_reporting import RequestReporter
+from lockwarden.core.http.retries import Retry, RetryBudget, is_rate_limited, is_retryable_status
+from lockwarden.core.http.server_messages import extract_secrets, select_distinctive_secrets
 from lockwarden.core.http.transport.connections import open_client
 from lockwarden.core.http.transport.proxies import uses_proxy
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.http.transport.tls import issuer_shown_by
+from lockwarden.core.http.transport.tls import fetch_certificate_issuer
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import first_url, host_of, readable, redacted
+from lockwarden.core.values.urls import get_url_host, parse_http_url, redact_url, validate_request_url
 
 if TYPE_CHECKING:
-    from lockwarden.core.http.package_streams import AnswerHead, PackageStream
-    from lockwarden.core.http.remote_workers import PackagesElsewhere
+    from lockwarden.core.http.package_streams import PackageStream, ResponseSummary
+    from lockwarden.core.http.remote_workers import RemotePackageFetcher
     from lockwarden.core.http.transport.errors import TransportFailure
     from lockwarden.core.values.secret import Secret
 
-_ISSUER_SECONDS: Final = 5.0
+_ISSUER_LOOKUP_TIMEOUT: Final = 5.0
 """Seconds allowed for looking up a rejected certificate's issuer for the error message."""
 _T = TypeVar("_T")
 
@@ -60,13 +60,13 @@ class HttpClient:
         settings: HttpSettings,
         *,
         now: Callable[[], float],
-        report: Report = ignore,
-        credentials: CredentialsLookup = no_credentials,
+        report: Report = ignore_event,
+        credentials: CredentialsLookup = find_no_credentials,
         transport: httpx.AsyncBaseTransport | None = None,
         sleep: Callable[[float], Awaitable[object]] = asyncio.sleep,
         package_slots: HostSlots | None = None,
-        tape: Tape = LIVE,
-        elsewhere: PackagesElsewhere | None = None,
+        interceptor: RequestInterceptor = LIVE,
+        remote_fetcher: RemotePackageFetcher | None = None,
     ) -> None:
         """`transport` replaces the network, and `now` returns the Unix time.
 
@@ -74,33 +74,33 @@ class HttpClient:
         requests. `remote_fetcher` downloads the packages that need no credentials.
         """
         self.settings = settings
-        self.tape = tape
-        self.elsewhere = elsewhere
+        self.interceptor = interceptor
+        self.remote_fetcher = remote_fetcher
         self._report = report
-        self._reporting = RequestReporting(report)
+        self._reporting = RequestReporter(report)
         self._transport = transport
         self._sleep = sleep
         self._now = now
-        self._opened: httpx.AsyncClient | None = None
+        self._client: httpx.AsyncClient | None = None
         self._tokens = HostTokens(credentials)
         self._find_login: Callable[[str], Secret | None] = lambda _: None
         self._secrets: set[str] = set()
-        self._document_slots = Slots(settings.documents_per_host)
-        self._package_slots = package_slots or Slots(settings.packages_per_host)
+        self._document_slots = ConcurrencyLimiter(settings.documents_per_host)
+        self._package_slots = package_slots or ConcurrencyLimiter(settings.packages_per_host)
 
     async def __aenter__(self) -> Self:
         """Load the trusted certificates. Raises InputError if they or a proxy variable are invalid."""
-        self._opened = await asyncio.to_thread(open_client, self.settings, self._transport)
+        self._client = await asyncio.to_thread(open_client, self.settings, self._transport)
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        client, self._opened = self._opened, None
+        client, self._client = self._client, None
         if client is not None:
             await client.aclose()
 
-    def token_hosts(self, host: str) -> tuple[str, ...]:
+    def list_token_recipients(self, host: str) -> tuple[str, ...]:
         """List the normalised hosts that have received the token for `host`, with `host` first."""
-        return self._tokens.seen_by(host)
+        return self._tokens.list_recipients(host)
 
     @property
     def secrets_sent(self) -> frozenset[str]:
@@ -110,10 +110,10 @@ class HttpClient:
         """
         return frozenset(self._secrets)
 
-    def with_package_retries(self, times: int) -> Self:
+    def with_package_retries(self, retries: int) -> Self:
         """Return a copy with a different download retry count. It shares this client's connections."""
         client = copy(self)
-        client.settings = replace(self.settings, package_retries=times)
+        client.settings = replace(self.settings, package_retries=retries)
         return client
 
     def with_logins(self, find_login: Callable[[str], Secret | None]) -> Self:
@@ -127,7 +127,7 @@ class HttpClient:
         login = self._find_login(url)
         if login is None:
             return {}
-        self.tape.sent(login.expose())
+        self.interceptor.register_secret(login.expose())
         return {"Authorization": f"Basic {login.expose()}"}
 
     async def get_document(
@@ -137,14 +137,14 @@ class HttpClient:
         stage: Stage,
         limit: int,
         credentials_for: str | None = None,
-        credentials_also_at: frozenset[str] = frozenset(),
-        max_redirects: int = MOST_REDIRECTS,
+        extra_credential_hosts: frozenset[str] = frozenset(),
+        max_redirects: int = MAX_REDIRECTS,
         content_types: frozenset[str] | None = None,
         retries: int | None = None,
         headers: Mapping[str, str] | None = None,
         method: str = "GET",
         plain_secrets: bool = False,
-        on_tape: bool = True,
+        intercept: bool = True,
     ) -> HttpDocument:
         """GET or HEAD a document of at most `limit` bytes. Final error statuses are returned, not raised.
 
@@ -163,7 +163,7 @@ class HttpClient:
                 stage=stage,
                 limit=limit,
                 credentials_for=credentials_for,
-                credentials_also_at=credentials_also_at,
+                extra_credential_hosts=extra_credential_hosts,
                 max_redirects=max_redirects,
                 content_types=content_types,
                 retries=retries,
@@ -172,12 +172,12 @@ class HttpClient:
                 plain_secrets=plain_secrets,
             )
 
-        if not on_tape:
+        if not intercept:
             return await send()
-        request = DocumentQuestion.of(
+        request = DocumentRequest.from_headers(
             url, headers or {}, method=method, stage=stage, limit=limit, content_types=content_types
         )
-        return await self.tape.document(request, send)
+        return await self.interceptor.get_document(request, send)
 
     async def _get_document(
         self,
@@ -186,7 +186,7 @@ class HttpClient:
         stage: Stage,
         limit: int,
         credentials_for: str | None,
-        credentials_also_at: frozenset[str],
+        extra_credential_hosts: frozenset[str],
         max_redirects: int,
         content_types: frozenset[str] | None,
         retries: int | None,
@@ -195,37 +195,37 @@ class HttpClient:
         plain_secrets: bool,
     ) -> HttpDocument:
         request_headers = dict(headers)
-        token = await self._tokens.of(credentials_for, stage)
+        token = await self._tokens.get_token(credentials_for, stage)
         if token is not None:
             request_headers["Authorization"] = f"Bearer {token}".rstrip(" \t")  # like Go, even for an empty token
-            self.tape.sent(token)
-        hosts = None if credentials_for is None else credentials_also_at | {credentials_for}
+            self.interceptor.register_secret(token)
+        hosts = None if credentials_for is None else extra_credential_hosts | {credentials_for}
         timeout = httpx.Timeout(self.settings.metadata_timeout, pool=None)
-        request = self._ask(
+        request = self._build_request(
             url, stage, request_headers, hosts, max_redirects, timeout, method=method, plain_secrets=plain_secrets
         )
         if credentials_for is not None and token is not None:
-            request = replace(request, sent_to=self._tokens.sent_to(credentials_for))
-        secrets = self.secrets_sent | secrets_of(request_headers)
+            request = replace(request, sent_to=self._tokens.track_recipients(credentials_for))
+        secrets = self.secrets_sent | extract_secrets(request_headers)
         has_credentials = any(name.lower() == "authorization" for name in request_headers)
 
         async def attempt() -> HttpDocument | Retry:
             stopwatch = Stopwatch(self.settings.metadata_timeout)
             try:
-                async with exchange(self._client_in_use, request, stopwatch, self._document_slots) as reply:
-                    if may_pass(reply.response.status_code):
-                        from lockwarden.core.http.busy_servers import busy_server
+                async with exchange(self._active_client, request, stopwatch, self._document_slots) as reply:
+                    if is_retryable_status(reply.response.status_code):
+                        from lockwarden.core.http.busy_servers import build_server_retry
 
-                        return await busy_server(reply, stopwatch, stage, secrets, now=self._now())
-                    return await self._document(
+                        return await build_server_retry(reply, stopwatch, stage, secrets, now=self._now())
+                    return await self._read_document(
                         reply, stopwatch, stage, limit, content_types, secrets, credentials_sent=has_credentials
                     )
             except SendError as error:
-                return await self._again(error.cause, error.url, stage)
+                return await self._retry_or_raise(error.cause, error.url, stage)
 
-        return await self.persist(url, stage, RetryBudget(self._retries(retries)), attempt)
+        return await self.run_with_retries(url, stage, RetryBudget(self._resolve_retries(retries)), attempt)
 
-    async def begin_package(
+    async def start_download(
         self,
         url: str,
         stack: AsyncExitStack,
@@ -233,67 +233,69 @@ class HttpClient:
         stage: Stage = Stage.PACKAGE,
         headers: Mapping[str, str] | None = None,
         plain_secrets: bool = False,
-        on_answer: Callable[[AnswerHead], None] = lambda _: None,
+        on_response: Callable[[ResponseSummary], None] = lambda _: None,
     ) -> PackageStream | Retry:
         """Make one download attempt. `stack` closes the connection. Credentials are handled as in `get_document`."""
-        from lockwarden.core.http.busy_servers import busy_server
-        from lockwarden.core.http.package_streams import AnswerHead, package_stream
+        from lockwarden.core.http.busy_servers import build_server_retry
+        from lockwarden.core.http.package_streams import ResponseSummary, open_package_stream
 
         timeout = httpx.Timeout(self.settings.package_stall, connect=self.settings.metadata_timeout, pool=None)
         request_headers = {"Accept-Encoding": "identity", **(headers or {})}
-        request = self._ask(url, stage, request_headers, None, MOST_REDIRECTS, timeout, plain_secrets=plain_secrets)
+        request = self._build_request(
+            url, stage, request_headers, None, MAX_REDIRECTS, timeout, plain_secrets=plain_secrets
+        )
         stopwatch = Stopwatch(self.settings.package_stall)
         attempt = AsyncExitStack()
         try:
             reply = await attempt.enter_async_context(
-                exchange(self._client_in_use, request, stopwatch, self._package_slots)
+                exchange(self._active_client, request, stopwatch, self._package_slots)
             )
-            on_answer(AnswerHead.of(reply))
+            on_response(ResponseSummary.from_response(reply))
             response = reply.response
-            if may_pass(response.status_code) or limits_requests(response.status_code, response.headers):
-                return await busy_server(
-                    reply, stopwatch, stage, self.secrets_sent | secrets_of(request_headers), now=self._now()
+            if is_retryable_status(response.status_code) or is_rate_limited(response.status_code, response.headers):
+                return await build_server_retry(
+                    reply, stopwatch, stage, self.secrets_sent | extract_secrets(request_headers), now=self._now()
                 )
-            stream = package_stream(reply, stage=stage, settings=self.settings, reporting=self._reporting)
+            stream = open_package_stream(reply, stage=stage, settings=self.settings, reporting=self._reporting)
             await attempt.enter_async_context(aclosing(stream.chunks))
             stack.push_async_exit(attempt.pop_all())
             return stream
         except SendError as error:
-            return await self._again(error.cause, error.url, stage)
+            return await self._retry_or_raise(error.cause, error.url, stage)
         finally:
             await attempt.aclose()
 
-    async def persist(
+    async def run_with_retries(
         self, url: str, stage: Stage, budget: RetryBudget, attempt: Callable[[], Awaitable[_T | Retry]]
     ) -> _T:
         """Repeat `attempt` while it returns Retry. Raise its last error once the budget is exhausted."""
         while isinstance(outcome := await attempt(), Retry):
-            delay = budget.next_delay(outcome.after)
+            delay = budget.take_delay(outcome.after)
             if delay is None:
-                raise budget.exhausted(outcome.error)
+                raise budget.make_final_error(outcome.error)
             self._report(
                 RetryScheduled(
-                    url=redacted(url),
+                    url=redact_url(url),
                     stage=stage,
                     attempt=budget.attempts,
                     delay=delay,
                     reason=outcome.error.message,
-                    host=host_of(readable(url)),
+                    host=get_url_host(parse_http_url(url)),
                 )
             )
             await self._sleep(delay * (1 + self.settings.jitter * random.random()))  # noqa: S311
         return outcome
 
     @property
-    def _client_in_use(self) -> httpx.AsyncClient:
-        if self._opened is None:
+    def _active_client(self) -> httpx.AsyncClient:
+        if self._client is None:
             raise RuntimeError("HttpClient must be used inside `async with`")
-        return self._opened
+        return self._client
 
-    def _retries(self, retries: int | None) -> int:
+    def _resolve_retries(self, retries: int | None) -> int:
         return self.settings.metadata_retries if retries is None else retries
 
-    def _ask(
+    def _build_request(
         self,
         url: str,
         stage: Stage,
@@ -305,28 +307,28 @@ class HttpClient:
         method: str = "GET",
         plain_secrets: bool = False,
     ) -> HttpRequest:
-        initial_url = first_url(url, stage=stage, insecure_hosts=self.settings.insecure_http_hosts)
-        if self.tape.replays:
+        initial_url = validate_request_url(url, stage=stage, insecure_hosts=self.settings.insecure_http_hosts)
+        if self.interceptor.replays:
             raise NoAnswerError(
-                f"the evidence bundle has no response for {redacted(initial_url)}",
+                f"the evidence bundle has no response for {redact_url(initial_url)}",
                 stage=stage,
                 code=ProblemCode.NOT_IN_EVIDENCE,
                 hint="record the evidence bundle again with the same options",
             )
         if self.settings.offline:
             raise NoAnswerError(
-                f"skipped {redacted(initial_url)} because of `--offline`",
+                f"skipped {redact_url(initial_url)} because of `--offline`",
                 stage=stage,
                 code=ProblemCode.OFFLINE,
                 hint=Hint("run again without `--offline`", Action.QUERY_ONLINE),
             )
-        self._secrets |= unmistakable(secrets_of(headers))
+        self._secrets |= select_distinctive_secrets(extract_secrets(headers))
         return HttpRequest(
             url=initial_url,
             stage=stage,
             headers=headers,
             secrets=self.secrets_sent,
-            secret_hosts=frozenset({host_of(initial_url)}) if secret_hosts is None else secret_hosts,
+            secret_hosts=frozenset({get_url_host(initial_url)}) if secret_hosts is None else secret_hosts,
             max_redirects=max_redirects,
             insecure_hosts=self.settings.insecure_http_hosts,
             timeout=timeout,
@@ -335,10 +337,10 @@ class HttpClient:
             reporting=self._reporting,
         )
 
-    async def _document(
+    async def _read_document(
         self,
         reply: HttpResponse,
-        watch: Stopwatch,
+        stopwatch: Stopwatch,
         stage: Stage,
         limit: int,
         content_types: frozenset[str] | None,
@@ -347,7 +349,7 @@ class HttpClient:
         credentials_sent: bool,
     ) -> HttpDocument | Retry:
         try:
-            async with watch.running():
+            async with stopwatch.run():
                 return await read_document(
                     reply,
                     stage=stage,
@@ -364,25 +366,25 @@ class HttpClient:
             from lockwarden.core.http.transport.errors import explain_transport_error
 
             return Retry(
-                error=explain_transport_error(error, host=host_of(reply.url), in_body=True).error(stage, error)
+                error=explain_transport_error(error, host=get_url_host(reply.url), in_body=True).to_error(stage, error)
             )
 
-    async def _again(self, cause: Exception, url: httpx.URL, stage: Stage) -> Retry:
+    async def _retry_or_raise(self, cause: Exception, url: httpx.URL, stage: Stage) -> Retry:
         """Return a Retry for a transient transport error, and raise any other."""
         from lockwarden.core.http.transport.errors import explain_transport_error
 
-        failure = explain_transport_error(cause, host=host_of(url), in_body=False)
+        failure = explain_transport_error(cause, host=get_url_host(url), in_body=False)
         if failure.code == ProblemCode.TLS_CERTIFICATE:
-            failure = await self._with_issuer(failure, url)
-        error = failure.error(stage, cause)
-        if failure.passing:
+            failure = await self._add_issuer(failure, url)
+        error = failure.to_error(stage, cause)
+        if failure.retryable:
             return Retry(error=error)
         raise error
 
-    async def _with_issuer(self, failure: TransportFailure, url: httpx.URL) -> TransportFailure:
+    async def _add_issuer(self, failure: TransportFailure, url: httpx.URL) -> TransportFailure:
         if self._transport is not None or uses_proxy(self.settings.proxies, url):
             return failure
-        from lockwarden.core.http.transport.errors import with_issuer
+        from lockwarden.core.http.transport.errors import add_certificate_issuer
 
-        issuer = await issuer_shown_by(url.host, url.port or 443, seconds=_ISSUER_SECONDS)
-        return with_issuer(failure, issuer)
+        issuer = await fetch_certificate_issuer(url.host, url.port or 443, seconds=_ISSUER_LOOKUP_TIMEOUT)
+        return add_certificate_issuer(failure, issuer)

@@ -12,17 +12,22 @@ from typing import Final
 import httpx
 from msgspec import Struct
 
-from lockwarden.core.http.exchanges import HttpResponse, announced_length, body_of, encoding_of
-from lockwarden.core.http.server_messages import WITHHELD, holds, unmistakable, words_in
-from lockwarden.core.http.transport.content_encoding import EncodedEndError, EncodingError, is_encoded
-from lockwarden.core.system.budget import current_allowance
+from lockwarden.core.http.exchanges import HttpResponse, get_content_encoding, get_content_length, iter_body
+from lockwarden.core.http.server_messages import (
+    WITHHELD,
+    contains_secret,
+    extract_server_message,
+    select_distinctive_secrets,
+)
+from lockwarden.core.http.transport.content_encoding import EncodingError, TruncatedEncodingError, is_encoded
+from lockwarden.core.system.budget import get_current_budget
 from lockwarden.core.values.errors import BadAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import redacted
+from lockwarden.core.values.urls import redact_url
 
 _OK: Final = 200
-_LONGEST_ERROR: Final = 64 * 1024
-_LONGEST_HEADER: Final = 100
+_MAX_ERROR_BODY_SIZE: Final = 64 * 1024
+_MAX_HEADER_LENGTH: Final = 100
 
 
 class HttpDocument(Struct, frozen=True, kw_only=True):
@@ -43,16 +48,16 @@ class HttpDocument(Struct, frozen=True, kw_only=True):
     """The redacted URLs that redirected here."""
     credentials_sent: bool
     """Whether the final request carried a token or password."""
-    said: str = ""
+    server_message: str = ""
     """The server's untrusted error message, truncated and redacted. Empty for a 200."""
 
     @property
     def media_type(self) -> str:
         """The content type without its parameters, in lower case."""
-        return media_type(self.content_type)
+        return parse_media_type(self.content_type)
 
 
-def media_type(content_type: str) -> str:
+def parse_media_type(content_type: str) -> str:
     """Strip the parameters from a content type and lower-case it."""
     return content_type.partition(";")[0].strip().lower()
 
@@ -73,50 +78,50 @@ async def read_document(
     """
     server_message = ""
     if reply.response.status_code == _OK:
-        _check_type(reply, stage, content_types, secrets)
-        body = b"" if reply.response.request.method == "HEAD" else await _whole_body(reply, stage, limit)
+        _check_content_type(reply, stage, content_types, secrets)
+        body = b"" if reply.response.request.method == "HEAD" else await _read_body(reply, stage, limit)
     else:
-        body = await some_body(reply, stage, min(limit, _LONGEST_ERROR))
-        server_message = words_in(body, secrets=secrets, status=reply.response.status_code)
+        body = await read_partial_body(reply, stage, min(limit, _MAX_ERROR_BODY_SIZE))
+        server_message = extract_server_message(body, secrets=secrets, status=reply.response.status_code)
     return HttpDocument(
         url=str(reply.url),
         status=reply.response.status_code,
-        content_type=_content_type(reply, secrets),
+        content_type=_get_content_type(reply, secrets),
         headers=MappingProxyType(dict(reply.response.headers.items())),
         body=body,
         sha256=hashlib.sha256(body).hexdigest(),
         redirects=reply.redirects,
         credentials_sent=credentials_sent,
-        said=server_message,
+        server_message=server_message,
     )
 
 
-def _content_type(reply: HttpResponse, secrets: frozenset[str]) -> str:
+def _get_content_type(reply: HttpResponse, secrets: frozenset[str]) -> str:
     header: str = reply.response.headers.get("content-type", "")
-    return WITHHELD if holds(header, unmistakable(secrets)) else header
+    return WITHHELD if contains_secret(header, select_distinctive_secrets(secrets)) else header
 
 
-def _check_type(
+def _check_content_type(
     reply: HttpResponse, stage: Stage, content_types: frozenset[str] | None, secrets: frozenset[str]
 ) -> None:
-    header = _content_type(reply, secrets)
-    if content_types is None or media_type(header) in content_types:
+    header = _get_content_type(reply, secrets)
+    if content_types is None or parse_media_type(header) in content_types:
         return
     expected = " or ".join(sorted(content_types))
     raise BadAnswerError(
-        f"{redacted(reply.url)} returned content type “{header[:_LONGEST_HEADER]}”, expected {expected}"
+        f"{redact_url(reply.url)} returned content type “{header[:_MAX_HEADER_LENGTH]}”, expected {expected}"
         if header
-        else f"{redacted(reply.url)} returned no content type, expected {expected}",
+        else f"{redact_url(reply.url)} returned no content type, expected {expected}",
         stage=stage,
         code=ProblemCode.CONTENT_TYPE,
         hint="check whether a proxy or login page is intercepting the request"
-        if media_type(header) == "text/html"
+        if parse_media_type(header) == "text/html"
         else "check the URL, or ask the server's administrator to fix the Content-Type header",
     )
 
 
-async def _whole_body(reply: HttpResponse, stage: Stage, limit: int) -> bytes:
-    url = redacted(reply.url)
+async def _read_body(reply: HttpResponse, stage: Stage, limit: int) -> bytes:
+    url = redact_url(reply.url)
     size_error = BadAnswerError(
         f"the response from {url} exceeds the limit of {limit} bytes",
         stage=stage,
@@ -124,29 +129,29 @@ async def _whole_body(reply: HttpResponse, stage: Stage, limit: int) -> bytes:
         hint="check what the URL serves. This document is normally a few kilobytes",
     )
     body = bytearray()
-    budget = current_allowance()
+    budget = get_current_budget()
     try:
-        if not is_encoded(encoding_of(reply.response)) and announced_length(reply) > limit:
+        if not is_encoded(get_content_encoding(reply.response)) and get_content_length(reply) > limit:
             raise size_error
-        async with aclosing(body_of(reply)) as chunks:
+        async with aclosing(iter_body(reply)) as chunks:
             async for chunk in chunks:
                 budget.charge_document(len(chunk), stage=stage)
                 body += chunk
                 if len(body) > limit:
                     raise size_error
-    except EncodedEndError as error:
+    except TruncatedEncodingError as error:
         raise BadAnswerError(f"{url} returned {error}", stage=stage, code=ProblemCode.SHORT_BODY) from error
     except EncodingError as error:
         raise BadAnswerError(f"{url} returned {error}", stage=stage, code=ProblemCode.CONTENT_ENCODING) from error
     return bytes(body)
 
 
-async def some_body(reply: HttpResponse, stage: Stage, limit: int = _LONGEST_ERROR) -> bytes:
+async def read_partial_body(reply: HttpResponse, stage: Stage, limit: int = _MAX_ERROR_BODY_SIZE) -> bytes:
     """Read up to `limit` bytes of the body, ignoring read errors."""
     body = bytearray()
-    budget = current_allowance()
+    budget = get_current_budget()
     with contextlib.suppress(EncodingError, httpx.TransportError, OSError):
-        async with aclosing(body_of(reply)) as chunks:
+        async with aclosing(iter_body(reply)) as chunks:
             async for chunk in chunks:
                 budget.charge_document(len(chunk), stage=stage)
                 body += chunk

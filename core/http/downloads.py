@@ -13,25 +13,25 @@ from typing import Final, Self
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.cache.incoming_packages import Arrival
+from lockwarden.core.cache.incoming_packages import IncomingPackage
 from lockwarden.core.cache.local_packages import StoredPackage
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.http.busy_servers import phrase
+from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.package_streams import PASSING_CODES, AnswerHead, PackageStream
+from lockwarden.core.http.package_streams import RETRYABLE_CODES, PackageStream, ResponseSummary
 from lockwarden.core.http.retries import Retry, RetryBudget
-from lockwarden.core.http.server_messages import quoted, secrets_of, words_in
+from lockwarden.core.http.server_messages import extract_secrets, extract_server_message, quote_server_message
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of, readable
+from lockwarden.core.values.urls import get_url_host, parse_http_url
 
 _OK: Final = 200
 _NO_ACCESS: Final = frozenset({401, 403})
 _PROXY: Final = 407
-_LONGEST_ERROR: Final = 64 * 1024
+_MAX_ERROR_BODY_SIZE: Final = 64 * 1024
 
-Unsuccessful = Callable[[PackageStream, Stage], SourceError]
+StatusErrorFactory = Callable[[PackageStream, Stage], SourceError]
 """Builds the error for a status other than 200."""
 
 
@@ -40,9 +40,12 @@ NOT_SATISFIABLE: Final = 416
 _STRONG_TAG: Final = re.compile(r'"[\x21\x23-\x7e]{1,200}"\Z')
 
 
-def unsuccessful(stream: PackageStream, stage: Stage) -> SourceError:
+def make_download_error(stream: PackageStream, stage: Stage) -> SourceError:
     """Build the default error for a download whose status is not 200."""
-    message = f"{stream.url} returned {stream.status} {phrase(stream.status)}".rstrip() + quoted(stream.said)
+    message = (
+        f"{stream.url} returned {stream.status} {get_status_phrase(stream.status)}".rstrip()
+        + quote_server_message(stream.server_message)
+    )
     if stream.status in _NO_ACCESS:
         return NoAnswerError(
             message,
@@ -73,11 +76,11 @@ async def download(
     *,
     stage: Stage = Stage.PACKAGE,
     on_bytes: Callable[[int], None] = lambda _: None,
-    on_answer: Callable[[AnswerHead], None] = lambda _: None,
+    on_response: Callable[[ResponseSummary], None] = lambda _: None,
     declared_size: int | None = None,
     headers: Mapping[str, str] | None = None,
     plain_secrets: bool = False,
-    unsuccessful: Unsuccessful = unsuccessful,
+    make_error: StatusErrorFactory = make_download_error,
     expected: Hash | None = None,
     promised: Callable[[Hash], bool] | None = None,
     promised_size: int | None = None,
@@ -101,20 +104,20 @@ async def download(
         stage=stage,
         headers=headers or {},
         plain_secrets=plain_secrets,
-        unsuccessful=unsuccessful,
+        make_error=make_error,
         declared_size=declared_size,
         promised_size=promised_size,
         on_bytes=on_bytes,
-        on_answer=on_answer,
+        on_response=on_response,
     )
     is_expected = promised or (lambda zh: zh == expected)
-    with store.arrival(promised=is_expected) as incoming:
+    with store.receive(promised=is_expected) as incoming:
         await transfer.run(incoming)
         stored = await incoming.finish()
     if not transfer.resumed or (stored.zh == expected if expected is not None else _is_promised(stored, is_expected)):
         return stored
     # The resumed download has an unexpected hash. The server may have reused an ETag.
-    with store.arrival(promised=is_expected) as incoming:
+    with store.receive(promised=is_expected) as incoming:
         await replace(transfer, may_resume=False, _point=None).run(incoming)
         return await incoming.finish()
 
@@ -135,74 +138,76 @@ class _Transfer:
     stage: Stage
     headers: Mapping[str, str]
     plain_secrets: bool
-    unsuccessful: Unsuccessful
+    make_error: StatusErrorFactory
     declared_size: int | None
     promised_size: int | None
     on_bytes: Callable[[int], None]
-    on_answer: Callable[[AnswerHead], None]
+    on_response: Callable[[ResponseSummary], None]
     may_resume: bool = True
     resumed: bool = False
     """Whether the package was assembled from several responses."""
     _point: ResumePoint | None = None
 
-    async def run(self, arrival: Arrival[StoredPackage]) -> None:
+    async def run(self, incoming: IncomingPackage[StoredPackage]) -> None:
         budget = RetryBudget(self.client.settings.package_retries)
-        await self.client.persist(self.url, self.stage, budget, lambda: self._attempt(arrival))
+        await self.client.run_with_retries(self.url, self.stage, budget, lambda: self._attempt(incoming))
 
-    async def _attempt(self, arrival: Arrival[StoredPackage]) -> Retry | None:
+    async def _attempt(self, incoming: IncomingPackage[StoredPackage]) -> Retry | None:
         point = self._point
-        headers = self.headers if point is None else {**self.headers, **point.headers(arrival.size)}
+        headers = self.headers if point is None else {**self.headers, **point.build_headers(incoming.size)}
         # Release the connection before the package is inspected.
         async with AsyncExitStack() as stack:
-            stream = await self.client.begin_package(
+            stream = await self.client.start_download(
                 self.url,
                 stack,
                 stage=self.stage,
                 headers=headers,
                 plain_secrets=self.plain_secrets,
-                on_answer=self.on_answer,
+                on_response=self.on_response,
             )
             if isinstance(stream, Retry):
                 return stream
             if point is not None and stream.status in {PARTIAL, NOT_SATISFIABLE}:
-                if stream.status != PARTIAL or not point.continued_by(stream, arrival.size):
+                if stream.status != PARTIAL or not point.is_continued_by(stream, incoming.size):
                     self._point = None
-                    return Retry(error=_not_continued(stream, self.stage), after=0.0)
+                    return Retry(error=_make_resume_error(stream, self.stage), after=0.0)
                 self.resumed = True
-                size: int | None = point.total
+                size: int | None = point.total_size
             elif stream.status == _OK:
-                arrival.restart()
+                incoming.restart()
                 self.resumed = False
-                self._point = ResumePoint.of(stream) if self.may_resume else None
+                self._point = ResumePoint.from_stream(stream) if self.may_resume else None
                 size = self.promised_size if stream.encoded else stream.declared_size
             else:
-                stream = msgspec.structs.replace(stream, said=await self._said(stream))
-                raise self.unsuccessful(stream, self.stage).with_response(
-                    status=stream.status, host=host_of(readable(self.url)), server_message=stream.said
+                stream = msgspec.structs.replace(stream, server_message=await self._read_error_message(stream))
+                raise self.make_error(stream, self.stage).with_response(
+                    status=stream.status,
+                    host=get_url_host(parse_http_url(self.url)),
+                    server_message=stream.server_message,
                 )
             try:
                 declared = size if self.declared_size is None else self.declared_size
-                await arrival.add(stream.chunks, declared_size=declared, on_bytes=self.on_bytes)
+                await incoming.add(stream.chunks, declared_size=declared, on_bytes=self.on_bytes)
             except SourceError as error:
-                if error.code not in PASSING_CODES:
+                if error.code not in RETRYABLE_CODES:
                     raise
                 return Retry(error=error)
         return None
 
-    async def _said(self, stream: PackageStream) -> str:
+    async def _read_error_message(self, stream: PackageStream) -> str:
         """Read as much of the server's error message as arrives before the timeout."""
         body = bytearray()
         with contextlib.suppress(SourceError, TimeoutError):
             async with asyncio.timeout(self.client.settings.metadata_timeout):
                 async for chunk in stream.chunks:
                     body += chunk
-                    if len(body) >= _LONGEST_ERROR:
+                    if len(body) >= _MAX_ERROR_BODY_SIZE:
                         break
-        secrets = self.client.secrets_sent | secrets_of(self.headers)
-        return words_in(bytes(body[:_LONGEST_ERROR]), secrets=secrets, status=stream.status)
+        secrets = self.client.secrets_sent | extract_secrets(self.headers)
+        return extract_server_message(bytes(body[:_MAX_ERROR_BODY_SIZE]), secrets=secrets, status=stream.status)
 
 
-def _not_continued(stream: PackageStream, stage: Stage) -> SourceError:
+def _make_resume_error(stream: PackageStream, stage: Stage) -> SourceError:
     return BadAnswerError(
         f"cannot resume the interrupted download of {stream.url}",
         stage=stage,
@@ -218,25 +223,25 @@ class ResumePoint(Struct, frozen=True, kw_only=True):
     """The final URL, redacted."""
     tag: str
     """The server's strong entity tag."""
-    total: int
+    total_size: int
 
     @classmethod
-    def of(cls, stream: PackageStream) -> Self | None:
+    def from_stream(cls, stream: PackageStream) -> Self | None:
         """Return None unless the response has a length and a strong ETag."""
         tag = stream.headers.get("etag", "")
         if stream.declared_size is None or not _STRONG_TAG.match(tag):
             return None
-        return cls(url=stream.url, tag=tag, total=stream.declared_size)
+        return cls(url=stream.url, tag=tag, total_size=stream.declared_size)
 
-    def headers(self, start: int) -> Mapping[str, str]:
+    def build_headers(self, start: int) -> Mapping[str, str]:
         """Request the bytes from `start`, or the whole package if it has changed."""
         return {"Range": f"bytes={start}-", "If-Range": self.tag}
 
-    def continued_by(self, stream: PackageStream, start: int) -> bool:
+    def is_continued_by(self, stream: PackageStream, start: int) -> bool:
         """Check that a partial response is the rest of the same package."""
         return (
             stream.url == self.url
             and stream.headers.get("etag", "") == self.tag
-            and stream.headers.get("content-range", "") == f"bytes {start}-{self.total - 1}/{self.total}"
-            and stream.declared_size == self.total - start
+            and stream.headers.get("content-range", "") == f"bytes {start}-{self.total_size - 1}/{self.total_size}"
+            and stream.declared_size == self.total_size - start
         )

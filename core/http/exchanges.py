@@ -13,23 +13,23 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.http.redirect_policy import (
-    REDIRECTS,
-    check_count,
-    headers_to_send,
-    redirect_target,
-    takes_secrets,
-    unreadable_target,
+    REDIRECT_STATUSES,
+    can_send_secrets,
+    check_redirect_count,
+    filter_headers,
+    get_redirect_target,
+    make_invalid_redirect_error,
 )
-from lockwarden.core.http.request_reporting import UNREPORTED, RequestReporting
-from lockwarden.core.http.transport.content_encoding import decoded
+from lockwarden.core.http.request_reporting import NULL_REQUEST_REPORTER, RequestReporter
+from lockwarden.core.http.transport.content_encoding import decode_content
 from lockwarden.core.system.release_timeouts import queue_for
 from lockwarden.core.values.errors import Stage
-from lockwarden.core.values.urls import host_of, redacted
+from lockwarden.core.values.urls import get_url_host, redact_url
 
-_MOST_DIGITS: Final = 18
-_AT_A_STRETCH: Final = 64
+_MAX_CONTENT_LENGTH_DIGITS: Final = 18
+_CHUNKS_PER_YIELD: Final = 64
 """Chunks to read before yielding to the event loop."""
-_DRAINED: Final = 16 * 1024
+_MAX_DRAIN_SIZE: Final = 16 * 1024
 """Unneeded bodies up to this size are read so that the connection can be reused."""
 
 
@@ -52,7 +52,7 @@ class HttpRequest(Struct, frozen=True, kw_only=True):
     """Values that must not appear in a redirect URL."""
     plain_secrets: bool = False
     """Whether credentials may be sent over plain HTTP to loopback."""
-    reporting: RequestReporting = UNREPORTED
+    reporting: RequestReporter = NULL_REQUEST_REPORTER
 
 
 class HttpResponse(Struct, frozen=True, kw_only=True):
@@ -81,138 +81,142 @@ class Stopwatch:
     """A time limit for one exchange, consumed only inside `run` blocks."""
 
     def __init__(self, seconds: float) -> None:
-        self._left = seconds
+        self._remaining = seconds
 
     @asynccontextmanager
-    async def running(self) -> AsyncIterator[None]:
+    async def run(self) -> AsyncIterator[None]:
         """Charge this block's duration to the limit. Raises TimeoutError when it runs out."""
         loop = asyncio.get_running_loop()
         start = loop.time()
         try:
-            async with asyncio.timeout(self._left):
+            async with asyncio.timeout(self._remaining):
                 yield
         finally:
-            self._left -= loop.time() - start
+            self._remaining -= loop.time() - start
 
 
 class HostSlots(Protocol):
     """Schedules requests per host."""
 
-    def of(self, url: httpx.URL) -> AbstractAsyncContextManager[object]:
+    def acquire(self, url: httpx.URL) -> AbstractAsyncContextManager[object]:
         """Return a context manager that waits for a slot on the URL's host. May raise NoAnswerError."""
         ...
 
-    def answered(self, url: httpx.URL, response: httpx.Response) -> None:
+    def record_response(self, url: httpx.URL, response: httpx.Response) -> None:
         """Update the host's state from a response's status and headers."""
         ...
 
 
-class Slots(Struct, frozen=True):
+class ConcurrencyLimiter(Struct, frozen=True):
     """Limits concurrent requests per host and port."""
 
     per_host: int
-    _taken: dict[str, asyncio.Semaphore] = msgspec.field(default_factory=dict)
+    _semaphores: dict[str, asyncio.Semaphore] = msgspec.field(default_factory=dict)
 
-    def of(self, url: httpx.URL) -> asyncio.Semaphore:
-        return self._taken.setdefault(host_of(url), asyncio.Semaphore(self.per_host))
+    def acquire(self, url: httpx.URL) -> asyncio.Semaphore:
+        return self._semaphores.setdefault(get_url_host(url), asyncio.Semaphore(self.per_host))
 
-    def answered(self, url: httpx.URL, response: httpx.Response) -> None:
+    def record_response(self, url: httpx.URL, response: httpx.Response) -> None:
         """Do nothing, because the limit is fixed."""
 
 
 @asynccontextmanager
 async def exchange(
-    client: httpx.AsyncClient, ask: HttpRequest, watch: Stopwatch, slots: HostSlots
+    client: httpx.AsyncClient, spec: HttpRequest, stopwatch: Stopwatch, slots: HostSlots
 ) -> AsyncIterator[HttpResponse]:
     """Send a request, follow redirects and yield the final response with its connection open.
 
     Raises NoAnswerError for a forbidden redirect or too many, BadAnswerError for one without a target, and SendError
     for transport errors. The caller handles errors while reading the body.
     """
-    url = ask.url
+    url = spec.url
     redirects: tuple[str, ...] = ()
     send_secrets = True
     while True:
-        send_secrets = takes_secrets(url, hosts=ask.secret_hosts, plain=ask.plain_secrets, so_far=send_secrets)
-        if send_secrets and ask.sent_to is not None:
-            ask.sent_to.add(host_of(url))
-        async with queue_for(slots.of(url)):
-            with ask.reporting.request(host_of(url), ask.stage) as number:
-                headers = headers_to_send(ask.headers, secrets=send_secrets)
-                request = client.build_request(ask.method, url, headers=headers, timeout=ask.timeout)
-                response = await _send(client, request, ask.stage, watch)
-                slots.answered(url, response)
+        send_secrets = can_send_secrets(
+            url, hosts=spec.secret_hosts, allow_loopback_http=spec.plain_secrets, chain_trusted=send_secrets
+        )
+        if send_secrets and spec.sent_to is not None:
+            spec.sent_to.add(get_url_host(url))
+        async with queue_for(slots.acquire(url)):
+            with spec.reporting.track_request(get_url_host(url), spec.stage) as number:
+                headers = filter_headers(spec.headers, secrets=send_secrets)
+                request = client.build_request(spec.method, url, headers=headers, timeout=spec.timeout)
+                response = await _send(client, request, spec.stage, stopwatch)
+                slots.record_response(url, response)
                 try:
-                    if response.status_code not in REDIRECTS:
+                    if response.status_code not in REDIRECT_STATUSES:
                         yield HttpResponse(
                             response=response, url=url, redirects=redirects, secrets_sent=send_secrets, number=number
                         )
                         return
-                    target = redirect_target(
-                        url, response, stage=ask.stage, insecure_hosts=ask.insecure_hosts, secrets=ask.secrets
+                    target = get_redirect_target(
+                        url, response, stage=spec.stage, insecure_hosts=spec.insecure_hosts, secrets=spec.secrets
                     )
-                    await drain(response, watch)
+                    await drain(response, stopwatch)
                 finally:
                     await response.aclose()
-        redirects = (*redirects, redacted(url))
-        check_count(redirects, ask.max_redirects, stage=ask.stage)
+        redirects = (*redirects, redact_url(url))
+        check_redirect_count(redirects, spec.max_redirects, stage=spec.stage)
         url = target
 
 
-async def _send(client: httpx.AsyncClient, request: httpx.Request, stage: Stage, watch: Stopwatch) -> httpx.Response:
+async def _send(
+    client: httpx.AsyncClient, request: httpx.Request, stage: Stage, stopwatch: Stopwatch
+) -> httpx.Response:
     try:
-        async with watch.running():
+        async with stopwatch.run():
             return await client.send(request, stream=True, auth=None, follow_redirects=False)
     except (httpx.TransportError, OSError) as error:
         raise SendError(request.url, error) from error
     except (httpx.InvalidURL, UnicodeError) as error:  # httpx parses the Location header before we can
-        raise unreadable_target(request.url, stage) from error
+        raise make_invalid_redirect_error(request.url, stage) from error
 
 
-def body_of(reply: HttpResponse) -> AsyncGenerator[bytes, None]:
+def iter_body(reply: HttpResponse) -> AsyncGenerator[bytes, None]:
     """Iterate over the decoded body. Raises EncodingError, httpx.TransportError or OSError."""
     response = reply.response
     if response.is_stream_consumed:  # httpx has already read and decoded an injected transport's body
-        return _whole(response.content)
-    return decoded(_in_turns(response.aiter_raw()), encoding_of(response))
+        return _iter_once(response.content)
+    return decode_content(_iter_cooperatively(response.aiter_raw()), get_content_encoding(response))
 
 
-async def _in_turns(pieces: AsyncIterator[bytes]) -> AsyncGenerator[bytes, None]:
+async def _iter_cooperatively(chunks: AsyncIterator[bytes]) -> AsyncGenerator[bytes, None]:
     """Yield to the event loop regularly, so that a flood of tiny chunks cannot starve other tasks."""
     chunk_count = 0
-    async for chunk in pieces:
+    async for chunk in chunks:
         yield chunk
         chunk_count += 1
-        if chunk_count % _AT_A_STRETCH == 0:
+        if chunk_count % _CHUNKS_PER_YIELD == 0:
             await asyncio.sleep(0)
 
 
-async def _whole(content: bytes) -> AsyncGenerator[bytes, None]:
+async def _iter_once(content: bytes) -> AsyncGenerator[bytes, None]:
     yield content
 
 
-def encoding_of(response: httpx.Response) -> str:
+def get_content_encoding(response: httpx.Response) -> str:
     """Return the first Content-Encoding header, as Terraform does, or an empty string."""
     return next(iter(response.headers.get_list("content-encoding")), "")
 
 
-def announced_length(reply: HttpResponse) -> int:
+def get_content_length(reply: HttpResponse) -> int:
     """Return the declared length of the encoded body, or -1 if unknown."""
-    return _length(reply.response)
+    return _parse_content_length(reply.response)
 
 
-def _length(response: httpx.Response) -> int:
+def _parse_content_length(response: httpx.Response) -> int:
     if "transfer-encoding" in response.headers:  # overrides Content-Length (RFC 9112, 6.3)
         return -1
     text = response.headers.get("content-length", "")
-    return int(text) if text.isascii() and text.isdigit() and len(text) <= _MOST_DIGITS else -1
+    return int(text) if text.isascii() and text.isdigit() and len(text) <= _MAX_CONTENT_LENGTH_DIGITS else -1
 
 
-async def drain(response: httpx.Response, watch: Stopwatch) -> None:
+async def drain(response: httpx.Response, stopwatch: Stopwatch) -> None:
     """Discard a short body so that the connection can be reused. A long one is left unread."""
-    if response.is_stream_consumed or not 0 <= _length(response) <= _DRAINED:
+    if response.is_stream_consumed or not 0 <= _parse_content_length(response) <= _MAX_DRAIN_SIZE:
         return
     with contextlib.suppress(httpx.TransportError, TimeoutError):
-        async with watch.running():
+        async with stopwatch.run():
             async for _ in response.aiter_raw():
                 pass

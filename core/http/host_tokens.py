@@ -17,7 +17,7 @@ class CredentialsLookup(Protocol):
         ...
 
 
-def no_credentials(_: str) -> str | None:
+def find_no_credentials(_: str) -> str | None:
     return None
 
 
@@ -26,16 +26,16 @@ class HostTokens:
 
     def __init__(self, lookup: CredentialsLookup) -> None:
         self._lookup = lookup
-        self._known: dict[str, str | None] = {}
+        self._cache: dict[str, str | None] = {}
         """Avoids starting a lookup thread for every request."""
         self._sent: dict[str, set[str]] = {}
 
-    async def of(self, host: str | None, stage: Stage) -> str | None:
+    async def get_token(self, host: str | None, stage: Stage) -> str | None:
         """Return the host's token, if any. Raises NoAnswerError if it cannot be sent in a header."""
         if host is None:
             return None
-        if host in self._known:
-            return self._known[host]
+        if host in self._cache:
+            return self._cache[host]
         try:
             token = await asyncio.to_thread(self._lookup, host)
         except SourceError:
@@ -49,13 +49,13 @@ class HostTokens:
                 code=ProblemCode.CREDENTIALS_UNUSABLE,
                 hint="check the token for a stray newline or quotation mark",
             )
-        self._known[host] = token
+        self._cache[host] = token
         return token
 
-    def sent_to(self, host: str) -> set[str]:
+    def track_recipients(self, host: str) -> set[str]:
         """Return the mutable set of hosts that have received the token for `host`."""
         return self._sent.setdefault(host, set())
 
-    def seen_by(self, host: str) -> tuple[str, ...]:
+    def list_recipients(self, host: str) -> tuple[str, ...]:
         """List the normalised hosts that have received the token for `host`, with `host` first."""
         return tuple(sorted(self._sent.get(host, set()), key=lambda recipient: (recipient != host, recipient)))

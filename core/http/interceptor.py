@@ -10,16 +10,16 @@ from typing import Final, Protocol, Self
 
 from msgspec import Struct
 
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.server_messages import secrets_of
+from lockwarden.core.http.server_messages import extract_secrets
 from lockwarden.core.values.errors import Stage
 
-_CLIENT: Final = "x-terraform-version"
+_VERSION_HEADER: Final = "x-terraform-version"
 """Lets a registry respond differently to Terraform and OpenTofu."""
 
 
-class DocumentQuestion(Struct, frozen=True, kw_only=True):
+class DocumentRequest(Struct, frozen=True, kw_only=True):
     """A document request, with everything that can affect the response."""
 
     method: str
@@ -37,7 +37,7 @@ class DocumentQuestion(Struct, frozen=True, kw_only=True):
     """Credentials sent with the request."""
 
     @classmethod
-    def of(
+    def from_headers(
         cls,
         url: str,
         headers: Mapping[str, str],
@@ -54,13 +54,13 @@ class DocumentQuestion(Struct, frozen=True, kw_only=True):
             stage=stage,
             limit=limit,
             accept=lowercase_headers.get("accept", ""),
-            client=lowercase_headers.get(_CLIENT, ""),
+            client=lowercase_headers.get(_VERSION_HEADER, ""),
             content_types=content_types,
-            secrets=secrets_of(headers),
+            secrets=extract_secrets(headers),
         )
 
 
-class Tape(Protocol):
+class RequestInterceptor(Protocol):
     """Forwards, records or replays requests for documents and packages."""
 
     @property
@@ -68,32 +68,39 @@ class Tape(Protocol):
         """Whether all responses come from a recording."""
         ...
 
-    async def document(self, question: DocumentQuestion, ask: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:
+    async def get_document(self, request: DocumentRequest, send: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:
         """Return the response, calling `send` unless replaying. Raises SourceError."""
         ...
 
-    async def package(self, url: str, stage: Stage, fetch: Callable[[], Awaitable[KnownPackage]]) -> KnownPackage:
+    async def get_package(
+        self, url: str, stage: Stage, fetch: Callable[[], Awaitable[InspectedPackage]]
+    ) -> InspectedPackage:
         """Return the inspected package, calling `fetch` unless replaying. Raises SourceError."""
         ...
 
-    def sent(self, secret: str) -> None:
+    def register_secret(self, secret: str) -> None:
         """Register a credential that must not appear in a recording."""
         ...
 
 
-class _Live:
+class _PassThrough:
     """Forwards every request without recording it."""
 
     replays: Final = False
 
-    async def document(self, question: DocumentQuestion, ask: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:  # noqa: ARG002
-        return await ask()
+    async def get_document(self, request: DocumentRequest, send: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:  # noqa: ARG002
+        return await send()
 
-    async def package(self, url: str, stage: Stage, fetch: Callable[[], Awaitable[KnownPackage]]) -> KnownPackage:  # noqa: ARG002
+    async def get_package(
+        self,
+        url: str,
+        stage: Stage,
+        fetch: Callable[[], Awaitable[InspectedPackage]],  # noqa: ARG002
+    ) -> InspectedPackage:
         return await fetch()
 
-    def sent(self, secret: str) -> None:
+    def register_secret(self, secret: str) -> None:
         """Do nothing, because there is no recording."""
 
 
-LIVE: Final[Tape] = _Live()
+LIVE: Final[RequestInterceptor] = _PassThrough()

@@ -11,24 +11,24 @@ from typing import Final, Self
 import httpx
 from msgspec import Struct
 
-from lockwarden.core.http.exchanges import HttpResponse, announced_length, body_of, encoding_of
-from lockwarden.core.http.request_reporting import UNREPORTED, RequestReporting
-from lockwarden.core.http.retries import limits_requests
-from lockwarden.core.http.transport.content_encoding import EncodedEndError, EncodingError, is_encoded
+from lockwarden.core.http.exchanges import HttpResponse, get_content_encoding, get_content_length, iter_body
+from lockwarden.core.http.request_reporting import NULL_REQUEST_REPORTER, RequestReporter
+from lockwarden.core.http.retries import is_rate_limited
+from lockwarden.core.http.transport.content_encoding import EncodingError, TruncatedEncodingError, is_encoded
 from lockwarden.core.http.transport.errors import explain_transport_error
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of, redacted
+from lockwarden.core.values.urls import get_url_host, redact_url
 
-_LONGEST_VALUE: Final = 200
+_MAX_HEADER_LENGTH: Final = 200
 
-PASSING_CODES: Final = frozenset(
+RETRYABLE_CODES: Final = frozenset(
     {ProblemCode.TIMEOUT, ProblemCode.CONNECTION_RESET, ProblemCode.SHORT_BODY, ProblemCode.NO_CONNECTION}
 )
 
 
-class AnswerHead(Struct, frozen=True, kw_only=True):
+class ResponseSummary(Struct, frozen=True, kw_only=True):
     """The redacted status and headers of a final response, recorded as a download's provenance."""
 
     url: str
@@ -42,16 +42,16 @@ class AnswerHead(Struct, frozen=True, kw_only=True):
     """Whether the response indicates rate limiting."""
 
     @classmethod
-    def of(cls, reply: HttpResponse) -> Self:
+    def from_response(cls, reply: HttpResponse) -> Self:
         headers = reply.response.headers
         return cls(
-            url=redacted(reply.url),
+            url=redact_url(reply.url),
             status=reply.response.status_code,
             redirects=reply.redirects,
-            content_type=headers.get("content-type", "")[:_LONGEST_VALUE],
-            etag=headers.get("etag", "")[:_LONGEST_VALUE],
-            last_modified=headers.get("last-modified", "")[:_LONGEST_VALUE],
-            limited=limits_requests(reply.response.status_code, headers),
+            content_type=headers.get("content-type", "")[:_MAX_HEADER_LENGTH],
+            etag=headers.get("etag", "")[:_MAX_HEADER_LENGTH],
+            last_modified=headers.get("last-modified", "")[:_MAX_HEADER_LENGTH],
+            limited=is_rate_limited(reply.response.status_code, headers),
         )
 
 
@@ -72,39 +72,43 @@ class PackageStream(Struct, frozen=True, kw_only=True):
     """The redacted URLs that redirected here."""
     chunks: AsyncGenerator[bytes, None]
     """The decoded body, readable once. Raises NoAnswerError or BadAnswerError."""
-    said: str = ""
+    server_message: str = ""
     """The server's untrusted, redacted error message, if it was read."""
 
 
-def package_stream(
-    reply: HttpResponse, *, stage: Stage, settings: HttpSettings, reporting: RequestReporting = UNREPORTED
+def open_package_stream(
+    reply: HttpResponse, *, stage: Stage, settings: HttpSettings, reporting: RequestReporter = NULL_REQUEST_REPORTER
 ) -> PackageStream:
     """Wrap a download response, enforcing the timeout and the minimum transfer rate."""
     headers = reply.response.headers
-    encoded = is_encoded(encoding_of(reply.response))
-    length = announced_length(reply)
+    encoded = is_encoded(get_content_encoding(reply.response))
+    length = get_content_length(reply)
     size = length if not encoded and length >= 0 else None
     return PackageStream(
-        url=redacted(reply.url),
+        url=redact_url(reply.url),
         status=reply.response.status_code,
         declared_size=size,
         encoded=encoded,
         content_type=headers.get("content-type", ""),
         headers=MappingProxyType(dict(headers.items())),
         redirects=reply.redirects,
-        chunks=_chunks(reply, stage, settings, lambda received: reporting.arrived(reply.number, received, size)),
+        chunks=_iter_chunks(
+            reply, stage, settings, lambda received: reporting.report_bytes(reply.number, received, size)
+        ),
     )
 
 
-async def _chunks(
-    reply: HttpResponse, stage: Stage, settings: HttpSettings, arrived: Callable[[int], None]
+async def _iter_chunks(
+    reply: HttpResponse, stage: Stage, settings: HttpSettings, on_bytes: Callable[[int], None]
 ) -> AsyncGenerator[bytes, None]:
     loop = asyncio.get_running_loop()
     received = 0
     deadline = loop.time() + settings.package_timeout
-    rate_monitor = Pace(least=settings.package_least, seconds=settings.package_window, now=loop.time())
+    rate_monitor = TransferRateMonitor(
+        min_bytes=settings.package_least, seconds=settings.package_window, now=loop.time()
+    )
     try:
-        async with aclosing(body_of(reply)) as chunks:
+        async with aclosing(iter_body(reply)) as chunks:
             while True:
                 # Only decoded content counts as progress.
                 try:
@@ -112,66 +116,68 @@ async def _chunks(
                         chunk = await anext(chunks, None)
                 except TimeoutError:
                     if timeout.expired():
-                        raise _given_up(reply, stage, _too_slow(settings)) from None
+                        raise _make_slow_download_error(reply, stage, _describe_slow_download(settings)) from None
                     raise
                 if chunk is None:
                     return
                 if not rate_monitor.count(len(chunk), loop.time()):
-                    raise _given_up(reply, stage, _too_slow(settings))
+                    raise _make_slow_download_error(reply, stage, _describe_slow_download(settings))
                 received += len(chunk)
-                arrived(received)
+                on_bytes(received)
                 yield chunk
                 if loop.time() > deadline:
-                    raise _given_up(
+                    raise _make_slow_download_error(
                         reply, stage, f"did not finish downloading within {settings.package_timeout:g} seconds"
                     )
-    except EncodedEndError as error:
+    except TruncatedEncodingError as error:
         raise BadAnswerError(
-            f"{redacted(reply.url)} returned {error}", stage=stage, code=ProblemCode.SHORT_BODY
+            f"{redact_url(reply.url)} returned {error}", stage=stage, code=ProblemCode.SHORT_BODY
         ) from error
     except EncodingError as error:
         raise BadAnswerError(
-            f"{redacted(reply.url)} returned {error}", stage=stage, code=ProblemCode.CONTENT_ENCODING
+            f"{redact_url(reply.url)} returned {error}", stage=stage, code=ProblemCode.CONTENT_ENCODING
         ) from error
     except (httpx.TransportError, OSError) as error:
-        raise explain_transport_error(error, host=host_of(reply.url), in_body=True).error(stage, error) from error
+        raise explain_transport_error(error, host=get_url_host(reply.url), in_body=True).to_error(
+            stage, error
+        ) from error
 
 
-def _too_slow(settings: HttpSettings) -> str:
+def _describe_slow_download(settings: HttpSettings) -> str:
     min_bytes, seconds = settings.package_least, settings.package_window
     return f"is downloading too slowly (less than {min_bytes} bytes in {seconds:g} seconds)"
 
 
-def _given_up(reply: HttpResponse, stage: Stage, what: str) -> NoAnswerError:
+def _make_slow_download_error(reply: HttpResponse, stage: Stage, reason: str) -> NoAnswerError:
     """Build an error that is not retried, because another attempt would be just as slow."""
     return NoAnswerError(
-        f"{redacted(reply.url)} {what}",
+        f"{redact_url(reply.url)} {reason}",
         stage=stage,
         code=ProblemCode.TOO_SLOW,
         hint="try again later. The server or network may be overloaded, or the download may be throttled",
     )
 
 
-class Pace:
+class TransferRateMonitor:
     """Requires a minimum number of bytes in each consecutive time window."""
 
-    def __init__(self, *, least: int, seconds: float, now: float) -> None:
-        self._least = least
+    def __init__(self, *, min_bytes: int, seconds: float, now: float) -> None:
+        self._min_bytes = min_bytes
         self._seconds = seconds
         self._end = now + seconds
-        self._got = 0
+        self._received = 0
 
     @property
     def deadline(self) -> float:
         """When the transfer fails if no more bytes arrive."""
-        return self._end if self._got < self._least else self._end + self._seconds
+        return self._end if self._received < self._min_bytes else self._end + self._seconds
 
     def count(self, size: int, now: float) -> bool:
         """Record received bytes. Return False if the previous window was below the minimum."""
         if now >= self._end:
-            if self._got < self._least:
+            if self._received < self._min_bytes:
                 return False
             self._end = now + self._seconds
-            self._got = 0
-        self._got += size
+            self._received = 0
+        self._received += size
         return True

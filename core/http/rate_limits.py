@@ -15,15 +15,15 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
 
-from lockwarden.core.http.retries import limits_requests, pause_asked
+from lockwarden.core.http.retries import get_requested_delay, is_rate_limited
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of
+from lockwarden.core.values.urls import get_url_host
 
 if TYPE_CHECKING:
     import httpx
 
-_SERVER_FAULT: Final = 500
+_SERVER_ERROR: Final = 500
 _FORBIDDEN: Final = 403
 
 
@@ -57,45 +57,45 @@ class _Host:
     slots: asyncio.Semaphore
     next_start: float = -math.inf
     """Earliest start of the next request, in event loop time."""
-    open_from: float = -math.inf
+    paused_until: float = -math.inf
     failures: int = 0
     pauses: int = 0
 
 
 @dataclass
-class PoliteSlots:
+class RateLimiter:
     """Rate limits all hosts within one event loop."""
 
     limits: HostLimits
     now: Callable[[], float]
     """Returns the Unix time."""
     sleep: Callable[[float], Awaitable[object]] = asyncio.sleep
-    paused: Callable[[str, float], None] = lambda _host, _seconds: None
+    on_pause: Callable[[str, float], None] = lambda _host, _seconds: None
     """Called with the host and the duration of each pause."""
-    allowed: frozenset[str] = frozenset()
+    allowed_hosts: frozenset[str] = frozenset()
     """Normalised hosts. Empty allows every host."""
     _hosts: dict[str, _Host] = field(default_factory=dict)
 
     @asynccontextmanager
-    async def of(self, url: httpx.URL) -> AsyncIterator[None]:
+    async def acquire(self, url: httpx.URL) -> AsyncIterator[None]:
         """Wait for a slot. Raises NoAnswerError if the host is not allowed or is paused for too long."""
-        name = host_of(url)
-        if self.allowed and name not in self.allowed:
+        name = get_url_host(url)
+        if self.allowed_hosts and name not in self.allowed_hosts:
             raise NoAnswerError(
                 f"{name} is not an allowed host",
                 stage=Stage.PACKAGE,
                 code=ProblemCode.REDIRECT_REFUSED,
                 hint=f"allow it with `--host {name}`",
             )
-        host = self._host(name)
+        host = self._get_host(name)
         async with host.slots:
-            await self._turn(name, host)
+            await self._wait_for_turn(name, host)
             yield
 
-    async def _turn(self, name: str, host: _Host) -> None:
+    async def _wait_for_turn(self, name: str, host: _Host) -> None:
         clock = asyncio.get_running_loop().time
         while True:
-            while (wait := host.open_from - clock()) > 0:
+            while (wait := host.paused_until - clock()) > 0:
                 if wait > self.limits.patience:
                     raise NoAnswerError(
                         f"requests to {name} are paused for another {wait:.0f} seconds after rate limiting "
@@ -109,16 +109,16 @@ class PoliteSlots:
             host.next_start = start + 1 / self.limits.starts
             if (wait := start - clock()) > 0:
                 await self.sleep(wait)
-            if host.open_from <= clock():
+            if host.paused_until <= clock():
                 return
 
-    def answered(self, url: httpx.URL, response: httpx.Response) -> None:
+    def record_response(self, url: httpx.URL, response: httpx.Response) -> None:
         """Pause the host if it requests a delay or has failed too often."""
-        name, status = host_of(url), response.status_code
-        host = self._host(name)
-        delay = pause_asked(response.headers, self.now()) if status >= _FORBIDDEN else None
-        limited = limits_requests(status, response.headers)
-        if not (limited or status == _FORBIDDEN or status >= _SERVER_FAULT):
+        name, status = get_url_host(url), response.status_code
+        host = self._get_host(name)
+        delay = get_requested_delay(response.headers, self.now()) if status >= _FORBIDDEN else None
+        limited = is_rate_limited(status, response.headers)
+        if not (limited or status == _FORBIDDEN or status >= _SERVER_ERROR):
             host.failures = host.pauses = 0
             return
         if limited and delay is None:
@@ -130,17 +130,17 @@ class PoliteSlots:
             host.pauses += 1
             delay = max(backoff, delay or 0.0)
         if delay:
-            self.hold(name, delay)
-            self.paused(name, delay)
+            self.pause(name, delay)
+            self.on_pause(name, delay)
 
     def is_open(self, name: str) -> bool:
         """Check that a normalised host is not paused."""
-        return self._host(name).open_from <= asyncio.get_running_loop().time()
+        return self._get_host(name).paused_until <= asyncio.get_running_loop().time()
 
-    def hold(self, name: str, seconds: float) -> None:
+    def pause(self, name: str, seconds: float) -> None:
         """Suspend requests to a normalised host."""
-        host = self._host(name)
-        host.open_from = max(host.open_from, asyncio.get_running_loop().time() + seconds)
+        host = self._get_host(name)
+        host.paused_until = max(host.paused_until, asyncio.get_running_loop().time() + seconds)
 
-    def _host(self, name: str) -> _Host:
+    def _get_host(self, name: str) -> _Host:
         return self._hosts.setdefault(name, _Host(slots=asyncio.Semaphore(self.limits.running)))

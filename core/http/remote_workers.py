@@ -6,11 +6,11 @@ from typing import Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.values.hashes import Hash
 
 
-class AskedPackage(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+class RemotePackageRequest(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """A package for a worker to download and hash."""
 
     url: str
@@ -22,7 +22,7 @@ class AskedPackage(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
     """Retries after a transient error."""
 
 
-class PackagesElsewhere(Protocol):
+class RemotePackageFetcher(Protocol):
     """Downloads and inspects packages in another process, without credentials."""
 
     @property
@@ -30,6 +30,6 @@ class PackagesElsewhere(Protocol):
         """Whether results may be cached for later runs, because Lockwarden computed them on this machine."""
         ...
 
-    async def package(self, asked: AskedPackage) -> KnownPackage:
+    async def fetch_package(self, request: RemotePackageRequest) -> InspectedPackage:
         """Inspect a package. Raises SourceError like `download`, or ToolError if no worker is available."""
         ...

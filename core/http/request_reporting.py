@@ -6,19 +6,19 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import count
 
-from lockwarden.core.evidence.events import BytesArrived, Report, RequestEnded, RequestSent, ignore
+from lockwarden.core.evidence.events import BytesArrived, Report, RequestEnded, RequestSent, ignore_event
 from lockwarden.core.values.errors import Stage
 
 
-class RequestReporting:
+class RequestReporter:
     """Numbers and reports the requests of one client."""
 
-    def __init__(self, report: Report = ignore) -> None:
+    def __init__(self, report: Report = ignore_event) -> None:
         self._report = report
         self._numbers = count(1)
 
     @contextmanager
-    def request(self, host: str, stage: Stage) -> Iterator[int]:
+    def track_request(self, host: str, stage: Stage) -> Iterator[int]:
         """Report a request as active for the duration of the block, and yield its number."""
         number = next(self._numbers)
         self._report(RequestSent(number=number, host=host, stage=stage))
@@ -27,8 +27,8 @@ class RequestReporting:
         finally:
             self._report(RequestEnded(number=number))
 
-    def arrived(self, number: int, received: int, total: int | None) -> None:
+    def report_bytes(self, number: int, received: int, total: int | None) -> None:
         self._report(BytesArrived(number=number, received=received, total=total))
 
 
-UNREPORTED = RequestReporting()
+NULL_REQUEST_REPORTER = RequestReporter()

@@ -10,9 +10,9 @@ from msgspec import Struct
 
 from lockwarden.core.values.errors import SourceError
 
-LONGEST_WAIT: Final = 30.0
+MAX_RETRY_DELAY: Final = 30.0
 """In seconds. Also caps `Retry-After`."""
-TOO_MANY: Final = 429
+TOO_MANY_REQUESTS: Final = 429
 _NOT_IMPLEMENTED: Final = 501
 """The only 5xx status that Terraform and OpenTofu do not retry."""
 _FORBIDDEN: Final = 403
@@ -31,20 +31,20 @@ class RetryBudget:
     """The remaining retries for one request, with exponential backoff from one second."""
 
     def __init__(self, retries: int) -> None:
-        self._left = retries
+        self._remaining = retries
         self.attempts = 1
         """Includes the current attempt."""
 
-    def next_delay(self, after: float | None) -> float | None:
+    def take_delay(self, after: float | None) -> float | None:
         """Consume a retry and return its delay in seconds, or None if none remain."""
-        if self._left <= 0:
+        if self._remaining <= 0:
             return None
-        self._left -= 1
+        self._remaining -= 1
         self.attempts += 1
         backoff: float = 2.0 ** min(self.attempts - 2, 10)
-        return min(backoff if after is None else after, LONGEST_WAIT)
+        return min(backoff if after is None else after, MAX_RETRY_DELAY)
 
-    def exhausted(self, error: SourceError) -> SourceError:
+    def make_final_error(self, error: SourceError) -> SourceError:
         """Add the number of attempts to the last error."""
         if self.attempts == 1:
             return error
@@ -55,22 +55,22 @@ class RetryBudget:
         return final.with_response(status=error.status, host=error.host, server_message=error.server_message)
 
 
-def may_pass(status: int) -> bool:
-    return status == TOO_MANY or (500 <= status < 600 and status != _NOT_IMPLEMENTED)
+def is_retryable_status(status: int) -> bool:
+    return status == TOO_MANY_REQUESTS or (500 <= status < 600 and status != _NOT_IMPLEMENTED)
 
 
-def limits_requests(status: int, headers: Mapping[str, str]) -> bool:
+def is_rate_limited(status: int, headers: Mapping[str, str]) -> bool:
     """Check for a 429, or a 403 with rate limit headers.
 
     GitHub sends 403 with `retry-after` or `x-ratelimit-remaining: 0` ("Rate limits for the REST API").
     """
     has_limit_header = "retry-after" in headers or headers.get("x-ratelimit-remaining", "").strip() == "0"
-    return status == TOO_MANY or (status == _FORBIDDEN and has_limit_header)
+    return status == TOO_MANY_REQUESTS or (status == _FORBIDDEN and has_limit_header)
 
 
-def pause_asked(headers: Mapping[str, str], now: float) -> float | None:
+def get_requested_delay(headers: Mapping[str, str], now: float) -> float | None:
     """Return the delay that the headers request, if any, in seconds from Unix time `now`."""
-    delay = seconds_asked(headers.get("retry-after", ""), now)
+    delay = parse_retry_after(headers.get("retry-after", ""), now)
     reset = headers.get("x-ratelimit-reset", "").strip()
     is_exhausted = headers.get("x-ratelimit-remaining", "").strip() == "0"
     if delay is None and is_exhausted and reset.isascii() and reset.isdigit():
@@ -78,7 +78,7 @@ def pause_asked(headers: Mapping[str, str], now: float) -> float | None:
     return delay
 
 
-def seconds_asked(retry_after: str, now: float) -> float | None:
+def parse_retry_after(retry_after: str, now: float) -> float | None:
     """Parse `Retry-After` into seconds from Unix time `now`, or None if invalid. The caller caps the delay."""
     text = retry_after.strip()
     if text.isascii() and text.isdigit():

@@ -10,88 +10,88 @@ from typing import Any, Final
 
 import msgspec
 
-from lockwarden.core.values.go_addresses import percent_decoded
+from lockwarden.core.values.go_addresses import percent_decode
 from lockwarden.core.values.go_json import BodyError, read_json
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
-LONGEST: Final = 300
-_NOTHING_MORE: Final = frozenset({"not found", "404 not found", "404", "404 page not found"})
-_MOST: Final = 5
-_UNMISTAKABLE: Final = 16
+MAX_SERVER_MESSAGE_LENGTH: Final = 300
+_GENERIC_NOT_FOUND: Final = frozenset({"not found", "404 not found", "404", "404 page not found"})
+_MAX_ERRORS: Final = 5
+_MIN_DISTINCTIVE_LENGTH: Final = 16
 """Tokens are longer than this."""
-_PARTS: Final = ("code", "title", "detail", "message")
+_ERROR_FIELDS: Final = ("code", "title", "detail", "message")
 WITHHELD: Final = "(redacted because it contained the request's credentials)"
-_USER: Final = LatePattern(r"(?<=://)[^\s/?#@]*@")
-_QUERY: Final = LatePattern(r"[?#]\S*=\S*")
+_USER: Final = LazyPattern(r"(?<=://)[^\s/?#@]*@")
+_QUERY: Final = LazyPattern(r"[?#]\S*=\S*")
 
 
-class _Refusal(msgspec.Struct):
+class _ErrorBody(msgspec.Struct):
     errors: Any = None
     error: Any = None
     message: Any = None
 
 
-def words_in(body: bytes, *, secrets: Collection[str] = (), status: int = 0) -> str:
+def extract_server_message(body: bytes, *, secrets: Collection[str] = (), status: int = 0) -> str:
     """Return the `errors`, `error` or `message` of a JSON body. Empty if missing or only the status phrase.
 
     A message containing any of `secrets` is withheld. Userinfo and queries are stripped from URLs.
     """
     try:
-        parsed = read_json(body, _Refusal)
+        parsed = read_json(body, _ErrorBody)
     except BodyError:
         return ""
     errors = parsed.errors if isinstance(parsed.errors, list) else [parsed.errors, parsed.error, parsed.message]
-    messages = (" ".join(text.split()) for error in errors[:_MOST] if (text := _text(error)))
+    messages = (" ".join(text.split()) for error in errors[:_MAX_ERRORS] if (text := _format_error(error)))
     message = "; ".join(dict.fromkeys(messages))
-    if _repeats(message, status):
+    if _is_status_phrase(message, status):
         return ""
-    if holds(message, secrets):
+    if contains_secret(message, secrets):
         return WITHHELD
     message = _QUERY.sub("", _USER.sub("", message))
-    return message if len(message) <= LONGEST else f"{message[:LONGEST]}…"
+    return message if len(message) <= MAX_SERVER_MESSAGE_LENGTH else f"{message[:MAX_SERVER_MESSAGE_LENGTH]}…"
 
 
-def _repeats(words: str, status: int) -> bool:
+def _is_status_phrase(message: str, status: int) -> bool:
     status_phrase = next((candidate.phrase for candidate in HTTPStatus if candidate == status), "")
-    return words.casefold().removeprefix(str(status)).strip(" .:") in {"", status_phrase.casefold()}
+    return message.casefold().removeprefix(str(status)).strip(" .:") in {"", status_phrase.casefold()}
 
 
-def _text(error: Any) -> str:
+def _format_error(error: Any) -> str:
     if isinstance(error, str):
         return error
     if not isinstance(error, dict):
         return ""
-    return ": ".join(text for name in _PARTS if isinstance(text := error.get(name), str) and text)
+    return ": ".join(text for name in _ERROR_FIELDS if isinstance(text := error.get(name), str) and text)
 
 
-def holds(text: str, secrets: Collection[str]) -> bool:
+def contains_secret(text: str, secrets: Collection[str]) -> bool:
     """Check whether `text` contains any of `secrets`, literally or percent-encoded."""
-    decoded_text = percent_decoded(text) if "%" in text else text
+    decoded_text = percent_decode(text) if "%" in text else text
     return any(secret in text or secret in decoded_text for secret in secrets)
 
 
-def quoted(words: str) -> str:
+def quote_server_message(message: str) -> str:
     """Format the server's message, if any, as a suffix for an error."""
-    return f" (server message: “{words}”)" if words else ""
+    return f" (server message: “{message}”)" if message else ""
 
 
-def beyond_not_found(words: str) -> str:
+def drop_generic_not_found(message: str) -> str:
     """Return the message unless it only says "not found"."""
-    return "" if words.casefold().rstrip(".") in _NOTHING_MORE else words
+    return "" if message.casefold().rstrip(".") in _GENERIC_NOT_FOUND else message
 
 
-def unmistakable(secrets: Collection[str]) -> frozenset[str]:
+def select_distinctive_secrets(secrets: Collection[str]) -> frozenset[str]:
     """Select the secrets that are too long to occur in a text by chance."""
-    return frozenset(secret for secret in secrets if len(secret) >= _UNMISTAKABLE)
+    return frozenset(secret for secret in secrets if len(secret) >= _MIN_DISTINCTIVE_LENGTH)
 
 
-def secrets_of(headers: Mapping[str, str]) -> frozenset[str]:
+def extract_secrets(headers: Mapping[str, str]) -> frozenset[str]:
     """Return the credentials in the Authorization header, including a decoded Basic password."""
     authorizations = (value for name, value in headers.items() if name.lower() == "authorization")
-    return frozenset(secret for value in authorizations for secret in _secrets(value) if secret)
+    return frozenset(secret for value in authorizations for secret in _iter_secrets(value) if secret)
 
 
-def _secrets(authorization: str) -> Iterator[str]:
+def _iter_secrets(authorization: str) -> Iterator[str]:
     scheme, _, credentials = authorization.partition(" ")
     yield credentials
     if scheme.lower() == "basic":

@@ -31,7 +31,7 @@ _EXTRANEOUS_LABELS: Final = {
     "module": LockFileSummary.EXTRANEOUS_LABEL_FOR_MODULE,
 }
 _TWICE: Final = 2
-_NAMED: Final = 8
+_MAX_LISTED_LINES: Final = 8
 _ADDRESS: Final = LockFileSummary.INVALID_PROVIDER_SOURCE_ADDRESS
 
 
@@ -44,7 +44,7 @@ class CheckedBlocks(Struct, frozen=True):
     """Duplicate blocks, which Terraform and OpenTofu reject."""
 
 
-def checked_providers(body: BodyNode, diagnostics: LockFileDiagnostics, *, client: Client) -> CheckedBlocks:
+def validate_providers(body: BodyNode, diagnostics: LockFileDiagnostics, *, client: Client) -> CheckedBlocks:
     """Extract the providers, adding a diagnostic for anything that `client` rejects."""
     checker = _Checker(diagnostics, client)
     with suppress(TooManyErrors):
@@ -60,7 +60,7 @@ class _Checker:
         self._error = diagnostics.error
         self._client = client
         self._blocks: tuple[BlockNode, ...] = ()
-        self._seen: dict[ProviderAddress, int] = {}
+        self._block_counts: dict[ProviderAddress, int] = {}
         self.providers: list[LockedProvider] = []
         self.repeated: list[LockedProvider] = []
 
@@ -69,18 +69,18 @@ class _Checker:
         self._blocks = body.blocks
         for item in body.items:
             if isinstance(item, AttributeNode):
-                self._unsupported_argument(item)
+                self._reject_argument(item)
             elif self._is_well_formed(item):
                 if item.type == "provider":
                     self._check_provider(item)
                 elif not modules_seen:
                     modules_seen = True
-                    self._warn_of_module(item)
+                    self._warn_about_module(item)
 
     def _is_well_formed(self, block: BlockNode) -> bool:
         """Check that a block has a known type and exactly one label."""
         if block.type not in _MISSING_LABELS:
-            self._unsupported_block(block)
+            self._reject_block(block)
         elif not block.labels:
             self._error(
                 block.open,
@@ -99,7 +99,7 @@ class _Checker:
             return True
         return False
 
-    def _warn_of_module(self, block: BlockNode) -> None:
+    def _warn_about_module(self, block: BlockNode) -> None:
         self._diagnostics.warning(
             block.start,
             LockFileSummary.DEPENDENCY_LOCKS_FOR_MODULES_ARE_NOT_YET_SUPPORTED,
@@ -107,31 +107,31 @@ class _Checker:
         )
 
     def _check_provider(self, block: BlockNode) -> None:
-        address = self._address(block)
+        address = self._parse_address(block)
         if address is None:
             return
-        line = self._diagnostics.lines.line_of(block.start)
-        provider = self._entry(block, address, line)
-        count = self._seen[address] = self._seen.get(address, 0) + 1
+        line = self._diagnostics.lines.get_line(block.start)
+        provider = self._read_provider(block, address, line)
+        count = self._block_counts[address] = self._block_counts.get(address, 0) + 1
         (self.providers if count == 1 else self.repeated).append(provider)
         if count == _TWICE:
-            self._duplicate(address, block)
+            self._report_duplicate(address, block)
 
-    def _duplicate(self, address: ProviderAddress, second: BlockNode) -> None:
+    def _report_duplicate(self, address: ProviderAddress, second: BlockNode) -> None:
         """Report all blocks of a provider once, at the second block. Terraform reports each duplicate separately."""
         provider_blocks = (block for block in self._blocks if block.type == "provider")
         offsets = (node.start for node in provider_blocks if [label.value for label in node.labels] == [str(address)])
-        lines = [str(self._diagnostics.lines.line_of(offset)) for offset in offsets]
+        lines = [str(self._diagnostics.lines.get_line(offset)) for offset in offsets]
         times = "twice" if len(lines) == _TWICE else f"{len(lines)} times"
-        last = lines[-1] if len(lines) <= _NAMED else f"{len(lines) - _NAMED + 1} more"
+        last = lines[-1] if len(lines) <= _MAX_LISTED_LINES else f"{len(lines) - _MAX_LISTED_LINES + 1} more"
         self._error(
             second.start,
             LockFileSummary.DUPLICATE_PROVIDER_LOCK,
-            f"{address} is locked {times}, at lines {', '.join(lines[:-1][: _NAMED - 1])} and {last}",
+            f"{address} is locked {times}, at lines {', '.join(lines[:-1][: _MAX_LISTED_LINES - 1])} and {last}",
             hint=RESOLVE,
         )
 
-    def _address(self, block: BlockNode) -> ProviderAddress | None:
+    def _parse_address(self, block: BlockNode) -> ProviderAddress | None:
         label = block.labels[0]
         try:
             address = ProviderAddress.parse(label.value, default_registry=self._client.default_registry)
@@ -157,14 +157,14 @@ class _Checker:
         """Check for a built-in provider. Terraform recognises these only under terraform.io."""
         return address.builtin and (self._client is Client.OPENTOFU or address.hostname.ascii == "terraform.io")
 
-    def _entry(self, block: BlockNode, address: ProviderAddress, line: int) -> LockedProvider:
+    def _read_provider(self, block: BlockNode, address: ProviderAddress, line: int) -> LockedProvider:
         # The first of duplicate arguments wins. The parser has already reported the duplicate.
         values = {attribute.name: attribute.value for attribute in reversed(block.body.attributes)}
         for attribute in block.body.attributes:
             if attribute.name not in _PROVIDER_ARGUMENTS:
-                self._unsupported_argument(attribute)
+                self._reject_argument(attribute)
         for inner in block.body.blocks:
-            self._unsupported_block(inner)
+            self._reject_block(inner)
         if "version" not in values and block.complete:
             message = f"the provider block for {address} has no `version`"
             self._error(block.open, LockFileSummary.MISSING_REQUIRED_ARGUMENT, message, hint="add a `version` argument")
@@ -178,10 +178,14 @@ class _Checker:
             line=line,
         )
 
-    def _unsupported_argument(self, attribute: AttributeNode) -> None:
+    def _reject_argument(self, attribute: AttributeNode) -> None:
         message = f"an argument named “{attribute.name}” is not expected here"
         self._error(attribute.start, LockFileSummary.UNSUPPORTED_ARGUMENT, message, hint="remove the argument")
 
-    def _unsupported_block(self, block: BlockNode) -> None:
+    def _reject_block(self, block: BlockNode) -> None:
         message = f"a block of type “{block.type}” is not expected here"
         self._error(block.start, LockFileSummary.UNSUPPORTED_BLOCK_TYPE, message, hint="remove the block")
+
+
+# Aliases for backward compatibility.
+checked_providers = validate_providers

@@ -52,60 +52,60 @@ _BLOCK: Final = re.compile(
 _HASHES: Final = re.compile(_HASH)
 
 
-def disagreement(text: str, tree: SyntaxTree, second_reader: SecondReader) -> Diagnostic | None:
+def cross_check_parse(text: str, tree: SyntaxTree, second_reader: SecondReader) -> Diagnostic | None:
     """Return a diagnostic unless a second parser agrees with `tree`, which must be free of errors."""
-    canonical = plain_reading(text)
+    canonical = parse_canonical_blocks(text)
     if canonical is not None:
-        return _compared(text, text, tree, tree, canonical)
+        return _compare_parses(text, text, tree, tree, canonical)
     stripped = without_comments(text, tree.comments)
     variants = [text, stripped]
     if len(text) > FULL_SIZE:
-        stripped = _shortened(stripped)
+        stripped = _shorten(stripped)
         variants = [stripped]
     stripped_tree = tree if stripped is text else read_tree(stripped)
     if len(stripped) > MAX_SIZE or stripped_tree.words > MAX_WORDS:
-        return _diagnostic(1, "too much of the file is not in the format that `init` writes")
+        return _build_diagnostic(1, "too much of the file is not in the format that `init` writes")
     modules = [block for block in tree.body.blocks if block.type == "module"]
     if sum(block.close - block.start for block in modules) > MAX_MODULE_SIZE:
-        line = Lines.of(text).line_of(modules[0].start)
-        return _diagnostic(line, f"the `module` blocks exceed {MAX_MODULE_SIZE} characters")
-    reference = _their_reading(variants, second_reader)
+        line = Lines.of(text).get_line(modules[0].start)
+        return _build_diagnostic(line, f"the `module` blocks exceed {MAX_MODULE_SIZE} characters")
+    reference = _parse_with_hcl2(variants, second_reader)
     if reference is None:
-        return _diagnostic(1, "python-hcl2 cannot parse the file")
-    return _compared(text, stripped, tree, stripped_tree, reference)
+        return _build_diagnostic(1, "python-hcl2 cannot parse the file")
+    return _compare_parses(text, stripped, tree, stripped_tree, reference)
 
 
-def _compared(
-    text: str, bare: str, tree: SyntaxTree, bare_tree: SyntaxTree, theirs: list[PlainShape]
+def _compare_parses(
+    text: str, stripped: str, tree: SyntaxTree, stripped_tree: SyntaxTree, reference: list[PlainShape]
 ) -> Diagnostic | None:
     """Report the first difference between `stripped_tree` and `reference`, at its line in the original text."""
-    index = _first_difference([_our_shape(bare, item) for item in bare_tree.body.items], theirs)
+    index = _find_first_difference([_normalise_item(stripped, item) for item in stripped_tree.body.items], reference)
     if index is None:
         return None
     items = tree.body.items[index : index + 1]
-    line = Lines.of(text).line_of(items[0].start if items else len(text))
-    return _diagnostic(line, "the parsers interpret this block differently")
+    line = Lines.of(text).get_line(items[0].start if items else len(text))
+    return _build_diagnostic(line, "the parsers interpret this block differently")
 
 
-def _their_reading(variants: list[str], second_reader: SecondReader) -> list[PlainShape] | None:
+def _parse_with_hcl2(variants: list[str], second_reader: SecondReader) -> list[PlainShape] | None:
     """Parse the first variant that python-hcl2 accepts. It allows comments in fewer positions than HCL does."""
     from lark.exceptions import LarkError
 
     for variant in variants:
         try:
-            tree = second_reader.tree(_with_plain_escapes(variant).removeprefix(_BYTE_ORDER_MARK))
+            tree = second_reader.tree(_mask_template_escapes(variant).removeprefix(_BYTE_ORDER_MARK))
         except (LarkError, RecursionError):
             continue
-        return _their_items(tree.children[0])
+        return _normalise_hcl2_body(tree.children[0])
     return None
 
 
-def _first_difference(ours: list[PlainShape], theirs: list[PlainShape]) -> int | None:
+def _find_first_difference(ours: list[PlainShape], theirs: list[PlainShape]) -> int | None:
     pairs = zip_longest(ours, theirs)
     return next((index for index, (left, right) in enumerate(pairs) if left != right), None)
 
 
-def _shortened(text: str) -> str:
+def _shorten(text: str) -> str:
     """Remove blank lines and all but the first two of consecutive plain hash lines.
 
     Further hash lines leave both parsers in the same state as the second, so they cannot affect how the rest is parsed.
@@ -125,45 +125,45 @@ def without_comments(text: str, comments: tuple[tuple[int, int], ...]) -> str:
     return "".join((*pieces, text[position:]))
 
 
-def _with_plain_escapes(text: str) -> str:
+def _mask_template_escapes(text: str) -> str:
     """Mask `$${` and `%%{`, after which python-hcl2 wrongly reads on to the next brace."""
     return _ESCAPED.sub(r"\1_", text)
 
 
-def _our_shape(text: str, item: AttributeNode | BlockNode) -> PlainShape:
+def _normalise_item(text: str, item: AttributeNode | BlockNode) -> PlainShape:
     if isinstance(item, AttributeNode):
-        return (item.name, _our_value(text, item.value))
-    labels = tuple(_words(text[label.start : label.end]) for label in item.labels)
-    return (item.type, labels, tuple(_our_shape(text, inner) for inner in item.body.items))
+        return (item.name, _normalise_value(text, item.value))
+    labels = tuple(_normalise_source(text[label.start : label.end]) for label in item.labels)
+    return (item.type, labels, tuple(_normalise_item(text, inner) for inner in item.body.items))
 
 
-def _our_value(text: str, value: Expression) -> str | PlainShape:
+def _normalise_value(text: str, value: Expression) -> str | PlainShape:
     if isinstance(value, ListNode):
-        return tuple(_words(text[item.value.start : item.value.end]) for item in value.items)
-    return _words(text[value.start : value.end])
+        return tuple(_normalise_source(text[item.value.start : item.value.end]) for item in value.items)
+    return _normalise_source(text[value.start : value.end])
 
 
-def _their_items(body: Any) -> list[PlainShape]:
-    return [_their_shape(item) for item in body.children if item.data != "new_line_or_comment"]
+def _normalise_hcl2_body(body: Any) -> list[PlainShape]:
+    return [_normalise_hcl2_item(item) for item in body.children if item.data != "new_line_or_comment"]
 
 
-def _their_shape(item: Any) -> PlainShape:
+def _normalise_hcl2_item(item: Any) -> PlainShape:
     parts = [child for child in item.children if getattr(child, "data", "") != "new_line_or_comment"]
     if item.data == "attribute":
-        return (_their_words(parts[0]), _their_value(parts[-1]))
+        return (_join_hcl2_tokens(parts[0]), _normalise_hcl2_value(parts[-1]))
     content = next(part for part in parts if getattr(part, "data", "") == "body")
-    head = [_their_words(part) for part in parts[: parts.index(content)] if getattr(part, "data", "")]
-    return (head[0], tuple(head[1:]), tuple(_their_items(content)))
+    head = [_join_hcl2_tokens(part) for part in parts[: parts.index(content)] if getattr(part, "data", "")]
+    return (head[0], tuple(head[1:]), tuple(_normalise_hcl2_body(content)))
 
 
-def _their_value(node: Any) -> str | PlainShape:
+def _normalise_hcl2_value(node: Any) -> str | PlainShape:
     inner = node.children[0] if node.data == "expr_term" else node
     if getattr(inner, "data", "") != "tuple" or len(node.children) > 1:
-        return _their_words(node)
-    return tuple(_their_words(child) for child in inner.children if getattr(child, "data", "") not in _NO_VALUES)
+        return _join_hcl2_tokens(node)
+    return tuple(_join_hcl2_tokens(child) for child in inner.children if getattr(child, "data", "") not in _NO_VALUES)
 
 
-def _their_words(node: Any) -> str:
+def _join_hcl2_tokens(node: Any) -> str:
     """Join the tokens under a node. Iterates because the tree may be deeper than Python's recursion limit."""
     tokens: list[str] = []
     pending = [node]
@@ -173,14 +173,14 @@ def _their_words(node: Any) -> str:
             pending += reversed(current.children)
         elif current is not None and current.type != "NL_OR_COMMENT":
             tokens.append(str(current))
-    return _words("".join(tokens))
+    return _normalise_source("".join(tokens))
 
 
-def _words(source: str) -> str:
-    return _with_plain_escapes(_SPACE.sub("", source))
+def _normalise_source(source: str) -> str:
+    return _mask_template_escapes(_SPACE.sub("", source))
 
 
-def _diagnostic(line: int, reason: str) -> Diagnostic:
+def _build_diagnostic(line: int, reason: str) -> Diagnostic:
     return Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.CANNOT_BE_CONFIRMED,
@@ -190,7 +190,7 @@ def _diagnostic(line: int, reason: str) -> Diagnostic:
     )
 
 
-def plain_reading(text: str) -> list[PlainShape] | None:
+def parse_canonical_blocks(text: str) -> list[PlainShape] | None:
     """Parse text in the exact format that `init` writes. Returns None for any other text."""
     header = _HEADER.match(text)
     offset = 0 if header is None else header.end()
@@ -200,9 +200,9 @@ def plain_reading(text: str) -> list[PlainShape] | None:
         if block is None:
             return None
         label, version, constraints, hashes, _ = block.groups()
-        items: list[PlainShape] = [("version", _bare(version))]
+        items: list[PlainShape] = [("version", _remove_spaces(version))]
         if constraints is not None:
-            items.append(("constraints", _bare(constraints)))
+            items.append(("constraints", _remove_spaces(constraints)))
         if hashes is not None:
             items.append(("hashes", tuple(_HASHES.findall(hashes))))
         blocks.append(("provider", (label,), tuple(items)))
@@ -210,5 +210,10 @@ def plain_reading(text: str) -> list[PlainShape] | None:
     return blocks
 
 
-def _bare(string: str) -> str:
+def _remove_spaces(string: str) -> str:
     return string.replace(" ", "")
+
+
+# Aliases for backward compatibility.
+disagreement = cross_check_parse
+plain_reading = parse_canonical_blocks

@@ -43,9 +43,12 @@ class SideText(Struct, frozen=True, kw_only=True):
     lines: tuple[int, ...]
     """The line number in the conflicted file of each line in `text`."""
 
-    def place(self, line: int) -> int:
+    def get_original_line(self, line: int) -> int:
         """Map a line of `text` to the conflicted file, clamping to the last line."""
         return self.lines[min(line, len(self.lines)) - 1] if self.lines else 1
+
+    # Aliases for backward compatibility.
+    place = get_original_line
 
 
 class SplitText(Struct, frozen=True, kw_only=True):
@@ -58,18 +61,18 @@ class SplitText(Struct, frozen=True, kw_only=True):
     """The lines of all markers."""
 
 
-def split(text: str) -> SplitText | None:
+def split_conflict(text: str) -> SplitText | None:
     """Return both sides of the text, or None if it has no conflict.
 
     Raises BrokenMarkersError for incomplete, nested or misordered markers, which could misattribute or lose lines.
     """
     splitter = _Splitter()
-    for number, line in enumerate(_lines(text), 1):
-        splitter.take(number, line)
-    return splitter.result()
+    for number, line in enumerate(_split_lines(text), 1):
+        splitter.feed(number, line)
+    return splitter.finish()
 
 
-def _lines(text: str) -> list[str]:
+def _split_lines(text: str) -> list[str]:
     lines = text.split("\n")
     last = lines.pop()
     return [*(f"{line}\n" for line in lines), *([last] if last else [])]
@@ -79,10 +82,10 @@ class _Splitter:
     """A state machine that assigns each line to a side."""
 
     def __init__(self) -> None:
-        self._part = ""
+        self._section = ""
         """The marker character that opened the current section. Empty outside a conflict."""
-        self._size = 0
-        self._first = 0
+        self._marker_size = 0
+        self._first_line = 0
         self._ours_label = ""
         self._has_base = False
         self._ours: list[tuple[int, str]] = []
@@ -90,71 +93,81 @@ class _Splitter:
         self._hunks: list[Hunk] = []
         self._markers: set[int] = set()
 
-    def take(self, number: int, line: str) -> None:
+    def feed(self, number: int, line: str) -> None:
         """Process the next line. Raises BrokenMarkersError."""
         match = _MARKER.match(line)
-        if match is None or not self._counts(match["run"]):
-            self._keep(number, line)
+        if match is None or not self._is_marker(match["run"]):
+            self._append_line(number, line)
             return
         marker, size, label = match["run"][0], len(match["run"]), match["label"] or ""
         self._markers.add(number)
-        if not self._part:
+        if not self._section:
             self._open(number, marker, size, label)
-        elif size != self._size:
+        elif size != self._marker_size:
             raise BrokenMarkersError(number, "this marker's length differs from the opening `<<<<<<<`")
         elif marker == _OURS:
             raise BrokenMarkersError(number, "a conflict starts inside another conflict")
         elif marker == _END:
             self._close(number, label)
         else:
-            self._go_on(number, marker)
+            self._start_section(number, marker)
 
-    def _counts(self, run: str) -> bool:
+    def _is_marker(self, run: str) -> bool:
         """Check for a marker. In a base section, runs of another length belong to earlier merges."""
-        if not self._part:
+        if not self._section:
             return run[0] in {_OURS, _END}
-        return self._part != _BASE or len(run) == self._size
+        return self._section != _BASE or len(run) == self._marker_size
 
-    def _keep(self, number: int, line: str) -> None:
-        if self._part in {"", _OURS}:
+    def _append_line(self, number: int, line: str) -> None:
+        if self._section in {"", _OURS}:
             self._ours.append((number, line))
-        if self._part in {"", _THEIRS}:
+        if self._section in {"", _THEIRS}:
             self._theirs.append((number, line))
 
-    def _open(self, number: int, sign: str, size: int, label: str) -> None:
-        if sign == _END:
+    def _open(self, number: int, marker: str, size: int, label: str) -> None:
+        if marker == _END:
             raise BrokenMarkersError(number, "`>>>>>>>` has no matching `<<<<<<<`")
-        self._part, self._size, self._first, self._ours_label, self._has_base = sign, size, number, label, False
+        self._section, self._marker_size, self._first_line, self._ours_label, self._has_base = (
+            marker,
+            size,
+            number,
+            label,
+            False,
+        )
 
-    def _go_on(self, number: int, sign: str) -> None:
-        if self._part == _THEIRS:
+    def _start_section(self, number: int, marker: str) -> None:
+        if self._section == _THEIRS:
             raise BrokenMarkersError(number, "unexpected marker after `=======`")
-        if sign == _BASE and self._part == _BASE:
+        if marker == _BASE and self._section == _BASE:
             raise BrokenMarkersError(number, "duplicate `|||||||` marker")
-        self._part = sign
-        self._has_base = self._has_base or sign == _BASE
+        self._section = marker
+        self._has_base = self._has_base or marker == _BASE
 
     def _close(self, number: int, label: str) -> None:
-        if self._part != _THEIRS:
+        if self._section != _THEIRS:
             raise BrokenMarkersError(number, "missing `=======` before `>>>>>>>`")
         self._hunks.append(
-            Hunk(first=self._first, last=number, ours=self._ours_label, theirs=label, has_base=self._has_base)
+            Hunk(first=self._first_line, last=number, ours=self._ours_label, theirs=label, has_base=self._has_base)
         )
-        self._part = ""
+        self._section = ""
 
-    def result(self) -> SplitText | None:
+    def finish(self) -> SplitText | None:
         """Return both sides. Raises BrokenMarkersError for an unterminated conflict."""
-        if self._part:
-            raise BrokenMarkersError(self._first, "`<<<<<<<` has no matching `>>>>>>>`")
+        if self._section:
+            raise BrokenMarkersError(self._first_line, "`<<<<<<<` has no matching `>>>>>>>`")
         if not self._hunks:
             return None
         return SplitText(
-            ours=_side(self._ours),
-            theirs=_side(self._theirs),
+            ours=_build_side(self._ours),
+            theirs=_build_side(self._theirs),
             hunks=tuple(self._hunks),
             markers=frozenset(self._markers),
         )
 
 
-def _side(lines: list[tuple[int, str]]) -> SideText:
+def _build_side(lines: list[tuple[int, str]]) -> SideText:
     return SideText(text="".join(line for _, line in lines), lines=tuple(number for number, _ in lines))
+
+
+# Aliases for backward compatibility.
+split = split_conflict

@@ -14,12 +14,12 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError, Hunk, SideText, SplitText, split
-from lockwarden.core.lockfile.edit import content
+from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError, Hunk, SideText, SplitText, split_conflict
+from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.grammar import is_readable, read_tree
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.positions import Lines, decode, encode
-from lockwarden.core.lockfile.read import named_client, parse_repeated, refuse_oversize
+from lockwarden.core.lockfile.read import parse_header_client, parse_repeated, refuse_oversize
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.values.addresses import ProviderAddress
@@ -31,8 +31,8 @@ from lockwarden.core.values.severity import Severity
 
 OURS: Final = "ours"
 THEIRS: Final = "theirs"
-_COMMENT: Final = "/*"
-_MOST_BLOCKS: Final = 16
+_BLOCK_COMMENT_START: Final = "/*"
+_MAX_DUPLICATE_BLOCKS: Final = 16
 """Maximum blocks per provider. A merge produces two."""
 
 
@@ -76,7 +76,7 @@ class ConflictedLockFile(Struct, frozen=True, kw_only=True):
         return self.kind is not ConflictKind.REPEATED
 
 
-def conflicted(
+def parse_conflict(
     data: bytes, *, path: str, second_reader: SecondReader, client: Client | None = None
 ) -> ConflictedLockFile | None:
     """Parse the sides of a conflicted lock file, or return None if there is no conflict.
@@ -86,16 +86,19 @@ def conflicted(
     refuse_oversize(data, path)
     text = decode(data)
     # If the file parses, any markers are inside comments.
-    if (split_text := None if is_readable(text) else split(text)) is None:
-        return _repeated(text, data, path, second_reader, client)
+    if (split_text := None if is_readable(text) else split_conflict(text)) is None:
+        return _parse_duplicates(text, data, path, second_reader, client)
     effective_client = (
-        client or named_client(split_text.ours.text) or named_client(split_text.theirs.text) or Client.OPENTOFU
+        client
+        or parse_header_client(split_text.ours.text)
+        or parse_header_client(split_text.theirs.text)
+        or Client.OPENTOFU
     )
     labels = (split_text.hunks[0].ours, split_text.hunks[0].theirs)
     sides: list[ConflictSide] = []
     for name, label, side in zip((OURS, THEIRS), labels, (split_text.ours, split_text.theirs), strict=True):
-        _refuse_marked_comments(side, split_text)
-        sides += _sides_of(side, name, label, path=path, second_reader=second_reader, client=effective_client)
+        _reject_markers_in_comments(side, split_text)
+        sides += _parse_side(side, name, label, path=path, second_reader=second_reader, client=effective_client)
     return ConflictedLockFile(
         path=path,
         data=data,
@@ -107,7 +110,7 @@ def conflicted(
     )
 
 
-def of_stages(
+def parse_index_stages(
     data: bytes,
     ours: bytes,
     theirs: bytes,
@@ -121,11 +124,13 @@ def of_stages(
     Raises LockFileInvalidError if a side is invalid.
     """
     texts = {OURS: decode(ours), THEIRS: decode(theirs)}
-    effective_client = client or named_client(texts[OURS]) or named_client(texts[THEIRS]) or Client.OPENTOFU
+    effective_client = (
+        client or parse_header_client(texts[OURS]) or parse_header_client(texts[THEIRS]) or Client.OPENTOFU
+    )
     sides: list[ConflictSide] = []
     for name, text in texts.items():
         side = SideText(text=text, lines=tuple(range(1, text.count("\n") + 2)))
-        sides += _sides_of(
+        sides += _parse_side(
             side, name, f"{name} in the Git index", path=path, second_reader=second_reader, client=effective_client
         )
     return ConflictedLockFile(
@@ -139,7 +144,7 @@ def of_stages(
     )
 
 
-def with_stages(
+def apply_index_stages(
     conflict: ConflictedLockFile, ours: bytes, theirs: bytes, *, second_reader: SecondReader
 ) -> ConflictedLockFile:
     """Replace conflicting providers with their entries from the Git index.
@@ -148,7 +153,7 @@ def with_stages(
     originals. Manually edited entries are preserved, and nothing changes if a stage is invalid.
     """
     try:
-        stages = of_stages(
+        stages = parse_index_stages(
             conflict.data,
             ours,
             theirs,
@@ -158,15 +163,17 @@ def with_stages(
         )
     except LockFileInvalidError:
         return conflict
-    staged = {conflict_side.name: _by_address(conflict_side.lock_file) for conflict_side in stages.sides}
+    staged = {conflict_side.name: _index_by_address(conflict_side.lock_file) for conflict_side in stages.sides}
     sides = []
     for side in conflict.sides:
         others = [
-            _by_address(conflict_side.lock_file) for conflict_side in conflict.sides if conflict_side.name != side.name
+            _index_by_address(conflict_side.lock_file)
+            for conflict_side in conflict.sides
+            if conflict_side.name != side.name
         ]
         staged_providers = staged.get(side.name, {})
         providers = tuple(
-            _as_staged(
+            _restore_staged_entry(
                 entry, staged_providers.get(entry.address), [stage.get(entry.address) for stage in staged.values()]
             )
             if any(_differs(entry, other.get(entry.address)) for other in others)
@@ -177,19 +184,19 @@ def with_stages(
     return replace(conflict, sides=tuple(sides))
 
 
-def _by_address(lock_file: LockFile) -> dict[ProviderAddress, LockedProvider]:
+def _index_by_address(lock_file: LockFile) -> dict[ProviderAddress, LockedProvider]:
     return {provider.address: provider for provider in lock_file.providers}
 
 
 def _differs(entry: LockedProvider, other: LockedProvider | None) -> bool:
-    return other is None or content(entry) != content(other)
+    return other is None or normalise_entry(entry) != normalise_entry(other)
 
 
-def _as_staged(
-    entry: LockedProvider, staged: LockedProvider | None, both: Iterable[LockedProvider | None]
+def _restore_staged_entry(
+    entry: LockedProvider, staged: LockedProvider | None, stages: Iterable[LockedProvider | None]
 ) -> LockedProvider:
     """Return the staged entry with line numbers from the file on disk, unless hashes were added manually."""
-    staged_hashes = frozenset(hash_ for provider in both if provider is not None for hash_ in provider.hash_set)
+    staged_hashes = frozenset(hash_ for provider in stages if provider is not None for hash_ in provider.hash_set)
     if staged is None or not entry.hash_set <= staged_hashes:
         return entry
     lines = {hash_.hash: hash_.line for hash_ in entry.hashes}
@@ -197,7 +204,7 @@ def _as_staged(
     return replace(staged, line=entry.line, hashes=hashes)
 
 
-def broken_markers(error: BrokenMarkersError, path: str) -> LockFileInvalidError:
+def build_markers_error(error: BrokenMarkersError, path: str) -> LockFileInvalidError:
     """Build the error for malformed conflict markers when the Git index has no stages to fall back on."""
     diagnostic = Diagnostic(
         severity=Severity.ERROR,
@@ -209,23 +216,23 @@ def broken_markers(error: BrokenMarkersError, path: str) -> LockFileInvalidError
     return LockFileInvalidError(path=path, diagnostics=(diagnostic,))
 
 
-def _repeated(
+def _parse_duplicates(
     text: str, data: bytes, path: str, second_reader: SecondReader, client: Client | None
 ) -> ConflictedLockFile | None:
-    effective_client = client or named_client(text) or Client.OPENTOFU
+    effective_client = client or parse_header_client(text) or Client.OPENTOFU
     lock_file, repeated = parse_repeated(data, path=path, second_reader=second_reader, client=effective_client)
     if not repeated:
         return None
     sides = tuple(
         ConflictSide(name=f"block-{number}", label="", lock_file=layer, layer=number)
-        for number, layer in enumerate(_layers(lock_file, repeated), 1)
+        for number, layer in enumerate(_split_layers(lock_file, repeated), 1)
     )
     return ConflictedLockFile(
         path=path, data=data, kind=ConflictKind.REPEATED, sides=sides, hunks=(), main=text, client=effective_client
     )
 
 
-def _sides_of(
+def _parse_side(
     side: SideText, name: str, label: str, *, path: str, second_reader: SecondReader, client: Client
 ) -> Iterator[ConflictSide]:
     """Yield a side, then an extra side for each layer of duplicate provider blocks."""
@@ -233,29 +240,30 @@ def _sides_of(
         lock_file, repeated = parse_repeated(encode(side.text), path=path, second_reader=second_reader, client=client)
     except LockFileInvalidError as error:
         diagnostics = tuple(
-            replace(diagnostic, line=side.place(diagnostic.line), message=f"{name}: {diagnostic.message}")
+            replace(diagnostic, line=side.get_original_line(diagnostic.line), message=f"{name}: {diagnostic.message}")
             for diagnostic in error.diagnostics
         )
         raise LockFileInvalidError(path=path, diagnostics=diagnostics) from error
-    remapped = replace(lock_file, providers=tuple(_placed(provider, side) for provider in lock_file.providers))
-    duplicates = tuple(_placed(provider, side) for provider in repeated)
-    for number, layer in enumerate(_layers(remapped, duplicates), 1):
+    remapped = replace(lock_file, providers=tuple(_remap_lines(provider, side) for provider in lock_file.providers))
+    duplicates = tuple(_remap_lines(provider, side) for provider in repeated)
+    for number, layer in enumerate(_split_layers(remapped, duplicates), 1):
         side_name = name if number == 1 else f"{name}-{number}"
         yield ConflictSide(name=side_name, label=label, lock_file=layer, layer=number)
 
 
-def _layers(first: LockFile, repeated: Iterable[LockedProvider]) -> Iterator[LockFile]:
+def _split_layers(first: LockFile, repeated: Iterable[LockedProvider]) -> Iterator[LockFile]:
     """Yield a lock file with each provider's first block, then one with the second blocks, and so on."""
     yield first
     counts = Counter(provider.address for provider in first.providers)
     layers: dict[int, list[LockedProvider]] = {}
     for provider in repeated:
         counts[provider.address] += 1
-        if counts[provider.address] > _MOST_BLOCKS:
+        if counts[provider.address] > _MAX_DUPLICATE_BLOCKS:
             diagnostic = Diagnostic(
                 severity=Severity.ERROR,
                 summary=LockFileSummary.DUPLICATE_PROVIDER_LOCK,
-                message=f"{provider.address} has more than {_MOST_BLOCKS} blocks, too many to resolve as a merge "
+                message=f"{provider.address} has more than {_MAX_DUPLICATE_BLOCKS} "
+                "blocks, too many to resolve as a merge "
                 "conflict",
                 line=provider.line,
                 hint="regenerate the lock file with `terraform init` or `tofu init`",
@@ -266,18 +274,25 @@ def _layers(first: LockFile, repeated: Iterable[LockedProvider]) -> Iterator[Loc
         yield replace(first, providers=tuple(providers))
 
 
-def _placed(entry: LockedProvider, side: SideText) -> LockedProvider:
-    hashes = tuple(replace(hash_, line=side.place(hash_.line)) for hash_ in entry.hashes)
-    return replace(entry, line=side.place(entry.line), hashes=hashes)
+def _remap_lines(entry: LockedProvider, side: SideText) -> LockedProvider:
+    hashes = tuple(replace(hash_, line=side.get_original_line(hash_.line)) for hash_ in entry.hashes)
+    return replace(entry, line=side.get_original_line(entry.line), hashes=hashes)
 
 
-def _refuse_marked_comments(side: SideText, found: SplitText) -> None:
+def _reject_markers_in_comments(side: SideText, split_text: SplitText) -> None:
     """Raise BrokenMarkersError for a marker inside a comment, which may or may not have been written by Git."""
-    if _COMMENT not in side.text:
+    if _BLOCK_COMMENT_START not in side.text:
         return
-    lines, markers = Lines.of(side.text), sorted(found.markers)
+    lines, markers = Lines.of(side.text), sorted(split_text.markers)
     for start, end in read_tree(side.text).comments:
-        first, last = (side.place(lines.line_of(offset)) for offset in (start, end))
+        first, last = (side.get_original_line(lines.get_line(offset)) for offset in (start, end))
         index = bisect_right(markers, first)
         if index < len(markers) and markers[index] < last:
             raise BrokenMarkersError(markers[index], "this marker is inside a comment")
+
+
+# Aliases for backward compatibility.
+conflicted = parse_conflict
+of_stages = parse_index_stages
+with_stages = apply_index_stages
+broken_markers = build_markers_error

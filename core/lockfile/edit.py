@@ -10,12 +10,12 @@ from itertools import groupby
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.insertions import insertions, item_end, string_of
-from lockwarden.core.lockfile.layout import Layout, Replacement, hashes_of
+from lockwarden.core.lockfile.insertions import get_hash_text, item_end, plan_insertions
+from lockwarden.core.lockfile.layout import Layout, Replacement, find_hashes_argument
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider, LockFile
 from lockwarden.core.lockfile.positions import decode, encode
-from lockwarden.core.lockfile.read import client_of, parse
-from lockwarden.core.lockfile.render import canonical, header
+from lockwarden.core.lockfile.read import detect_lock_file_client, parse_lock_file
+from lockwarden.core.lockfile.render import render_lock_file, render_lock_file_header
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.syntax import AttributeNode, BlockNode, ListElement
 from lockwarden.core.values.addresses import ProviderAddress
@@ -31,7 +31,9 @@ class HashChange(Struct, frozen=True, kw_only=True):
     drop: frozenset[Hash] = frozenset()
 
 
-def edited(lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange], second_reader: SecondReader) -> bytes:
+def apply_hash_changes(
+    lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange], second_reader: SecondReader
+) -> bytes:
     """Return the lock file's bytes with the changes applied.
 
     Comments, order, line endings, a byte order mark, and unknown schemes and blocks are preserved. A canonical file
@@ -41,17 +43,19 @@ def edited(lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange], s
     Raises LockFileEditError if the result does not parse to exactly the requested content, and ValueError if a provider
     is not locked or a hash is both added and removed.
     """
-    effective = _effective(lock_file, changes)
+    effective = _drop_noop_changes(lock_file, changes)
     text = decode(lock_file.data)
-    text = _changed(text, {str(address): change.add for address, change in effective.items()}, insertions)
-    text = _changed(text, {str(address): change.drop for address, change in effective.items()}, removals)
-    data = _with_new_blocks(lock_file, effective, encode(text), second_reader)
+    text = _edit_blocks(text, {str(address): change.add for address, change in effective.items()}, plan_insertions)
+    text = _edit_blocks(text, {str(address): change.drop for address, change in effective.items()}, plan_removals)
+    data = _add_migrated_blocks(lock_file, effective, encode(text), second_reader)
     if effective:
         _verify(lock_file, effective, data, second_reader)
     return data
 
 
-def _effective(lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange]) -> dict[ProviderAddress, HashChange]:
+def _drop_noop_changes(
+    lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange]
+) -> dict[ProviderAddress, HashChange]:
     locked = {provider.address: provider.hash_set for provider in lock_file.entries}
     effective = {}
     for address, change in changes.items():
@@ -65,7 +69,7 @@ def _effective(lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange
     return effective
 
 
-def _changed(
+def _edit_blocks(
     text: str,
     hashes: Mapping[str, frozenset[Hash]],
     planner: Callable[[Layout, BlockNode, frozenset[str]], list[Replacement]],
@@ -81,24 +85,28 @@ def _changed(
     return layout.apply(replacements)
 
 
-def _with_new_blocks(
-    lock_file: LockFile, wanted: Mapping[ProviderAddress, HashChange], data: bytes, second_reader: SecondReader
+def _add_migrated_blocks(
+    lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange], data: bytes, second_reader: SecondReader
 ) -> bytes:
     """Add blocks for migrated entries: in sorted order in a canonical file, otherwise at the end."""
-    new_providers = [_expected(entry, wanted[entry.address]) for entry in lock_file.moved if entry.address in wanted]
+    new_providers = [
+        _apply_change(entry, changes[entry.address]) for entry in lock_file.moved if entry.address in changes
+    ]
     if not new_providers:
         return data
     text = decode(data)
-    client = client_of(text)
-    existing = parse(data, path=lock_file.path, second_reader=second_reader, client=lock_file.client).providers
-    if canonical(existing, client=client) == data:
-        return canonical((*existing, *new_providers), client=client)
-    return encode(with_blocks_behind(text, new_providers, client=client))
+    client = detect_lock_file_client(text)
+    existing = parse_lock_file(
+        data, path=lock_file.path, second_reader=second_reader, client=lock_file.client
+    ).providers
+    if render_lock_file(existing, client=client) == data:
+        return render_lock_file((*existing, *new_providers), client=client)
+    return encode(append_provider_blocks(text, new_providers, client=client))
 
 
-def with_blocks_behind(text: str, new: Iterable[LockedProvider], *, client: Client) -> str:
+def append_provider_blocks(text: str, new: Iterable[LockedProvider], *, client: Client) -> str:
     """Append provider blocks, using the text's line endings."""
-    blocks = canonical(new, client=client).decode().removeprefix(header(client))
+    blocks = render_lock_file(new, client=client).decode().removeprefix(render_lock_file_header(client))
     newline = "\r\n" if "\r\n" in text else "\n"
     return text + ("" if text.endswith("\n") else newline) + blocks.replace("\n", newline)
 
@@ -108,26 +116,29 @@ def _verify(
 ) -> None:
     """Raise LockFileEditError unless `data` differs from `before` by exactly these changes."""
     try:
-        after = parse(data, path=before.path, second_reader=second_reader, client=before.client)
+        after = parse_lock_file(data, path=before.path, second_reader=second_reader, client=before.client)
     except LockFileInvalidError as error:
-        raise _edit_error(before, str(error)) from error
-    expected = [_expected(provider, changes.get(provider.address)) for provider in before.providers]
-    expected += [_expected(entry, changes[entry.address]) for entry in before.moved if entry.address in changes]
-    if contents(after.providers) != contents(expected):
-        raise _edit_error(before, "the result would not match the requested changes")
+        raise _build_edit_error(before, str(error)) from error
+    expected = [_apply_change(provider, changes.get(provider.address)) for provider in before.providers]
+    expected += [_apply_change(entry, changes[entry.address]) for entry in before.moved if entry.address in changes]
+    if normalise_entries(after.providers) != normalise_entries(expected):
+        raise _build_edit_error(before, "the result would not match the requested changes")
     client = before.client
-    if canonical(before.providers, client=client) == before.data and canonical(expected, client=client) != data:
-        raise _edit_error(before, "the result would no longer be in the format that `init` writes")
+    if (
+        render_lock_file(before.providers, client=client) == before.data
+        and render_lock_file(expected, client=client) != data
+    ):
+        raise _build_edit_error(before, "the result would no longer be in the format that `init` writes")
 
 
-def _edit_error(lock_file: LockFile, reason: str) -> LockFileEditError:
+def _build_edit_error(lock_file: LockFile, reason: str) -> LockFileEditError:
     return LockFileEditError(
         f"{lock_file.path} cannot be edited safely: {reason}",
         hint="rewrite the file in the format that `terraform init` or `tofu init` produces, then try again",
     )
 
 
-def _expected(provider: LockedProvider, change: HashChange | None) -> LockedProvider:
+def _apply_change(provider: LockedProvider, change: HashChange | None) -> LockedProvider:
     if change is None:
         return provider
     remaining = tuple(locked for locked in provider.hashes if locked.hash not in change.drop)
@@ -135,12 +146,12 @@ def _expected(provider: LockedProvider, change: HashChange | None) -> LockedProv
     return replace(provider, hashes=(*remaining, *added))
 
 
-def contents(providers: Iterable[LockedProvider]) -> list[tuple[object, ...]]:
+def normalise_entries(providers: Iterable[LockedProvider]) -> list[tuple[object, ...]]:
     """Normalise entries and sort them by address for comparison."""
-    return [content(provider) for provider in sorted(providers, key=lambda provider: provider.address.sort_key)]
+    return [normalise_entry(provider) for provider in sorted(providers, key=lambda provider: provider.address.sort_key)]
 
 
-def content(provider: LockedProvider) -> tuple[object, ...]:
+def normalise_entry(provider: LockedProvider) -> tuple[object, ...]:
     """Return a comparable form of an entry that ignores line numbers and hash order."""
     return (
         provider.address,
@@ -150,34 +161,34 @@ def content(provider: LockedProvider) -> tuple[object, ...]:
     )
 
 
-def removals(layout: Layout, block: BlockNode, gone: AbstractSet[str]) -> list[Replacement]:
+def plan_removals(layout: Layout, block: BlockNode, gone: AbstractSet[str]) -> list[Replacement]:
     """Plan the removal of every occurrence of the hashes from a block.
 
     Removing the last hash also removes the `hashes` argument. A comment on the same line as a hash is removed with it,
     but a comment on its own line is preserved.
     """
-    argument = hashes_of(block)
+    argument = find_hashes_argument(block)
     if argument is None:
         return []
     attribute, hash_list = argument
-    remaining = [item for item in hash_list.items if string_of(item.value) not in gone]
+    remaining = [item for item in hash_list.items if get_hash_text(item.value) not in gone]
     if not remaining:
-        return [_without_attribute(layout, attribute)]
+        return [_remove_attribute(layout, attribute)]
     changes: list[Replacement] = []
     for _, group in groupby(hash_list.items, key=lambda item: layout.line_start(item.value.start)):
         on_line = list(group)
-        dropped = [item for item in on_line if string_of(item.value) in gone]
-        line_removal = _whole_lines(layout, on_line) if len(dropped) == len(on_line) else None
+        dropped = [item for item in on_line if get_hash_text(item.value) in gone]
+        line_removal = _remove_line(layout, on_line) if len(dropped) == len(on_line) else None
         if line_removal is not None:
             changes.append(line_removal)
         else:
-            changes += _inline(layout, on_line, gone)
+            changes += _remove_inline(layout, on_line, gone)
     if hash_list.items[-1].comma is None and remaining[-1].comma is not None:
         changes.append(Replacement(remaining[-1].comma, remaining[-1].comma + 1, ""))
     return changes
 
 
-def _without_attribute(layout: Layout, attribute: AttributeNode) -> Replacement:
+def _remove_attribute(layout: Layout, attribute: AttributeNode) -> Replacement:
     comments = layout.comments_on_own_lines(attribute.value.start, attribute.value.end)
     line = layout.next_line(attribute.value.end)
     if line is not None and layout.follows_only_comments(attribute.start):
@@ -185,7 +196,7 @@ def _without_attribute(layout: Layout, attribute: AttributeNode) -> Replacement:
     return Replacement(attribute.start, attribute.value.end, comments and "\n" + comments.rstrip("\r\n"))
 
 
-def _whole_lines(layout: Layout, items: list[ListElement]) -> Replacement | None:
+def _remove_line(layout: Layout, items: list[ListElement]) -> Replacement | None:
     """Remove the elements' line, unless it contains other code or they continue on the next line."""
     first, last = items[0], items[-1]
     line = layout.next_line(item_end(last))
@@ -195,12 +206,12 @@ def _whole_lines(layout: Layout, items: list[ListElement]) -> Replacement | None
     return None if "\n" in layout.text[start : item_end(last)] else Replacement(start, line, "")
 
 
-def _inline(layout: Layout, on_line: list[ListElement], gone: AbstractSet[str]) -> list[Replacement]:
+def _remove_inline(layout: Layout, on_line: list[ListElement], removed: AbstractSet[str]) -> list[Replacement]:
     """Remove elements from a shared line, along with their commas and surplus whitespace."""
     text, changes, has_successor = layout.text, [], False
     for item in reversed(on_line):
         start, end = item.value.start, item.value.end
-        if string_of(item.value) not in gone:
+        if get_hash_text(item.value) not in removed:
             has_successor = True
         elif item.comma is not None and "\n" in text[end : item.comma]:
             changes += [Replacement(start, end, ""), Replacement(item.comma, item.comma + 1, "")]
@@ -209,3 +220,11 @@ def _inline(layout: Layout, on_line: list[ListElement], gone: AbstractSet[str]) 
         else:
             changes.append(Replacement(layout.before_blanks(start), item_end(item), ""))
     return changes
+
+
+# Aliases for backward compatibility.
+edited = apply_hash_changes
+with_blocks_behind = append_provider_blocks
+contents = normalise_entries
+content = normalise_entry
+removals = plan_removals

@@ -20,7 +20,7 @@ _CONSTRAINTS: Final = LockFileSummary.INVALID_PROVIDER_VERSION_CONSTRAINTS
 
 def read_version(address: ProviderAddress, value: Expression, diagnostics: LockFileDiagnostics) -> Version:
     """Read a provider's version, which must be normalised."""
-    if isinstance(_bare(value), Null):
+    if isinstance(_strip_parentheses(value), Null):
         diagnostics.error(
             value.start,
             LockFileSummary.MISSING_REQUIRED_ARGUMENT,
@@ -86,7 +86,7 @@ def _read_hash(value: Expression, list_start: int, diagnostics: LockFileDiagnost
     text = _read_string(value, diagnostics)
     if text is None:
         return None
-    line = diagnostics.lines.line_of(value.start)
+    line = diagnostics.lines.get_line(value.start)
     try:
         return LockedHash(hash=Hash.parse(text), line=line)
     except InvalidHashError as error:
@@ -97,7 +97,7 @@ def _read_hash(value: Expression, list_start: int, diagnostics: LockFileDiagnost
 
 def _read_string(value: Expression, diagnostics: LockFileDiagnostics) -> str | None:
     """Read a string. As in Terraform, numbers and booleans are converted."""
-    inner = _bare(value)
+    inner = _strip_parentheses(value)
     match inner:
         case TextNode() | Scalar():
             return inner.value
@@ -108,7 +108,7 @@ def _read_string(value: Expression, diagnostics: LockFileDiagnostics) -> str | N
     return None
 
 
-def _bare(value: Expression) -> Expression:
+def _strip_parentheses(value: Expression) -> Expression:
     while isinstance(value, Group):
         value = value.inner
     return value

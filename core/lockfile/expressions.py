@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from lockwarden.core.lockfile.literals import InvalidEscapeError, normalised, unescaped
+from lockwarden.core.lockfile.literals import InvalidEscapeError, normalise_unicode, unescape_literal
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.lockfile.syntax import (
     ComputedNode,
@@ -17,11 +17,18 @@ from lockwarden.core.lockfile.syntax import (
     Scalar,
     TextNode,
 )
-from lockwarden.core.lockfile.tokens import MAX_DEPTH, Cursor, LockFileSyntaxProblem, Token, TokenKind, too_deep
+from lockwarden.core.lockfile.tokens import (
+    MAX_DEPTH,
+    Cursor,
+    LockFileSyntaxProblem,
+    Token,
+    TokenKind,
+    build_nesting_error,
+)
 
 _PLAIN_LINE: Final = re.compile(r'[ \t]*"([ !#-$&-\[\]-z|}~]{1,4096})"(,)[ \t]*\r?\n')
 """A list element on its own line, without escapes, templates or non-ASCII characters."""
-_WORDS_OF_LINE: Final = 3
+_TOKENS_PER_LINE: Final = 3
 _OPENERS: Final = frozenset("([{")
 _CLOSERS: Final = frozenset(")]}")
 
@@ -40,28 +47,28 @@ def read_expression(cursor: Cursor, *, nested: bool = False, depth: int = 0) -> 
 def _read_operand(cursor: Cursor, depth: int) -> Expression:
     token = cursor.token
     if depth > MAX_DEPTH:
-        raise too_deep(token.start)
+        raise build_nesting_error(token.start)
     match token.kind:
         case TokenKind.STRING:
             cursor.advance()
-            return _text(cursor, token)
+            return _read_string(cursor, token)
         case TokenKind.TEMPLATE:
             cursor.advance()
             return _read_template(cursor, token, depth)
         case TokenKind.NUMBER:
             source = cursor.source
             cursor.advance()
-            return Scalar(token.start, token.end, _number_text(source))
+            return Scalar(token.start, token.end, _format_number(source))
         case TokenKind.NAME:
             return _read_name(cursor)
         case TokenKind.OPERATOR if cursor.source in ("-", "!"):
-            return ComputedNode(token.start, token.end, *_NOT_COMPUTED, token.start)
+            return ComputedNode(token.start, token.end, *_UNSUPPORTED_EXPRESSION, token.start)
     if cursor.at("["):
         return _read_list(cursor, depth)
     if cursor.at("("):
         return _read_group(cursor, depth)
     if cursor.at("{"):
-        return ComputedNode(token.start, _skip_brackets(cursor), *_NOT_COMPUTED, token.start)
+        return ComputedNode(token.start, _skip_brackets(cursor), *_UNSUPPORTED_EXPRESSION, token.start)
     raise LockFileSyntaxProblem(
         token.start,
         LockFileSummary.INVALID_EXPRESSION,
@@ -70,7 +77,7 @@ def _read_operand(cursor: Cursor, depth: int) -> Expression:
     )
 
 
-_NOT_COMPUTED: Final = (
+_UNSUPPORTED_EXPRESSION: Final = (
     LockFileSummary.UNSUPPORTED_EXPRESSION,
     "Lockwarden supports only literal values in a lock file",
 )
@@ -79,7 +86,7 @@ _NO_FUNCTIONS: Final = (LockFileSummary.FUNCTION_CALLS_NOT_ALLOWED, "a function 
 _NO_FOR: Final = (LockFileSummary.INVALID_EXPRESSION, "a `for` expression cannot be used in a lock file")
 
 
-def _number_text(source: str) -> str:
+def _format_number(source: str) -> str:
     """Convert a number to a string as HCL does. Exponents are not expanded, since no number is a valid version."""
     if "e" in source.lower():
         return source
@@ -88,14 +95,14 @@ def _number_text(source: str) -> str:
     return (whole.lstrip("0") or "0") + (f".{fraction}" if fraction else "")
 
 
-def _text(cursor: Cursor, token: Token) -> TextNode:
-    return TextNode(token.start, token.end, normalised(string_value(cursor.text, token.start, token.end)))
+def _read_string(cursor: Cursor, token: Token) -> TextNode:
+    return TextNode(token.start, token.end, normalise_unicode(string_value(cursor.text, token.start, token.end)))
 
 
 def string_value(text: str, start: int, end: int) -> str:
     """Decode a quoted string without Unicode normalisation. Raises LockFileSyntaxProblem for an invalid escape."""
     try:
-        return unescaped(text[start + 1 : end - 1])
+        return unescape_literal(text[start + 1 : end - 1])
     except InvalidEscapeError as error:
         raise LockFileSyntaxProblem(
             start + 1 + error.position, LockFileSummary.INVALID_ESCAPE_SEQUENCE, str(error)
@@ -166,7 +173,7 @@ def _read_plain_lines(cursor: Cursor, items: list[ListElement]) -> None:
         items.append(ListElement(TextNode(start - 1, end + 1, match[1]), match.start(2)))
         position = match.end()
     if position != cursor.token.start:
-        cursor.scanner.count(_WORDS_OF_LINE * (len(items) - initial_count), position)
+        cursor.scanner.count(_TOKENS_PER_LINE * (len(items) - initial_count), position)
         cursor.jump(position)
 
 
@@ -181,7 +188,7 @@ def _skip_brackets(cursor: Cursor) -> int:
         if cursor.token.kind is TokenKind.MARK:
             depth += (cursor.source in _OPENERS) - (cursor.source in _CLOSERS)
             if depth > MAX_DEPTH:
-                raise too_deep(cursor.token.start)
+                raise build_nesting_error(cursor.token.start)
         end = cursor.token.end
         cursor.advance()
         if depth == 0:
@@ -191,7 +198,7 @@ def _skip_brackets(cursor: Cursor) -> int:
 def _read_rest(cursor: Cursor, value: Expression, first: Token, *, nested: bool) -> ComputedNode:
     """Skip the remainder of a non-constant expression."""
     end = value.end
-    while not _expression_ends(cursor, nested=nested):
+    while not _is_expression_end(cursor, nested=nested):
         if cursor.token.kind is TokenKind.MARK and cursor.source in _OPENERS:
             end = _skip_brackets(cursor)
         else:
@@ -201,10 +208,10 @@ def _read_rest(cursor: Cursor, value: Expression, first: Token, *, nested: bool)
             cursor.skip_newlines()
     if isinstance(value, ComputedNode):
         return ComputedNode(first.start, end, value.summary, value.message, value.at)
-    return ComputedNode(first.start, end, *_NOT_COMPUTED, first.start)
+    return ComputedNode(first.start, end, *_UNSUPPORTED_EXPRESSION, first.start)
 
 
-def _expression_ends(cursor: Cursor, *, nested: bool) -> bool:
+def _is_expression_end(cursor: Cursor, *, nested: bool) -> bool:
     match cursor.token.kind:
         case TokenKind.END:
             return True
@@ -222,29 +229,29 @@ def _read_template(cursor: Cursor, token: Token, depth: int) -> Expression:
     parts: list[str] = []
     position = token.start + 1
     while True:
-        plain_end = scanner.pieces_end(position)
+        plain_end = scanner.find_literal_end(position)
         parts.append(string_value(text, position - 1, plain_end + 1))
         if text[plain_end] == '"':
-            return TextNode(token.start, token.end, normalised("".join(parts)))
+            return TextNode(token.start, token.end, normalise_unicode("".join(parts)))
         end = scanner.interpolation_end(plain_end)
         if text[plain_end] == "%" or text[plain_end + 2] == "~":
-            return ComputedNode(token.start, token.end, *_NOT_COMPUTED, plain_end)
+            return ComputedNode(token.start, token.end, *_UNSUPPORTED_EXPRESSION, plain_end)
         inner = Cursor(scanner, plain_end + 2)
         inner.skip_newlines()
         value = read_expression(inner, nested=True, depth=depth + 1)
         if inner.token.end != end:
-            return ComputedNode(token.start, token.end, *_NOT_COMPUTED, inner.token.start)
+            return ComputedNode(token.start, token.end, *_UNSUPPORTED_EXPRESSION, inner.token.start)
         if plain_end == token.start + 1 and end == token.end - 1:
-            return _whole(token, value)
+            return _unwrap_interpolation(token, value)
         match value:
             case TextNode() | Scalar():
                 parts.append(value.value)
             case _:
-                return ComputedNode(token.start, token.end, *_reason(value))
+                return ComputedNode(token.start, token.end, *_describe_unsupported(value))
         position = end
 
 
-def _whole(token: Token, value: Expression) -> Expression:
+def _unwrap_interpolation(token: Token, value: Expression) -> Expression:
     """Evaluate a template that is a single interpolation, preserving the value's type."""
     match value:
         case TextNode(value=content):
@@ -254,10 +261,10 @@ def _whole(token: Token, value: Expression) -> Expression:
         case Null():
             return Null(token.start, token.end)
         case _:
-            return ComputedNode(token.start, token.end, *_reason(value))
+            return ComputedNode(token.start, token.end, *_describe_unsupported(value))
 
 
-def _reason(value: Expression) -> tuple[LockFileSummary, str, int]:
+def _describe_unsupported(value: Expression) -> tuple[LockFileSummary, str, int]:
     if isinstance(value, ComputedNode):
         return (value.summary, value.message, value.at)
-    return (*_NOT_COMPUTED, value.start)
+    return (*_UNSUPPORTED_EXPRESSION, value.start)

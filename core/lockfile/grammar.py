@@ -10,7 +10,14 @@ from msgspec import Struct
 from lockwarden.core.lockfile.expressions import read_expression, string_value
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.lockfile.syntax import AttributeNode, BlockNode, BodyNode, Label
-from lockwarden.core.lockfile.tokens import MAX_DEPTH, Cursor, LockFileSyntaxProblem, LockScanner, TokenKind, too_deep
+from lockwarden.core.lockfile.tokens import (
+    MAX_DEPTH,
+    Cursor,
+    LockFileSyntaxProblem,
+    LockScanner,
+    TokenKind,
+    build_nesting_error,
+)
 
 MAX_PROBLEMS: Final = 100
 """Parsing stops after this many errors."""
@@ -32,7 +39,7 @@ class SyntaxTree(Struct, frozen=True):
 
 def read_tree(text: str) -> SyntaxTree:
     """Parse text in linear time and memory, ignoring a leading byte order mark."""
-    parser = _Reader(text)
+    parser = _Parser(text)
     position: int | None = len(_BYTE_ORDER_MARK) if text.startswith(_BYTE_ORDER_MARK) else 0
     while position is not None:
         position = parser.read_from(position)
@@ -46,12 +53,12 @@ def read_tree(text: str) -> SyntaxTree:
 
 def is_readable(text: str) -> bool:
     """Check that the text has no syntax errors, stopping at the first one."""
-    parser = _Reader(text)
+    parser = _Parser(text)
     parser.read_from(len(_BYTE_ORDER_MARK) if text.startswith(_BYTE_ORDER_MARK) else 0)
     return not parser.problems
 
 
-class _Reader:
+class _Parser:
     def __init__(self, text: str) -> None:
         self.scanner = LockScanner(text)
         self.items: list[AttributeNode | BlockNode] = []
@@ -61,7 +68,7 @@ class _Reader:
         """Parse up to the next error. Returns the offset at which to resume, or None when finished."""
         try:
             cursor = Cursor(self.scanner, position)
-            while (item := self._next_item(cursor, depth=0)) is not None:
+            while (item := self._read_next_item(cursor, depth=0)) is not None:
                 self.items.append(item)
         except LockFileSyntaxProblem as problem:
             # Drop the traceback, which would keep the whole tree alive until the next garbage collection.
@@ -70,17 +77,17 @@ class _Reader:
                 return None
             match = _BLOCK_START.search(self.scanner.text, problem.offset + 1)
             return match.start() if match else None
-        self._note_repetitions(self.items)
+        self._check_duplicates(self.items)
         return None
 
-    def _next_item(self, cursor: Cursor, *, depth: int) -> AttributeNode | BlockNode | None:
+    def _read_next_item(self, cursor: Cursor, *, depth: int) -> AttributeNode | BlockNode | None:
         """Parse the next attribute or block. Returns None at the end of the enclosing body."""
         cursor.skip_newlines()
         token = cursor.token
         if token.kind is TokenKind.END or (depth and cursor.at("}")):
             return None
         if token.kind is not TokenKind.NAME:
-            raise _no_item(cursor)
+            raise _build_expected_item_error(cursor)
         item = self._read_item(cursor, depth)
         if cursor.token.kind not in (TokenKind.NEWLINE, TokenKind.END):
             is_attribute = isinstance(item, AttributeNode)
@@ -112,7 +119,7 @@ class _Reader:
         labels = _read_labels(cursor)
         opening = cursor.token.start
         if depth >= MAX_DEPTH:
-            raise too_deep(opening)
+            raise build_nesting_error(opening)
         items: list[AttributeNode | BlockNode] = []
         try:
             cursor.advance()
@@ -130,7 +137,7 @@ class _Reader:
         return BlockNode(name, start, labels, opening, closing, BodyNode(tuple(items)))
 
     def _read_lines(self, cursor: Cursor, items: list[AttributeNode | BlockNode], opening: int, depth: int) -> None:
-        while (item := self._next_item(cursor, depth=depth + 1)) is not None:
+        while (item := self._read_next_item(cursor, depth=depth + 1)) is not None:
             items.append(item)
         if cursor.token.kind is TokenKind.END:
             raise LockFileSyntaxProblem(
@@ -139,9 +146,9 @@ class _Reader:
                 "unclosed block",
                 hint="close the block with `}` on its own line",
             )
-        self._note_repetitions(items)
+        self._check_duplicates(items)
 
-    def _note_repetitions(self, items: list[AttributeNode | BlockNode]) -> None:
+    def _check_duplicates(self, items: list[AttributeNode | BlockNode]) -> None:
         seen: set[str] = set()
         for item in items:
             if not isinstance(item, AttributeNode):
@@ -158,7 +165,7 @@ class _Reader:
             seen.add(item.name)
 
 
-def _no_item(cursor: Cursor) -> LockFileSyntaxProblem:
+def _build_expected_item_error(cursor: Cursor) -> LockFileSyntaxProblem:
     if cursor.token.kind in (TokenKind.STRING, TokenKind.TEMPLATE):
         return LockFileSyntaxProblem(
             cursor.token.start, LockFileSummary.INVALID_ARGUMENT_NAME, "argument names must not be quoted"

@@ -39,7 +39,7 @@ class Layout(Struct, frozen=True):
         return cls(text, tree, Lines.of(text), tuple(start for start, _ in tree.comments))
 
     def line_start(self, offset: int) -> int:
-        return self._lines.start_of(offset)
+        return self._lines.get_line_start(offset)
 
     def indentation(self, offset: int) -> str:
         """Return the leading whitespace of the line that contains `offset`."""
@@ -54,7 +54,7 @@ class Layout(Struct, frozen=True):
         """Check that only whitespace and comments starting on the same line precede `offset`."""
         position = self.skip_blanks(self.line_start(offset))
         while position < offset:
-            comment_end = self._comment_end(position)
+            comment_end = self._find_comment_end(position)
             if comment_end is None:
                 return False
             position = self.skip_blanks(comment_end)
@@ -66,7 +66,7 @@ class Layout(Struct, frozen=True):
         `across_lines` also skips multi-line comments.
         """
         position = self.skip_blanks(offset)
-        while (comment_end := self._comment_end(position)) is not None:
+        while (comment_end := self._find_comment_end(position)) is not None:
             if not across_lines and "\n" in self.text[position:comment_end]:
                 return None
             position = self.skip_blanks(comment_end)
@@ -98,7 +98,7 @@ class Layout(Struct, frozen=True):
                 lines.append(self.text[self.line_start(comment_start) : line_end])
         return "".join(lines)
 
-    def _comment_end(self, position: int) -> int | None:
+    def _find_comment_end(self, position: int) -> int | None:
         index = bisect_left(self._comment_starts, position)
         if index < len(self._comment_starts) and self._comment_starts[index] == position:
             return self.tree.comments[index][1]
@@ -114,9 +114,13 @@ class Layout(Struct, frozen=True):
         return "".join((*pieces, self.text[position:]))
 
 
-def hashes_of(block: BlockNode) -> tuple[AttributeNode, ListNode] | None:
+def find_hashes_argument(block: BlockNode) -> tuple[AttributeNode, ListNode] | None:
     """Return a provider block's `hashes` argument and its list."""
     for attribute in block.body.attributes:
         if attribute.name == "hashes" and isinstance(attribute.value, ListNode):
             return attribute, attribute.value
     return None
+
+
+# Aliases for backward compatibility.
+hashes_of = find_hashes_argument

@@ -6,10 +6,10 @@ import re
 import unicodedata
 from typing import Final
 
-from lockwarden.core.hcl.writing import escaped
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.hcl.writing import escape_hcl_string
+from lockwarden.core.values.late_patterns import LazyPattern
 
-_ESCAPE: Final = LatePattern(r"\\u[0-9A-Fa-f]{4}|\\U[0-9A-Fa-f]{8}|\\[nrt\"\\]|\\.|\$\$\{|%%\{", re.DOTALL)
+_ESCAPE: Final = LazyPattern(r"\\u[0-9A-Fa-f]{4}|\\U[0-9A-Fa-f]{8}|\\[nrt\"\\]|\\.|\$\$\{|%%\{", re.DOTALL)
 _SIMPLE: Final = {r"\n": "\n", r"\r": "\r", r"\t": "\t", r"\"": '"', r"\\": "\\", "$${": "${", "%%{": "%{"}
 _LAST_CODE_POINT: Final = 0x10FFFF
 _SURROGATES: Final = range(0xD800, 0xE000)
@@ -23,14 +23,14 @@ class InvalidEscapeError(ValueError):
         self.position = position
 
 
-def unescaped(text: str) -> str:
+def unescape_literal(text: str) -> str:
     """Decode the content of a quoted string without normalising it. Raises InvalidEscapeError."""
     if "\\" not in text and "{" not in text:
         return text
-    return _ESCAPE.sub(_replacement, text)
+    return _ESCAPE.sub(_decode_escape, text)
 
 
-def _replacement(match: re.Match[str]) -> str:
+def _decode_escape(match: re.Match[str]) -> str:
     sequence = match[0]
     if sequence in _SIMPLE:
         return _SIMPLE[sequence]
@@ -41,13 +41,19 @@ def _replacement(match: re.Match[str]) -> str:
     raise InvalidEscapeError(sequence, match.start())
 
 
-def normalised(value: str) -> str:
+def normalise_unicode(value: str) -> str:
     """Convert a string to Unicode NFC, as HCL does."""
     return value if value.isascii() else unicodedata.normalize("NFC", value)
 
 
-def quoted(value: str) -> str:
+def quote_literal(value: str) -> str:
     """Quote a value as `init` does, leaving printable Unicode unescaped."""
     if value.isascii() and value.isprintable() and not any(char in value for char in '"\\{'):
         return f'"{value}"'
-    return f'"{escaped(value).replace("${", "$${").replace("%{", "%%{")}"'
+    return f'"{escape_hcl_string(value).replace("${", "$${").replace("%{", "%%{")}"'
+
+
+# Aliases for backward compatibility.
+unescaped = unescape_literal
+normalised = normalise_unicode
+quoted = quote_literal

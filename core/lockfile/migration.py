@@ -23,11 +23,11 @@ def moved_entries(providers: Iterable[LockedProvider]) -> tuple[LockedProvider, 
     """
     return tuple(
         replace(provider, address=moved, hashes=(), moved_from=provider.address)
-        for provider, moved in _moved(tuple(providers))
+        for provider, moved in _find_migrations(tuple(providers))
     )
 
 
-def as_opentofu_reads(
+def apply_opentofu_migration(
     lock_file: LockFile,
     *,
     needed: Callable[[ProviderAddress], bool],
@@ -39,7 +39,7 @@ def as_opentofu_reads(
     entry that is not required is never installed, but it still changes the provider set, which `read_as` records on the
     original. If both addresses are required, the set is already correct.
     """
-    read_as = {provider.address: moved for provider, moved in _moved(lock_file.providers)}
+    read_as = {provider.address: moved for provider, moved in _find_migrations(lock_file.providers)}
     if not read_as:
         return lock_file
     both_required = {old for old, moved in read_as.items() if both(old, moved)}
@@ -57,13 +57,13 @@ def as_opentofu_reads(
     )
 
 
-def as_it_stands(lock_file: LockFile) -> LockFile:
+def undo_opentofu_migration(lock_file: LockFile) -> LockFile:
     return replace(
         lock_file, providers=tuple(replace(provider, read_as=None) for provider in lock_file.providers), moved=()
     )
 
 
-def _moved(providers: tuple[LockedProvider, ...]) -> Iterator[tuple[LockedProvider, ProviderAddress]]:
+def _find_migrations(providers: tuple[LockedProvider, ...]) -> Iterator[tuple[LockedProvider, ProviderAddress]]:
     present = {provider.address for provider in providers}
     host = Hostname.parse(OPENTOFU_REGISTRY)
     for provider in providers:
@@ -72,3 +72,8 @@ def _moved(providers: tuple[LockedProvider, ...]) -> Iterator[tuple[LockedProvid
             moved = ProviderAddress(host, address.namespace, address.type)
             if moved not in present:
                 yield provider, moved
+
+
+# Aliases for backward compatibility.
+as_opentofu_reads = apply_opentofu_migration
+as_it_stands = undo_opentofu_migration

@@ -13,14 +13,14 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 
 _IGNORED: Final = dict.fromkeys((*range(0x200C, 0x2010), *range(0x202A, 0x202F), *range(0x206A, 0x2070), 0xFEFF))
 """Characters that HFS+ ignores in file names. Git uses the same list to protect `.git`."""
-_FIRST: Final = frozenset((".", *map(chr, _IGNORED)))
-_LONGEST: Final = 4 * len(LOCK_FILE_NAME)
+_FIRST_CHARACTERS: Final = frozenset((".", *map(chr, _IGNORED)))
+_MAX_NAME_LENGTH: Final = 4 * len(LOCK_FILE_NAME)
 
 
 def is_lock_file_name(name: str) -> bool:
     """Check whether `name` could resolve to the lock file on some file system."""
     if name == LOCK_FILE_NAME:
         return True
-    if name[:1] not in _FIRST or not len(LOCK_FILE_NAME) <= len(name) <= _LONGEST:
+    if name[:1] not in _FIRST_CHARACTERS or not len(LOCK_FILE_NAME) <= len(name) <= _MAX_NAME_LENGTH:
         return False  # fast path for almost every file
     return unicodedata.normalize("NFD", name.translate(_IGNORED)).casefold() == LOCK_FILE_NAME

@@ -21,14 +21,18 @@ class Lines(Struct, frozen=True):
             offset = text.find("\n", offset + 1)
         return cls(tuple(offsets))
 
-    def line_of(self, offset: int) -> int:
+    def get_line(self, offset: int) -> int:
         """Return the 1-based line number of an offset. A line feed belongs to the line it ends."""
         return bisect_left(self.feeds, offset) + 1
 
-    def start_of(self, offset: int) -> int:
+    def get_line_start(self, offset: int) -> int:
         """Return the start of the line that contains `offset`."""
         index = bisect_left(self.feeds, offset)
         return self.feeds[index - 1] + 1 if index else 0
+
+    # Aliases for backward compatibility.
+    line_of = get_line
+    start_of = get_line_start
 
 
 def decode(data: bytes) -> str:

@@ -6,8 +6,8 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from lockwarden.core.lockfile.checks import RESOLVE, checked_providers
-from lockwarden.core.lockfile.confirm import disagreement
+from lockwarden.core.lockfile.checks import RESOLVE, validate_providers
+from lockwarden.core.lockfile.confirm import cross_check_parse
 from lockwarden.core.lockfile.grammar import read_tree
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
 from lockwarden.core.lockfile.positions import Lines, decode
@@ -18,7 +18,7 @@ from lockwarden.core.lockfile.tokens import LockFileSyntaxProblem
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import LockFileError, LockFileInvalidError
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.severity import Severity
 
 MAX_BYTES: Final = 32 * 1024 * 1024
@@ -28,11 +28,11 @@ _HEADER: Final = re.compile(r"(?:\ufeff)?(?:[ \t\r\n]|(?:#|//)[^\n]*\n)*?#[^\n]*
 _HEADER_SIZE: Final = 4096
 """The number of leading characters to search for the header comment."""
 _HEADER_BYTES: Final = 4 * _HEADER_SIZE
-_CONFLICT: Final = LatePattern(r"^(?:<{7}|\|{7}|={7}|>{7})(?=[ \t\r\n]|\Z)", re.MULTILINE)
-_MARKERS_SHOWN: Final = 12
+_CONFLICT: Final = LazyPattern(r"^(?:<{7}|\|{7}|={7}|>{7})(?=[ \t\r\n]|\Z)", re.MULTILINE)
+_MAX_LISTED_MARKERS: Final = 12
 _BYTE_ORDER_MARK: Final = "\ufeff"
 _REPEATED: Final = LockFileSummary.DUPLICATE_PROVIDER_LOCK
-_OF_OTHER_FILES: Final = frozenset(
+_FOREIGN_BLOCK_TYPES: Final = frozenset(
     (
         *("terraform", "resource", "data", "variable", "output", "locals", "moved", "import", "removed", "check"),
         *("provider_installation", "credentials", "host", "signing_key", "mirror", "require"),
@@ -41,7 +41,7 @@ _OF_OTHER_FILES: Final = frozenset(
 """Block types of configuration and policy files. Excludes `module`, which is reserved in lock files."""
 
 
-def parse(data: bytes, *, path: str, second_reader: SecondReader, client: Client | None = None) -> LockFile:
+def parse_lock_file(data: bytes, *, path: str, second_reader: SecondReader, client: Client | None = None) -> LockFile:
     """Parse and validate a lock file. Success does not prove that its hashes are correct or complete.
 
     `path` is used only in messages. `second_reader` cross-checks files that are not in the format `init` writes.
@@ -57,26 +57,30 @@ def parse_repeated(
 ) -> tuple[LockFile, tuple[LockedProvider, ...]]:
     """Like `parse_lock_file`, but return duplicate provider blocks left by a merge instead of rejecting them."""
     refuse_oversize(data, path)
-    _refuse_utf16(data, path)
+    _reject_utf16(data, path)
     text = decode(data)
     lines = Lines.of(text)
     tree = read_tree(text)
-    client = client or client_of(text)
+    client = client or detect_lock_file_client(text)
     collector = LockFileDiagnostics(lines)
-    checked = checked_providers(tree.body, collector, client=client)
-    conflict = _merge_conflict(text, lines) if tree.problems else None
+    checked = validate_providers(tree.body, collector, client=client)
+    conflict = _find_merge_conflict(text, lines) if tree.problems else None
     if conflict is not None:
         _raise_for_errors([conflict], path)
-    if (wrong_file := _no_lock_file(tree.body.blocks, lines)) is not None:
+    if (wrong_file := _check_file_type(tree.body.blocks, lines)) is not None:
         _raise_for_errors([wrong_file], path)
     validation = (diagnostic for diagnostic in collector.diagnostics if not allowed or diagnostic.summary != _REPEATED)
-    diagnostics = [*(_diagnostic(problem, lines) for problem in tree.problems), *validation]
+    diagnostics = [*(_build_diagnostic(problem, lines) for problem in tree.problems), *validation]
     if not any(diagnostic.severity is Severity.ERROR for diagnostic in diagnostics):
-        mismatch = disagreement(text, tree, second_reader)
+        mismatch = cross_check_parse(text, tree, second_reader)
         diagnostics += [] if mismatch is None else [mismatch]
     _raise_for_errors(diagnostics, path)
     lock_file = LockFile(
-        path=path, data=data, providers=checked.first, warnings=(*diagnostics, *_notes(text)), client=client
+        path=path,
+        data=data,
+        providers=checked.first,
+        warnings=(*diagnostics, *_collect_format_notes(text)),
+        client=client,
     )
     return lock_file, checked.repeated
 
@@ -91,12 +95,12 @@ def refuse_oversize(data: bytes, name: str) -> None:
         )
 
 
-def client_of(text: str) -> Client:
+def detect_lock_file_client(text: str) -> Client:
     """Return the tool named in the header comment, defaulting to OpenTofu."""
-    return named_client(text) or Client.OPENTOFU
+    return parse_header_client(text) or Client.OPENTOFU
 
 
-def named_client(text: str) -> Client | None:
+def parse_header_client(text: str) -> Client | None:
     """Return the tool named in the header comment, if any."""
     match = _HEADER.match(text[:_HEADER_SIZE])
     return None if match is None else next(client for client in Client if client.command == match[1])
@@ -104,12 +108,12 @@ def named_client(text: str) -> Client | None:
 
 def client_named_in(data: bytes) -> Client | None:
     """Like `parse_header_client`, for raw bytes."""
-    return named_client(decode(data[:_HEADER_BYTES]))
+    return parse_header_client(decode(data[:_HEADER_BYTES]))
 
 
-def _no_lock_file(blocks: Sequence[BlockNode], lines: Lines) -> Diagnostic | None:
+def _check_file_type(blocks: Sequence[BlockNode], lines: Lines) -> Diagnostic | None:
     """Return an error for a configuration or policy file that was passed as a lock file."""
-    foreign_block = next((block for block in blocks if block.type in _OF_OTHER_FILES), None)
+    foreign_block = next((block for block in blocks if block.type in _FOREIGN_BLOCK_TYPES), None)
     has_locks = any(block.type == "provider" and any("/" in label.value for label in block.labels) for block in blocks)
     if foreign_block is None or has_locks:
         return None
@@ -117,12 +121,12 @@ def _no_lock_file(blocks: Sequence[BlockNode], lines: Lines) -> Diagnostic | Non
         severity=Severity.ERROR,
         summary=LockFileSummary.NOT_A_LOCK_FILE,
         message=f"not a lock file: found a `{foreign_block.type}` block and no locked providers",
-        line=lines.line_of(foreign_block.start),
+        line=lines.get_line(foreign_block.start),
         hint=f"pass the path of {LOCK_FILE_NAME} or its directory",
     )
 
 
-def _refuse_utf16(data: bytes, path: str) -> None:
+def _reject_utf16(data: bytes, path: str) -> None:
     if data.startswith((b"\xff\xfe", b"\xfe\xff")):
         _raise_for_errors(
             [
@@ -138,12 +142,12 @@ def _refuse_utf16(data: bytes, path: str) -> None:
         )
 
 
-def _diagnostic(problem: LockFileSyntaxProblem, lines: Lines) -> Diagnostic:
+def _build_diagnostic(problem: LockFileSyntaxProblem, lines: Lines) -> Diagnostic:
     return Diagnostic(
         severity=Severity.ERROR,
         summary=problem.summary,
         message=problem.message,
-        line=lines.line_of(problem.offset),
+        line=lines.get_line(problem.offset),
         hint=problem.hint,
     )
 
@@ -157,7 +161,7 @@ def _raise_for_errors(diagnostics: list[Diagnostic], path: str) -> None:
         raise LockFileInvalidError(path=path, diagnostics=tuple(errors))
 
 
-def _notes(text: str) -> list[Diagnostic]:
+def _collect_format_notes(text: str) -> list[Diagnostic]:
     """Report formatting that `init` silently accepts and eventually rewrites."""
     notes = []
     if text.startswith(_BYTE_ORDER_MARK):
@@ -170,7 +174,7 @@ def _notes(text: str) -> list[Diagnostic]:
     return [Diagnostic(severity=Severity.NOTE, summary=summary, message=message, line=1) for summary, message in notes]
 
 
-def _merge_conflict(text: str, lines: Lines) -> Diagnostic | None:
+def _find_merge_conflict(text: str, lines: Lines) -> Diagnostic | None:
     """Return a diagnostic listing the conflict markers, if there is an opening or closing marker.
 
     A row of equals signs is not enough, since it may be part of a comment. Call this only for text that fails to parse,
@@ -179,8 +183,10 @@ def _merge_conflict(text: str, lines: Lines) -> Diagnostic | None:
     markers = list(_CONFLICT.finditer(text))
     if not any(marker[0][0] in "<>" for marker in markers):
         return None
-    numbers = [lines.line_of(marker.start()) for marker in markers]
-    line_list = ", ".join(map(str, numbers[:_MARKERS_SHOWN])) + (" and more" if len(numbers) > _MARKERS_SHOWN else "")
+    numbers = [lines.get_line(marker.start()) for marker in markers]
+    line_list = ", ".join(map(str, numbers[:_MAX_LISTED_MARKERS])) + (
+        " and more" if len(numbers) > _MAX_LISTED_MARKERS else ""
+    )
     return Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.UNRESOLVED_MERGE_CONFLICT,
@@ -188,3 +194,9 @@ def _merge_conflict(text: str, lines: Lines) -> Diagnostic | None:
         line=numbers[0],
         hint=RESOLVE,
     )
+
+
+# Aliases for backward compatibility.
+parse = parse_lock_file
+client_of = detect_lock_file_client
+named_client = parse_header_client

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping
 from typing import Final
 
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
-from lockwarden.core.lockfile.edit import content, contents, with_blocks_behind
+from lockwarden.core.lockfile.edit import append_provider_blocks, normalise_entries, normalise_entry
 from lockwarden.core.lockfile.layout import Layout, Replacement
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.lockfile.positions import encode
-from lockwarden.core.lockfile.read import client_of, parse, parse_repeated
-from lockwarden.core.lockfile.render import canonical, header
+from lockwarden.core.lockfile.read import detect_lock_file_client, parse_lock_file, parse_repeated
+from lockwarden.core.lockfile.render import render_lock_file, render_lock_file_header
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.syntax import BlockNode
 from lockwarden.core.values.addresses import ProviderAddress
@@ -20,7 +20,7 @@ from lockwarden.core.values.errors import LockFileEditError, LockFileInvalidErro
 _HINT: Final = "rewrite both sides in the format that `terraform init` or `tofu init` produces, then try again"
 
 
-def resolved_text(
+def render_resolved_lock_file(
     conflict: ConflictedLockFile, entries: Iterable[LockedProvider], second_reader: SecondReader
 ) -> bytes:
     """Return a lock file that contains exactly `entries`.
@@ -34,25 +34,25 @@ def resolved_text(
     lock_file, repeated = parse_repeated(
         encode(text), path=conflict.path, second_reader=second_reader, client=conflict.client
     )
-    client = client_of(text)
-    if canonical((*lock_file.providers, *repeated), client=client) == encode(text):
-        data = canonical(resolved.values(), client=client)
+    client = detect_lock_file_client(text)
+    if render_lock_file((*lock_file.providers, *repeated), client=client) == encode(text):
+        data = render_lock_file(resolved.values(), client=client)
     else:
         existing = {entry.address: entry for entry in lock_file.providers}
-        changed = _with_blocks(text, existing, resolved)
+        changed = _update_blocks(text, existing, resolved)
         added = [entry for address, entry in resolved.items() if address not in existing]
-        data = encode(with_blocks_behind(changed, added, client=client) if added else changed)
+        data = encode(append_provider_blocks(changed, added, client=client) if added else changed)
     _verify(conflict, resolved, data, second_reader)
     return data
 
 
-def _with_blocks(
-    text: str, there: Mapping[ProviderAddress, LockedProvider], wanted: Mapping[ProviderAddress, LockedProvider]
+def _update_blocks(
+    text: str, existing: Mapping[ProviderAddress, LockedProvider], resolved: Mapping[ProviderAddress, LockedProvider]
 ) -> str:
     """Replace each provider's first block with its resolved entry, and remove its other blocks."""
     layout = Layout.of(text)
-    by_label = {str(address): entry for address, entry in wanted.items()}
-    unchanged = {str(address) for address, entry in there.items() if _same(entry, wanted.get(address))}
+    by_label = {str(address): entry for address, entry in resolved.items()}
+    unchanged = {str(address) for address, entry in existing.items() if _is_unchanged(entry, resolved.get(address))}
     changes: list[Replacement] = []
     seen: set[str] = set()
     for block in layout.tree.body.blocks:
@@ -62,21 +62,25 @@ def _with_blocks(
             continue
         entry = None if label in seen else by_label.get(label)
         seen.add(label)
-        changes.append(_removed(layout, block) if entry is None else _replaced(layout, block, entry))
+        changes.append(_remove_block(layout, block) if entry is None else _replace_block(layout, block, entry))
     return layout.apply(changes)
 
 
-def _same(entry: LockedProvider, wanted: LockedProvider | None) -> bool:
-    return wanted is not None and content(entry) == content(wanted)
+def _is_unchanged(entry: LockedProvider, resolved: LockedProvider | None) -> bool:
+    return resolved is not None and normalise_entry(entry) == normalise_entry(resolved)
 
 
-def _replaced(layout: Layout, block: BlockNode, entry: LockedProvider) -> Replacement:
+def _replace_block(layout: Layout, block: BlockNode, entry: LockedProvider) -> Replacement:
     newline = "\r\n" if "\r\n" in layout.text[block.start : block.close] else "\n"
-    rendered = canonical([entry], client=client_of(layout.text)).decode().removeprefix(header(client_of(layout.text)))
+    rendered = (
+        render_lock_file([entry], client=detect_lock_file_client(layout.text))
+        .decode()
+        .removeprefix(render_lock_file_header(detect_lock_file_client(layout.text)))
+    )
     return Replacement(block.start, block.close + 1, rendered.strip("\n").replace("\n", newline))
 
 
-def _removed(layout: Layout, block: BlockNode) -> Replacement:
+def _remove_block(layout: Layout, block: BlockNode) -> Replacement:
     """Remove a block, its line ending and one preceding blank line."""
     line = layout.next_line(block.close + 1)
     if line is None or not layout.starts_line(block.start):
@@ -88,15 +92,19 @@ def _removed(layout: Layout, block: BlockNode) -> Replacement:
 
 def _verify(
     conflict: ConflictedLockFile,
-    wanted: Mapping[ProviderAddress, LockedProvider],
+    resolved: Mapping[ProviderAddress, LockedProvider],
     data: bytes,
     second_reader: SecondReader,
 ) -> None:
     try:
-        after = parse(data, path=conflict.path, second_reader=second_reader, client=conflict.client)
+        after = parse_lock_file(data, path=conflict.path, second_reader=second_reader, client=conflict.client)
     except LockFileInvalidError as error:
         raise LockFileEditError(f"{conflict.path} cannot be resolved safely: {error}", hint=_HINT) from error
-    if contents(after.providers) != contents(wanted.values()):
+    if normalise_entries(after.providers) != normalise_entries(resolved.values()):
         raise LockFileEditError(
             f"{conflict.path} cannot be resolved safely: the result would not match the selected entries", hint=_HINT
         )
+
+
+# Aliases for backward compatibility.
+resolved_text = render_resolved_lock_file

@@ -15,7 +15,7 @@ class SecondReader:
     """
 
     def __init__(self, make: Callable[[], Any] | None = None) -> None:
-        self._make = make
+        self._parser_factory = make
 
     def tree(self, text: str) -> Any:
         """Parse text with python-hcl2. Raises LarkError, or RecursionError for deeply nested input."""
@@ -25,4 +25,4 @@ class SecondReader:
     def _parser(self) -> Any:
         from hcl2.parser import parser
 
-        return (self._make or parser)()
+        return (self._parser_factory or parser)()

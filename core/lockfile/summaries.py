@@ -86,15 +86,15 @@ class LockFileDiagnostics:
 
     def error(self, offset: int, summary: LockFileSummary, message: str, *, hint: str = "") -> None:
         """Add an error. Raises TooManyErrors at the limit."""
-        self._note(Severity.ERROR, offset, summary, message, hint)
+        self._add(Severity.ERROR, offset, summary, message, hint)
         if len(self.diagnostics) >= MAX_ERRORS:
             limit_message = f"stopped after {MAX_ERRORS} errors. The rest of the file was not checked"
-            self._note(Severity.ERROR, offset, LockFileSummary.TOO_MANY_ERRORS, limit_message, "")
+            self._add(Severity.ERROR, offset, LockFileSummary.TOO_MANY_ERRORS, limit_message, "")
             raise TooManyErrors
 
     def warning(self, offset: int, summary: LockFileSummary, message: str) -> None:
-        self._note(Severity.WARNING, offset, summary, message, "")
+        self._add(Severity.WARNING, offset, summary, message, "")
 
-    def _note(self, severity: Severity, offset: int, summary: LockFileSummary, message: str, hint: str) -> None:
-        line = self.lines.line_of(offset)
+    def _add(self, severity: Severity, offset: int, summary: LockFileSummary, message: str, hint: str) -> None:
+        line = self.lines.get_line(offset)
         self.diagnostics.append(Diagnostic(severity=severity, summary=summary, message=message, line=line, hint=hint))

@@ -18,9 +18,9 @@ MAX_DEPTH: Final = 32
 MAX_WORDS: Final = 600_000
 """Maximum tokens per file. A file with 5,000 providers and 30 hashes each has half as many."""
 
-_BAD: Final = "\ud800-\udfff"
+_SURROGATES: Final = "\ud800-\udfff"
 # Possessive quantifiers prevent backtracking, which keeps matching linear.
-_PLAIN: Final = rf'[^"\\$%\r\n{_BAD}]++|\\[^\r\n{_BAD}]|\$\$\{{|%%\{{|[$%](?!\{{)'
+_PLAIN: Final = rf'[^"\\$%\r\n{_SURROGATES}]++|\\[^\r\n{_SURROGATES}]|\$\$\{{|%%\{{|[$%](?!\{{)'
 _TOKEN: Final = re.compile(
     rf"""[ \t]*+(?:
         (?P<newline>(?:\#|//)[^\n]*(?:\n|\Z)|\r?\n(?:[ \t]*+\r?\n)*+)
@@ -36,7 +36,7 @@ _TOKEN: Final = re.compile(
     )""",
     re.VERBOSE,
 )
-_PIECES: Final = re.compile(rf"(?:{_PLAIN}){{0,{MAX_STRING + 1}}}+")
+_LITERAL_RUN: Final = re.compile(rf"(?:{_PLAIN}){{0,{MAX_STRING + 1}}}+")
 
 
 class TokenKind(StrEnum):
@@ -106,12 +106,12 @@ class LockScanner:
         while True:
             match = _TOKEN.match(self.text, position)
             if match is None:
-                raise self._bad_character(position)
+                raise self._build_character_error(position)
             group = match.lastgroup or ""
             start, end = match.span(group)
             match group:
                 case "comment":
-                    position = self.comments[start] = self._comment_end(start)
+                    position = self.comments[start] = self._find_comment_end(start)
                 case "heredoc":
                     raise LockFileSyntaxProblem(
                         start,
@@ -120,9 +120,9 @@ class LockScanner:
                         hint="use a quoted string",
                     )
                 case "quote":
-                    return self._template_at(start, depth)
+                    return self._scan_template(start, depth)
                 case "newline":
-                    self._note_comment(start, end)
+                    self._record_comment(start, end)
                     return Token(TokenKind.NEWLINE, start, end)
                 case "string":
                     self._check_length(start, end)
@@ -130,7 +130,7 @@ class LockScanner:
                 case _:
                     return Token(_KINDS[group], start, end)
 
-    def _note_comment(self, start: int, end: int) -> None:
+    def _record_comment(self, start: int, end: int) -> None:
         if self.text[start : start + 1] in ("#", "/"):
             end -= self.text.endswith("\n", start, end)
             self.comments[start] = end - self.text.endswith("\r", start, end)
@@ -143,7 +143,7 @@ class LockScanner:
                 f"string is longer than {MAX_STRING} characters",
             )
 
-    def _comment_end(self, start: int) -> int:
+    def _find_comment_end(self, start: int) -> int:
         end = self.text.find("*/", start + 2)
         if end < 0:
             raise LockFileSyntaxProblem(
@@ -155,7 +155,7 @@ class LockScanner:
             )
         return end + 2
 
-    def _bad_character(self, position: int) -> LockFileSyntaxProblem:
+    def _build_character_error(self, position: int) -> LockFileSyntaxProblem:
         while self.text[position] in " \t":
             position += 1
         char = self.text[position]
@@ -170,28 +170,28 @@ class LockScanner:
             position, LockFileSummary.INVALID_CHARACTER, f"unexpected character U+{ord(char):04X}"
         )
 
-    def _template_at(self, start: int, depth: int) -> Token:
+    def _scan_template(self, start: int, depth: int) -> Token:
         if depth >= MAX_DEPTH:
-            raise too_deep(start)
+            raise build_nesting_error(start)
         position, interpolated = start + 1, False
         while True:
-            position = self.pieces_end(position)
+            position = self.find_literal_end(position)
             self._check_length(start, position + 1)
             if self.text.startswith('"', position):
                 return Token(TokenKind.TEMPLATE if interpolated else TokenKind.STRING, start, position + 1)
             if not self.text.startswith(("${", "%{"), position):
-                raise self._broken_string(start, position)
+                raise self._build_string_error(start, position)
             interpolated = True
             position = self.interpolation_end(position, depth)
 
-    def pieces_end(self, position: int) -> int:
+    def find_literal_end(self, position: int) -> int:
         """Return the end of a run of literal characters inside a string."""
-        match = _PIECES.match(self.text, position)
+        match = _LITERAL_RUN.match(self.text, position)
         return match.end() if match else position
 
-    def _broken_string(self, start: int, position: int) -> LockFileSyntaxProblem:
+    def _build_string_error(self, start: int, position: int) -> LockFileSyntaxProblem:
         if position < len(self.text) and "\ud800" <= self.text[position] <= "\udfff":
-            return self._bad_character(position)
+            return self._build_character_error(position)
         return LockFileSyntaxProblem(
             start,
             LockFileSummary.UNTERMINATED_STRING,
@@ -214,12 +214,15 @@ class LockScanner:
             source = self.text[token.start : token.end]
             braces += (source == "{") - (source == "}")
             if braces > MAX_DEPTH:
-                raise too_deep(token.start)
+                raise build_nesting_error(token.start)
             if braces == 0:
                 return position
 
+    # Aliases for backward compatibility.
+    pieces_end = find_literal_end
 
-def too_deep(offset: int) -> LockFileSyntaxProblem:
+
+def build_nesting_error(offset: int) -> LockFileSyntaxProblem:
     return LockFileSyntaxProblem(
         offset, LockFileSummary.NESTED_TOO_DEEPLY, f"blocks and brackets are nested more than {MAX_DEPTH} levels deep"
     )
@@ -251,3 +254,7 @@ class Cursor:
     def jump(self, position: int) -> None:
         """Go to the first token at or after a position."""
         self.token = self.scanner.token_at(position)
+
+
+# Aliases for backward compatibility.
+too_deep = build_nesting_error

@@ -14,71 +14,71 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.evidence.events import AuditEvent, Report, ignore
-from lockwarden.core.workspace.context_finder import StandardsFinder
+from lockwarden.core.evidence.events import AuditEvent, Report, ignore_event
+from lockwarden.core.workspace.context_finder import ContextFinder
 
 if TYPE_CHECKING:
     from lockwarden.core.module_audit.accept import Acceptance
-    from lockwarden.core.module_audit.lock_store import FoundLock
-    from lockwarden.core.module_audit.pin import Pinnings
-    from lockwarden.core.module_audit.resolve import OnAnswered
+    from lockwarden.core.module_audit.lock_store import LoadedModuleLock
+    from lockwarden.core.module_audit.pin import PinPlan
+    from lockwarden.core.module_audit.resolve import ResolveProgress
     from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
     from lockwarden.core.modules.model.pins import PinnedFile
 
 
-class FoundModules(Struct, frozen=True, kw_only=True):
+class RootModuleState(Struct, frozen=True, kw_only=True):
     """The module calls of one configuration and its module lock."""
 
     listing: ModuleListing
-    lock: FoundLock
+    lock: LoadedModuleLock
 
 
 class ModuleFilesOnDisk:
     """Module operations on the working tree. Synchronous methods block and raise LockwardenError."""
 
     def __init__(self, options: AuditOptions, runtime: Runtime) -> None:
-        self.report: Report = ignore
+        self.report: Report = ignore_event
         """The progress callback, set by the caller."""
-        self._options, self._place = options, replace(runtime, report=self._tell)
-        self._finder = StandardsFinder(
+        self._options, self._runtime = options, replace(runtime, report=self._forward_event)
+        self._finder = ContextFinder(
             environ=runtime.environ, directory=Path.cwd(), now=runtime.now, second_reader=runtime.second_reader
         )
 
-    def _tell(self, event: AuditEvent) -> None:
+    def _forward_event(self, event: AuditEvent) -> None:
         self.report(event)
 
-    def read(self, folder: Path, *, base: str) -> FoundModules:
+    def read(self, directory: Path, *, base: str) -> RootModuleState:
         """List a root module's calls and compare them with the module lock that applies for `base`."""
         from lockwarden.core.module_audit.listing import list_modules
-        from lockwarden.core.module_audit.lock_store import compared, find_lock_in
+        from lockwarden.core.module_audit.lock_store import compare_with_module_lock, load_module_lock
         from lockwarden.core.modules.model.module_lock import ModuleLock
 
-        (listing,) = list_modules([str(folder)], self._place.environ)
-        loaded_lock = find_lock_in(listing.path, self._finder, base=base)
+        (listing,) = list_modules([str(directory)], self._runtime.environ)
+        loaded_lock = load_module_lock(listing.path, self._finder, base=base)
         if loaded_lock.lock is not None or loaded_lock.changes:
-            listing = compared(listing, loaded_lock.lock or ModuleLock(), loaded_lock.changes)
-        return FoundModules(listing=listing, lock=loaded_lock)
+            listing = compare_with_module_lock(listing, loaded_lock.lock or ModuleLock(), loaded_lock.changes)
+        return RootModuleState(listing=listing, lock=loaded_lock)
 
-    async def resolved(self, listing: ModuleListing, told: OnAnswered) -> ModuleListing:
+    async def resolve(self, listing: ModuleListing, on_progress: ResolveProgress) -> ModuleListing:
         """Resolve each call to its current revision."""
         from lockwarden.core.module_audit.resolve import resolve_modules
 
-        (result,) = await resolve_modules([listing], self._options, self._place, told)
+        (result,) = await resolve_modules([listing], self._options, self._runtime, on_progress)
         return result
 
-    async def diffed(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
+    async def diff(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
         """Diff a call's locked and current package. Requires an entry from `get_outdated_entry`."""
-        from lockwarden.core.module_audit.diff import diffed
-        from lockwarden.core.module_audit.trees import opened_trees
+        from lockwarden.core.module_audit.diff import diff_call
+        from lockwarden.core.module_audit.trees import open_package_trees
 
-        async with opened_trees(self._options, self._place) as trees:
-            return await diffed(listed, listing, trees)
+        async with open_package_trees(self._options, self._runtime) as trees:
+            return await diff_call(listed, listing, trees)
 
     def accept(self, listing: ModuleListing, calls: Sequence[ListedCall]) -> Acceptance:
         """Prepare a module lock that records the current state of `calls`."""
         from lockwarden.core.module_audit.accept import accept_calls
 
-        return accept_calls(listing, calls, self._finder, now=self._place.now())
+        return accept_calls(listing, calls, self._finder, now=self._runtime.now())
 
     def save_acceptance(self, acceptance: Acceptance) -> None:
         """Write the module lock, unless it changed after it was read."""
@@ -86,7 +86,7 @@ class ModuleFilesOnDisk:
 
         save_acceptance(acceptance)
 
-    def pin(self, calls: Sequence[ListedCall]) -> Pinnings:
+    def pin(self, calls: Sequence[ListedCall]) -> PinPlan:
         """Prepare the configuration edits that pin `calls`."""
         from lockwarden.core.module_audit.pin import pin_calls
 

@@ -9,13 +9,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.git.paths import folder_with_git
+from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.reading import LIMITS, list_calls
-from lockwarden.core.system.configuration_files import FolderFiles
+from lockwarden.core.system.configuration_files import DirectoryFiles
 from lockwarden.core.values.errors import InputError
 
-DATA_FOLDER_VARIABLE: Final = "TF_DATA_DIR"
+DATA_DIRECTORY_VARIABLE: Final = "TF_DATA_DIR"
 
 
 def list_modules(
@@ -26,32 +26,36 @@ def list_modules(
     `both_clients` includes calls made by either Terraform or OpenTofu, because a change can alter which one the lock
     file indicates. Reads nothing outside the repository. Raises InputError if a path does not exist.
     """
-    return tuple(_listed(path, environ, both_clients=both_clients) for path in dict.fromkeys(paths or (".",)))
+    return tuple(_list_root_module(path, environ, both_clients=both_clients) for path in dict.fromkeys(paths or (".",)))
 
 
-def _listed(path: str, environ: Mapping[str, str], *, both_clients: bool) -> ModuleListing:
-    directory = _folder(path)
+def _list_root_module(path: str, environ: Mapping[str, str], *, both_clients: bool) -> ModuleListing:
+    directory = _resolve_directory(path)
     real_path = Path(os.path.realpath(directory))
-    boundary = folder_with_git(real_path) or real_path
-    data_directory = environ.get(DATA_FOLDER_VARIABLE, "")
-    listing = list_calls(real_path, FolderFiles(boundary, LIMITS), named=str(directory), data_folder=data_directory)
+    boundary = find_git_root(real_path) or real_path
+    data_directory = environ.get(DATA_DIRECTORY_VARIABLE, "")
+    listing = list_calls(
+        real_path, DirectoryFiles(boundary, LIMITS), display_path=str(directory), data_directory=data_directory
+    )
     if not both_clients or not listing.other_files:
         return listing
-    files = FolderFiles(boundary, LIMITS)
-    other = list_calls(real_path, files, named=str(directory), data_folder=data_directory, client=listing.client.other)
-    seen = {_written(call) for call in listing.calls}
-    extra_calls = tuple(call for call in other.calls if _written(call) not in seen)
+    files = DirectoryFiles(boundary, LIMITS)
+    other = list_calls(
+        real_path, files, display_path=str(directory), data_directory=data_directory, client=listing.client.other
+    )
+    seen = {_get_call_key(call) for call in listing.calls}
+    extra_calls = tuple(call for call in other.calls if _get_call_key(call) not in seen)
     problems = dict.fromkeys((*listing.problems, *other.problems))
     return replace(listing, calls=(*listing.calls, *extra_calls), problems=tuple(problems))
 
 
-def _written(listed: ListedCall) -> object:
+def _get_call_key(listed: ListedCall) -> object:
     """Identify a call independently of which client's rules were used to read it."""
     call = listed.call
     return listed.key, call.path, call.line, call.source, call.version
 
 
-def _folder(path: str) -> Path:
+def _resolve_directory(path: str) -> Path:
     try:
         candidate = Path(path)
         if path and candidate.is_dir():

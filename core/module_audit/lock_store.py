@@ -10,41 +10,41 @@ from pathlib import Path
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.cache.unpacked_packages import digests_of_folder
-from lockwarden.core.git.identity import identity
+from lockwarden.core.cache.unpacked_packages import hash_directory_files
+from lockwarden.core.git.identity import read_git_identity
 from lockwarden.core.git.model import Commit
-from lockwarden.core.git.paths import folder_with_git
+from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
-from lockwarden.core.modules.model.lock_changes import FilesOfEntry, LockChangeKind, LockChanges, changes_of_lock
+from lockwarden.core.modules.model.lock_changes import LockChangeKind, LockChanges, LockedFilesStatus, diff_module_locks
 from lockwarden.core.modules.model.module_lock import (
     MAX_BYTES,
     MODULE_LOCK,
     LockedModule,
     ModuleLock,
-    held_against_entry,
+    compare_with_lock_entry,
     read_module_lock,
-    with_modules,
+    update_module_lock,
 )
 from lockwarden.core.modules.model.resolution import Resolved
-from lockwarden.core.modules.rules.acceptance import is_lockable, why_not_locked
-from lockwarden.core.system.project_files import read_own_file, save_own_file
+from lockwarden.core.modules.rules.acceptance import find_lock_blocker, is_lockable
+from lockwarden.core.system.project_files import read_project_file, save_project_file
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import ArchiveError, ModuleLockError, SaveError
-from lockwarden.core.workspace.baseline.baselines import Ground
-from lockwarden.core.workspace.context_finder import StandardsFinder
+from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.context_finder import ContextFinder
 
-NOBODY = "unknown"
+UNKNOWN_AUTHOR = "unknown"
 
 
-class FoundLock(Struct, frozen=True, kw_only=True):
+class LoadedModuleLock(Struct, frozen=True, kw_only=True):
     """The module lock that applies to a configuration."""
 
     path: Path
     lock: ModuleLock | None
     """None if the file does not exist."""
-    at_base: str = ""
+    base_revision: str = ""
     """Empty if the lock was read from the working tree."""
     commit: str = ""
     """The commit ID of `base_revision`."""
@@ -54,98 +54,104 @@ class FoundLock(Struct, frozen=True, kw_only=True):
     """Entry changes since the base. Empty without a base."""
 
 
-def find_lock_in(
-    named: str,
-    finder: StandardsFinder,
+def load_module_lock(
+    root_module: str,
+    finder: ContextFinder,
     *,
     base: str = "",
-    counts: bool = False,
-    known: dict[object, FoundLock] | None = None,
-) -> FoundLock:
+    trust_changes: bool = False,
+    cache: dict[object, LoadedModuleLock] | None = None,
+) -> LoadedModuleLock:
     """Load the module lock from the repository root, or from `root_module` outside a repository. Blocks.
 
     With a base, the lock at the base's tip applies and the working tree's lock is under review, unless the base policy
     allows `trust_changes`. Raises ModuleLockError if either lock is invalid, GitError or ToolError.
     """
-    known = {} if known is None else known
-    directory = Path(os.path.realpath(named))
+    cache = {} if cache is None else cache
+    directory = Path(os.path.realpath(root_module))
     if not base:
-        path = (folder_with_git(directory) or directory) / MODULE_LOCK
-        if path not in known:
-            data = _on_disk(path)
-            known[path] = FoundLock(path=path, lock=None if data is None else read_module_lock(data))
-        return known[path]
-    lock_file_path = Path(named) / LOCK_FILE_NAME
-    repository = finder.repository(lock_file_path, needed=True)
+        path = (find_git_root(directory) or directory) / MODULE_LOCK
+        if path not in cache:
+            data = _read_from_disk(path)
+            cache[path] = LoadedModuleLock(path=path, lock=None if data is None else read_module_lock(data))
+        return cache[path]
+    lock_file_path = Path(root_module) / LOCK_FILE_NAME
+    repository = finder.find_repository(lock_file_path, required=True)
     assert repository is not None  # noqa: S101 - the lookup raises otherwise
-    baseline = finder.grounds(lock_file_path, repository, base)[0]
-    key = (baseline.repository.root, baseline.tip.id, baseline.left.id, counts)
-    if key not in known:
-        known[key] = _found_in(baseline, counts=counts)
-    return known[key]
+    baseline = finder.resolve_baselines(lock_file_path, repository, base)[0]
+    key = (baseline.repository.root, baseline.tip.id, baseline.merge_base.id, trust_changes)
+    if key not in cache:
+        cache[key] = _load_with_baseline(baseline, trust_changes=trust_changes)
+    return cache[key]
 
 
-def _found_in(ground: Ground, *, counts: bool) -> FoundLock:
-    path = ground.repository.root / MODULE_LOCK
-    data = _on_disk(path)
+def _load_with_baseline(baseline: Baseline, *, trust_changes: bool) -> LoadedModuleLock:
+    path = baseline.repository.root / MODULE_LOCK
+    data = _read_from_disk(path)
     current = ModuleLock() if data is None else read_module_lock(data)
-    tip = _at(ground, ground.tip)
-    ancestors = [_at(ground, revision) or ModuleLock() for _, revision in ground.sides]
-    changes = changes_of_lock(current, tip=tip or ModuleLock(), left=ancestors, counts=counts)
-    return FoundLock(
+    tip = _read_at_revision(baseline, baseline.tip)
+    ancestors = [_read_at_revision(baseline, revision) or ModuleLock() for _, revision in baseline.sides]
+    changes = diff_module_locks(current, tip=tip or ModuleLock(), ancestors=ancestors, is_trusted=trust_changes)
+    return LoadedModuleLock(
         path=path,
-        lock=current if counts else tip,
-        at_base=ground.called(ground.tip),
-        commit=ground.tip.id,
+        lock=current if trust_changes else tip,
+        base_revision=baseline.describe_revision(baseline.tip),
+        commit=baseline.tip.id,
         changed=(b"" if tip is None else tip.data) != (data or b""),
         changes=changes,
     )
 
 
-def _on_disk(path: Path) -> bytes | None:
+def _read_from_disk(path: Path) -> bytes | None:
     if path.parent.is_symlink():
         problem = Diagnostic(
             message="the parent directory is a symlink", hint="replace the symlink with a real directory"
         )
         raise ModuleLockError(path=MODULE_LOCK, diagnostics=(problem,))
-    return read_own_file(path, name=MODULE_LOCK, limit=MAX_BYTES, error=ModuleLockError)
+    return read_project_file(path, name=MODULE_LOCK, limit=MAX_BYTES, error=ModuleLockError)
 
 
-def _at(ground: Ground, revision: Commit) -> ModuleLock | None:
-    data = ground.repository.plain_file(revision, MODULE_LOCK)
-    return None if data is None else read_module_lock(data, path=f"{MODULE_LOCK} at {ground.called(revision)}")
+def _read_at_revision(baseline: Baseline, revision: Commit) -> ModuleLock | None:
+    data = baseline.repository.read_regular_file(revision, MODULE_LOCK)
+    return (
+        None
+        if data is None
+        else read_module_lock(data, path=f"{MODULE_LOCK} at {baseline.describe_revision(revision)}")
+    )
 
 
-def compared(listing: ModuleListing, lock: ModuleLock, changes: LockChanges | None = None) -> ModuleListing:
+def compare_with_module_lock(
+    listing: ModuleListing, lock: ModuleLock, changes: LockChanges | None = None
+) -> ModuleListing:
     """Compare each lockable call with its lock entry, and attach any of `changes` that affects it. Blocks."""
     trees: dict[str, Mapping[str, str] | str | None] = {}
-    return replace(listing, calls=tuple(_compared(call, lock, changes or {}, trees) for call in listing.calls))
+    return replace(listing, calls=tuple(_compare_call(call, lock, changes or {}, trees) for call in listing.calls))
 
 
-def _compared(
+def _compare_call(
     listed: ListedCall, lock: ModuleLock, changes: LockChanges, trees: dict[str, Mapping[str, str] | str | None]
 ) -> ListedCall:
     if not is_lockable(listed):
         return listed
     key = (listed.call.source, listed.call.version)
     if listed.package not in trees:
-        trees[listed.package] = tree_of(listed)  # thousands of calls can share one directory
+        trees[listed.package] = hash_installed_files(listed)  # thousands of calls can share one directory
     change = changes.get(key)
     added = change is not None and change.kind is LockChangeKind.ADDED and change.entry.files
     return replace(
         listed,
-        held_against=held_against_entry(lock.of(*key), trees[listed.package]),
+        lock_comparison=compare_with_lock_entry(lock.get_entry(*key), trees[listed.package]),
         lock_change=change,
-        locked_files=FilesOfEntry.OPEN if added else FilesOfEntry.NONE,
+        locked_files=LockedFilesStatus.UNCHECKED if added else LockedFilesStatus.NONE,
     )
 
 
-def tree_of(listed: ListedCall) -> Mapping[str, str] | str | None:
+def hash_installed_files(listed: ListedCall) -> Mapping[str, str] | str | None:
     """Return SHA-256 digests by path, None if the module is not installed, or an error message. Blocks."""
     if listed.installed is not InstalledState.INSTALLED:
         return None
     try:
-        digests = digests_of_folder(Path(listed.package), without=".git")
+        digests = hash_directory_files(Path(listed.package), exclude=".git")
     except ArchiveError as error:
         return error.message
     try:
@@ -154,44 +160,44 @@ def tree_of(listed: ListedCall) -> Mapping[str, str] | str | None:
         return "a file name is not valid UTF-8"
 
 
-class Locking(Struct, frozen=True, kw_only=True):
+class ModuleLockResult(Struct, frozen=True, kw_only=True):
     """The entries added to a module lock, and the calls skipped with their reasons."""
 
     added: tuple[LockedModule, ...]
-    left_out: tuple[tuple[ListedCall, str], ...]
+    skipped: tuple[tuple[ListedCall, str], ...]
 
 
 def lock_modules(
-    listings: Sequence[ModuleListing], found: FoundLock, *, environ: Mapping[str, str], now: datetime
-) -> Locking:
+    listings: Sequence[ModuleListing], loaded_lock: LoadedModuleLock, *, environ: Mapping[str, str], now: datetime
+) -> ModuleLockResult:
     """Add an entry for each unlocked source, preserving existing entries. Blocks.
 
     Raises SaveError, FileChangedError or OwnFileEditError.
     """
-    lock = found.lock or ModuleLock()
-    author = identity(found.path.parent.parent, environ) or NOBODY
+    lock = loaded_lock.lock or ModuleLock()
+    author = read_git_identity(loaded_lock.path.parent.parent, environ) or UNKNOWN_AUTHOR
     added: dict[tuple[str, str], LockedModule] = {}
     skipped: list[tuple[ListedCall, str]] = []
     for listed in (call for listing in listings for call in listing.calls if is_lockable(call)):
         key = (listed.call.source, listed.call.version)
-        if lock.of(*key) is not None or key in added:
+        if lock.get_entry(*key) is not None or key in added:
             continue
-        tree = tree_of(listed)
+        tree = hash_installed_files(listed)
         revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
-        reason = why_not_locked(listed, tree, revision)
+        reason = find_lock_blocker(listed, tree, revision)
         if reason:
             skipped.append((listed, reason))
             continue
         files = tuple(sorted(tree.items())) if isinstance(tree, Mapping) else ()
         added[key] = LockedModule(source=key[0], version=key[1], revision=revision, files=files, by=author, at=now)
     if added:
-        save_lock(found, with_modules(lock, added.values()))
-    return Locking(added=tuple(added.values()), left_out=tuple(skipped))
+        save_module_lock(loaded_lock, update_module_lock(lock, added.values()))
+    return ModuleLockResult(added=tuple(added.values()), skipped=tuple(skipped))
 
 
-def save_lock(found: FoundLock, data: bytes) -> None:
+def save_module_lock(loaded_lock: LoadedModuleLock, data: bytes) -> None:
     """Write the module lock. Raises FileChangedError if it changed after loading, or SaveError."""
-    directory = found.path.parent
+    directory = loaded_lock.path.parent
     try:
         directory.mkdir(exist_ok=True)
     except OSError as error:
@@ -199,4 +205,4 @@ def save_lock(found: FoundLock, data: bytes) -> None:
             f"cannot create directory {directory}: {error.strerror}",
             hint="check the permissions, and that no file has this name",
         ) from error
-    save_own_file(found.path, data, expected=None if found.lock is None else found.lock.data)
+    save_project_file(loaded_lock.path, data, expected=None if loaded_lock.lock is None else loaded_lock.lock.data)

@@ -8,37 +8,37 @@ from pathlib import Path
 from msgspec import Struct
 
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
-from lockwarden.core.modules.model.pins import PinnedFile, pinned_file
-from lockwarden.core.modules.rules.pin_plan import NOTHING_TO_PIN, pinned_source, why_not_pinned
-from lockwarden.core.system.project_files import read_own_file, save_own_file
-from lockwarden.core.system.symlinks import link_on_the_way
-from lockwarden.core.tfconfig.files import Limits
+from lockwarden.core.modules.model.pins import PinnedFile, pin_file_sources
+from lockwarden.core.modules.rules.pin_plan import NOTHING_TO_PIN, find_pin_blocker, get_pinned_source
+from lockwarden.core.system.project_files import read_project_file, save_project_file
+from lockwarden.core.system.symlinks import find_symlinked_parent
+from lockwarden.core.tfconfig.files import ConfigurationLimits
 from lockwarden.core.values.errors import FileChangedError, InputError, LockwardenError, OwnFileError, SaveError
 from lockwarden.core.values.hints import Action, Hint
 
-_ADDRESS = "module."
+_ADDRESS_PREFIX = "module."
 
 
-class Pinnings(Struct, frozen=True, kw_only=True):
+class PinPlan(Struct, frozen=True, kw_only=True):
     """The pending file edits, and the calls skipped with their reasons."""
 
     files: tuple[PinnedFile, ...]
-    left_out: tuple[tuple[ListedCall, str], ...]
+    skipped: tuple[tuple[ListedCall, str], ...]
 
 
 def is_module_address(text: str) -> bool:
-    return text.startswith(_ADDRESS)
+    return text.startswith(_ADDRESS_PREFIX)
 
 
-def wanted_calls(listings: Iterable[ModuleListing], addresses: Sequence[str]) -> tuple[ListedCall, ...]:
+def select_module_calls(listings: Iterable[ModuleListing], addresses: Sequence[str]) -> tuple[ListedCall, ...]:
     """Select calls by address, such as `module.network.module.subnets`, or all pinnable calls by default.
 
     Raises InputError for an unknown address.
     """
     calls = [call for listing in listings for call in listing.calls]
     if not addresses:
-        return tuple(call for call in calls if call.classified.pinning not in NOTHING_TO_PIN and call.own)
-    keys = [_key(address) for address in addresses]
+        return tuple(call for call in calls if call.classification.pinning not in NOTHING_TO_PIN and call.is_editable)
+    keys = [_parse_address(address) for address in addresses]
     available_keys = {call.key for call in calls}
     for address, key in zip(addresses, keys, strict=True):
         if key not in available_keys:
@@ -49,38 +49,38 @@ def wanted_calls(listings: Iterable[ModuleListing], addresses: Sequence[str]) ->
     return tuple(call for call in calls if call.key in keys)
 
 
-def _key(address: str) -> str:
-    return address.removeprefix(_ADDRESS).replace(f".{_ADDRESS}", ".")
+def _parse_address(address: str) -> str:
+    return address.removeprefix(_ADDRESS_PREFIX).replace(f".{_ADDRESS_PREFIX}", ".")
 
 
-def pin_calls(calls: Iterable[ListedCall]) -> Pinnings:
+def pin_calls(calls: Iterable[ListedCall]) -> PinPlan:
     """Prepare the edits that pin `calls`, skipping files that cannot be read or edited. Blocks."""
     files: dict[str, list[tuple[ListedCall, str]]] = {}
     skipped: list[tuple[ListedCall, str]] = []
     for listed in calls:
-        if reason := why_not_pinned(listed):
+        if reason := find_pin_blocker(listed):
             skipped.append((listed, reason))
         else:
-            files.setdefault(listed.call.file, []).append((listed, pinned_source(listed)))
+            files.setdefault(listed.call.file, []).append((listed, get_pinned_source(listed)))
     pinned: list[PinnedFile] = []
     for file, pins in files.items():
         try:
-            pinned.append(pinned_file(_read(Path(file), pins[0][0].call.path), pins))
+            pinned.append(pin_file_sources(_read(Path(file), pins[0][0].call.path), pins))
         except LockwardenError as error:
             skipped += [(listed, error.message) for listed, _ in pins]
-    return Pinnings(files=tuple(pinned), left_out=tuple(skipped))
+    return PinPlan(files=tuple(pinned), skipped=tuple(skipped))
 
 
-def _read(path: Path, named: str) -> bytes:
+def _read(path: Path, display_path: str) -> bytes:
     """Read a file. Raises SaveError or OwnFileError for a symlink, and FileChangedError if it is missing."""
-    if (link := link_on_the_way(path)) is not None:
+    if (link := find_symlinked_parent(path)) is not None:
         raise SaveError(f"refusing to write through symlink {link}", hint="pass the symlink's target instead")
-    data = read_own_file(path, name=named, limit=Limits().file_bytes, error=OwnFileError)
+    data = read_project_file(path, name=display_path, limit=ConfigurationLimits().file_bytes, error=OwnFileError)
     if data is None:
-        raise FileChangedError(f"{named} no longer exists", hint="reload the configuration and try again")
+        raise FileChangedError(f"{display_path} no longer exists", hint="reload the configuration and try again")
     return data
 
 
 def save_pins(pinned: PinnedFile) -> None:
     """Write a pinned file. Blocks. Raises FileChangedError if it changed after it was read, or SaveError."""
-    save_own_file(Path(pinned.file), pinned.after, expected=pinned.before)
+    save_project_file(Path(pinned.file), pinned.after, expected=pinned.before)

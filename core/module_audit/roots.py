@@ -9,22 +9,22 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.git.paths import folder_with_git
+from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.module_audit.listing import list_modules
 from lockwarden.core.modules.model.listing import ModuleListing
 from lockwarden.core.modules.model.module_lock import MODULE_LOCK
 from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.system.walking import walked
+from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.values.errors import InputError, LockwardenError
-from lockwarden.core.workspace.files.lock_file_reading import is_folder
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
 
-MAX_FOLDERS: Final = 5_000
-_CACHES: Final = frozenset({".git", ".terraform", ".terragrunt-cache"})
+MAX_CONFIGURATION_DIRECTORIES: Final = 5_000
+_SKIPPED_DIRECTORIES: Final = frozenset({".git", ".terraform", ".terragrunt-cache"})
 
 
-class NamedPaths(Struct, frozen=True, kw_only=True):
+class PathArguments(Struct, frozen=True, kw_only=True):
     """The path arguments of a `--modules` run, by kind."""
 
     lock_files: tuple[str, ...] | None
@@ -35,7 +35,7 @@ class NamedPaths(Struct, frozen=True, kw_only=True):
     """Directories whose `.lockwarden/modules.hcl` was passed."""
 
 
-def named_paths(paths: Iterable[str]) -> NamedPaths:
+def classify_path_arguments(paths: Iterable[str]) -> PathArguments:
     """Sort paths by kind. A configuration file, as passed by a pre-commit hook, selects its directory."""
     lock_files: list[str] = []
     configurations: list[str] = []
@@ -43,23 +43,23 @@ def named_paths(paths: Iterable[str]) -> NamedPaths:
     arguments = tuple(paths)
     for path in arguments:
         directory, name = os.path.split(path)
-        if is_configuration(name) and not is_folder(path):
+        if is_configuration(name) and not is_directory(path):
             configurations.append(directory or ".")
         elif os.path.normpath(path).endswith(MODULE_LOCK):
             module_locks.append(os.path.normpath(path).removesuffix(MODULE_LOCK) or ".")
         else:
             lock_files.append(path)
-    return NamedPaths(
+    return PathArguments(
         lock_files=tuple(lock_files) if lock_files or not arguments else None,
         configurations=tuple(dict.fromkeys(configurations)),
         module_locks=tuple(dict.fromkeys(module_locks)),
     )
 
 
-def root_modules(
+def find_root_modules(
     lock_files: Iterable[str],
-    folders: Iterable[str],
-    tops: Iterable[str],
+    directories: Iterable[str],
+    search_roots: Iterable[str],
     environ: Mapping[str, str],
     open_repository: Callable[[Path], Repository],
 ) -> tuple[ModuleListing, ...]:
@@ -68,97 +68,101 @@ def root_modules(
     The search skips Git-ignored directories and local child modules. Directories that are missing or have no
     configuration are omitted. Raises InputError if there are too many directories.
     """
-    explicit = dict.fromkeys(_folder_of(file) for file in lock_files)
-    explicit |= dict.fromkeys(os.path.normpath(path) for path in folders)
-    roots = {directory: _listed(directory, environ) for directory in explicit if _has_configuration(directory)}
-    discovered = [path for path in _all_below(tops, open_repository) if path not in roots]
-    listings = {directory: _listed(directory, environ) for directory in discovered}
+    explicit = dict.fromkeys(_get_parent(file) for file in lock_files)
+    explicit |= dict.fromkeys(os.path.normpath(path) for path in directories)
+    roots = {directory: _list_calls(directory, environ) for directory in explicit if _has_configuration(directory)}
+    discovered = [path for path in _discover_configurations(search_roots, open_repository) if path not in roots]
+    listings = {directory: _list_calls(directory, environ) for directory in discovered}
     called = {
         real_path
         for directory, listing in listings.items()
-        for real_path in _called(listing)
-        if real_path != _place(directory)
+        for real_path in _iter_local_children(listing)
+        if real_path != _resolve_path(directory)
     }
     roots |= {
         directory: listing
         for directory, listing in listings.items()
-        if _place(directory) not in called | _reached(roots)
+        if _resolve_path(directory) not in called | _collect_reachable(roots)
     }
     for directory, listing in listings.items():  # modules that only call each other in a cycle
-        if _place(directory) not in _reached(roots):
+        if _resolve_path(directory) not in _collect_reachable(roots):
             roots[directory] = listing
     return tuple(roots.values())
 
 
-def _folder_of(lock_file: str) -> str:
+def _get_parent(lock_file: str) -> str:
     return os.path.normpath(os.path.dirname(lock_file) or ".")  # noqa: PTH120 - needs a str
 
 
-def _listed(folder: str, environ: Mapping[str, str]) -> ModuleListing:
-    (listing,) = list_modules([folder], environ, both_clients=True)
+def _list_calls(directory: str, environ: Mapping[str, str]) -> ModuleListing:
+    (listing,) = list_modules([directory], environ, both_clients=True)
     return listing
 
 
-def _has_configuration(folder: str) -> bool:
+def _has_configuration(directory: str) -> bool:
     try:
-        return any(map(is_configuration, os.listdir(folder)))  # noqa: PTH208 - names alone
+        return any(map(is_configuration, os.listdir(directory)))  # noqa: PTH208 - names alone
     except (OSError, ValueError):
         return False
 
 
-def _place(folder: str) -> str:
-    return os.path.realpath(folder)
+def _resolve_path(directory: str) -> str:
+    return os.path.realpath(directory)
 
 
-def _called(listing: ModuleListing) -> Iterator[str]:
+def _iter_local_children(listing: ModuleListing) -> Iterator[str]:
     for call in listing.calls:
-        if call.classified.pinning is Pinning.LOCAL and call.folder:
-            yield _place(call.folder)
+        if call.classification.pinning is Pinning.LOCAL and call.directory:
+            yield _resolve_path(call.directory)
 
 
-def _reached(found: Mapping[str, ModuleListing]) -> set[str]:
-    return {_place(directory) for directory in found} | {
-        path for listing in found.values() for path in _called(listing)
+def _collect_reachable(roots: Mapping[str, ModuleListing]) -> set[str]:
+    return {_resolve_path(directory) for directory in roots} | {
+        path for listing in roots.values() for path in _iter_local_children(listing)
     }
 
 
-def _all_below(tops: Iterable[str], open_repository: Callable[[Path], Repository]) -> Iterator[str]:
+def _discover_configurations(
+    search_roots: Iterable[str], open_repository: Callable[[Path], Repository]
+) -> Iterator[str]:
     count = 0
-    for root in tops:
-        if not is_folder(root):
+    for root in search_roots:
+        if not is_directory(root):
             continue
-        for directory in _kept(list(_below(root)), root, open_repository):
+        for directory in _exclude_ignored(list(_walk_configurations(root)), root, open_repository):
             count += 1
-            if count > MAX_FOLDERS:
+            if count > MAX_CONFIGURATION_DIRECTORIES:
                 raise InputError(
-                    f"more than {MAX_FOLDERS} configuration directories found under {root}",
+                    f"more than {MAX_CONFIGURATION_DIRECTORIES} configuration directories found under {root}",
                     hint="check fewer directories at a time",
                 )
             yield directory
 
 
-def _below(top: str) -> Iterator[tuple[str, str]]:
+def _walk_configurations(root: str) -> Iterator[tuple[str, str]]:
     """Yield each directory with its first non-test configuration file. Does not follow symlinks."""
-    for directory, subdirectories, names in walked(top):
-        subdirectories[:] = sorted(name for name in subdirectories if name not in _CACHES)
+    for directory, subdirectories, names in walk_directory(root):
+        subdirectories[:] = sorted(name for name in subdirectories if name not in _SKIPPED_DIRECTORIES)
         first = next((name for name in sorted(names) if is_configuration(name) and not is_test(name)), "")
         if first:
             yield os.path.normpath(directory), first
 
 
-def _kept(found: Sequence[tuple[str, str]], top: str, open_repository: Callable[[Path], Repository]) -> Sequence[str]:
+def _exclude_ignored(
+    candidates: Sequence[tuple[str, str]], root: str, open_repository: Callable[[Path], Repository]
+) -> Sequence[str]:
     """Drop the directories that Git ignores."""
-    repository_root = folder_with_git(Path(top))
+    repository_root = find_git_root(Path(root))
     ignored: frozenset[Path] = frozenset()
     if repository_root is not None:
         try:
             repository = open_repository(repository_root)
             paths = [
                 Path(directory) / name
-                for directory, name in found
-                if folder_with_git(Path(directory)) == repository_root
+                for directory, name in candidates
+                if find_git_root(Path(directory)) == repository_root
             ]
-            ignored = repository.ignored(paths)
+            ignored = repository.filter_ignored(paths)
         except LockwardenError:
             pass  # if Git fails, check every directory
-    return [directory for directory, name in found if Path(directory) / name not in ignored]
+    return [directory for directory, name in candidates if Path(directory) / name not in ignored]

@@ -14,32 +14,38 @@ from typing import Final
 import httpx
 
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.server_messages import secrets_of
+from lockwarden.core.http.server_messages import extract_secrets
 from lockwarden.core.oci.credentials import OciCredential, OciCredentialsLookup
-from lockwarden.core.oci.realms import Challenge, challenges_in, may_see_credentials, realm_objection, realm_url
-from lockwarden.core.oci.tokens import BearerToken, TokenRequest, basic, fetch_token
+from lockwarden.core.oci.realms import (
+    Challenge,
+    can_receive_credentials,
+    find_realm_violation,
+    parse_challenges,
+    parse_realm,
+)
+from lockwarden.core.oci.tokens import BearerToken, TokenRequest, build_basic_authorization, fetch_token
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of, redacted
+from lockwarden.core.values.urls import get_url_host, redact_url
 
 ANONYMOUS: Final = "anonymous"
-NOT_ASKED: Final = "recorded evidence, nobody was asked"
+REPLAYED: Final = "recorded evidence, nobody was asked"
 CATALOG_SCOPE: Final = "registry:catalog:*"
 _EXTRA_READ_ACTIONS: Final = frozenset({"metadata_read", "content_read", "read", "list"})
 """Read-only actions that a challenge may add to `pull`. Azure requires `metadata_read` to list tags."""
-_CONFIGURE: Final = (
+_LOGIN_HINT: Final = (
     "add an `oci_credentials` block for {domain} to the CLI configuration, or run `docker login {domain}`"
 )
 
 
-def pull_scope(path: str) -> str:
+def build_pull_scope(path: str) -> str:
     return f"repository:{path}:pull"
 
 
 @dataclass(kw_only=True)
-class Access:
+class RepositoryAuth:
     """Authentication state shared by all requests to one repository."""
 
     http: HttpClient
@@ -55,7 +61,7 @@ class Access:
     """Returns monotonic time in seconds."""
     _header: str = field(default="", repr=False)
     _extra_actions: set[str] = field(default_factory=set)
-    _good_until: float | None = None
+    _expires_at: float | None = None
     _credential: OciCredential | None = None
     _looked_up: bool = False
     _sent_from: str = ""
@@ -65,49 +71,49 @@ class Access:
     _lock: asyncio.Lock = field(default_factory=asyncio.Lock)
 
     @property
-    def plain(self) -> bool:
+    def is_plain_http(self) -> bool:
         """Whether the registry uses plain HTTP, which is allowed only on loopback."""
         return self.base.scheme == "http"
 
     @property
-    def credentials(self) -> str:
+    def credentials_origin(self) -> str:
         """Where the sent credentials came from, or `anonymous`. Never a secret."""
-        if self.http.tape.replays:
-            return NOT_ASKED
+        if self.http.interceptor.replays:
+            return REPLAYED
         return self._sent_from or self._tried_from or ANONYMOUS
 
-    def header(self) -> str:
+    def get_header(self) -> str:
         """Return the Authorization value. Empty before the first challenge and after the token expires."""
-        if self._good_until is not None and self.now() >= self._good_until:
-            self._header, self._good_until = "", None
+        if self._expires_at is not None and self.now() >= self._expires_at:
+            self._header, self._expires_at = "", None
         return self._header
 
-    def answers_for(self, url: str) -> bool:
+    def is_registry_url(self, url: str) -> bool:
         """Check that the URL belongs to the registry. Challenges from other hosts must be ignored."""
         try:
             parsed = httpx.URL(url)
         except httpx.InvalidURL:
             return False
-        return parsed.scheme == self.base.scheme and host_of(parsed) == host_of(self.base)
+        return parsed.scheme == self.base.scheme and get_url_host(parsed) == get_url_host(self.base)
 
-    async def renewed(self, challenge: str, refused: str, *, stage: Stage) -> str:
+    async def authenticate(self, challenge: str, rejected_header: str, *, stage: Stage) -> str:
         """Return a new Authorization value after `rejected_header`, which may be empty, was challenged.
 
         Raises NoAnswerError if authentication is impossible. Credential lookup errors propagate.
         """
         async with self._lock:
-            challenges = challenges_in(challenge)
+            challenges = parse_challenges(challenge)
             new_actions = self._find_read_actions(challenges) - self._extra_actions
             self._extra_actions |= new_actions
-            if self._header and self._header != refused and not new_actions:
+            if self._header and self._header != rejected_header and not new_actions:
                 return self._header  # another task has already authenticated
-            self._header, self._good_until = "", None
+            self._header, self._expires_at = "", None
             for scheme in ("bearer", "basic"):  # a leaked token does less harm than a leaked password
                 for candidate in challenges:
                     if candidate.scheme == scheme:
-                        await self._answer(candidate, stage)
+                        await self._handle_challenge(candidate, stage)
                         return self._header
-            raise self._no_way_in(challenges, stage)
+            raise self._make_unsupported_scheme_error(challenges, stage)
 
     def _find_read_actions(self, challenges: tuple[Challenge, ...]) -> set[str]:
         """Return the additional read actions that the challenges name for this repository."""
@@ -119,29 +125,29 @@ class Access:
                     actions.update(names.split(","))
         return actions & _EXTRA_READ_ACTIONS
 
-    async def _answer(self, challenge: Challenge, stage: Stage) -> None:
-        await self._way_in(challenge, stage)
-        self._no_record_holds(self._header)
+    async def _handle_challenge(self, challenge: Challenge, stage: Stage) -> None:
+        await self._update_header(challenge, stage)
+        self._register_secrets(self._header)
 
-    def _no_record_holds(self, authorization: str) -> None:
+    def _register_secrets(self, authorization: str) -> None:
         """Exclude these credentials from recorded responses."""
-        for secret in secrets_of({"Authorization": authorization}):
-            self.http.tape.sent(secret)
+        for secret in extract_secrets({"Authorization": authorization}):
+            self.http.interceptor.register_secret(secret)
 
-    async def _way_in(self, challenge: Challenge, stage: Stage) -> None:
-        credential = await self._credentials()
+    async def _update_header(self, challenge: Challenge, stage: Stage) -> None:
+        credential = await self._load_credentials()
         if challenge.scheme == "basic":
             if credential is None or not credential.username:
-                raise self._wants_password(credential, stage)
-            self._header, self._sent_from = basic(credential), credential.origin
+                raise self._make_password_required_error(credential, stage)
+            self._header, self._sent_from = build_basic_authorization(credential), credential.origin
         elif credential is not None and credential.access_token:
             self._check_sendable(credential, stage)
             self._header, self._sent_from = f"Bearer {credential.access_token}", credential.origin
         else:
-            token = await self._token(challenge, credential, stage)
-            self._header, self._good_until = f"Bearer {token.value}", self.now() + token.seconds
+            token = await self._fetch_token(challenge, credential, stage)
+            self._header, self._expires_at = f"Bearer {token.value}", self.now() + token.seconds
 
-    async def _credentials(self) -> OciCredential | None:
+    async def _load_credentials(self) -> OciCredential | None:
         if not self._looked_up:
             # OpenTofu looks up credentials by the configured name and sends them only to that exact host.
             if self.repository.domain == self.repository.host:
@@ -151,36 +157,36 @@ class Access:
             self._looked_up = True
         return self._credential
 
-    async def _token(self, challenge: Challenge, credential: OciCredential | None, stage: Stage) -> BearerToken:
-        realm = self._realm(challenge, stage)
+    async def _fetch_token(self, challenge: Challenge, credential: OciCredential | None, stage: Stage) -> BearerToken:
+        realm = self._parse_realm(challenge, stage)
         self._withheld_from = ""
         login = credential if credential is not None and credential.username else None
-        if login is not None and not may_see_credentials(realm, self.base, self.token_hosts):
-            login, self._withheld_from = None, host_of(realm)
+        if login is not None and not can_receive_credentials(realm, self.base, self.token_hosts):
+            login, self._withheld_from = None, get_url_host(realm)
         request = TokenRequest(
             realm=realm,
             service=challenge.parameters.get("service", ""),
             scope=",".join([self.scope, *sorted(self._extra_actions)]),
-            plain_secrets=self.plain,
+            plain_secrets=self.is_plain_http,
         )
         if login is not None:
-            self._no_record_holds(basic(login))
+            self._register_secrets(build_basic_authorization(login))
             self._tried_from = login.origin
         try:
             token = await fetch_token(self.http, request, login, stage=stage)
         except SourceError as error:
             if self._withheld_from and error.code == ProblemCode.CREDENTIALS_REQUIRED:
-                raise self._withheld(str(error), stage) from error
+                raise self._make_withheld_error(str(error), stage) from error
             raise
         if login is not None:
             self._sent_from = login.origin
         return token
 
-    def _realm(self, challenge: Challenge, stage: Stage) -> httpx.URL:
-        realm = realm_url(challenge.parameters.get("realm", ""))
-        violation = "its URL is invalid" if realm is None else realm_objection(realm, self.base)
+    def _parse_realm(self, challenge: Challenge, stage: Stage) -> httpx.URL:
+        realm = parse_realm(challenge.parameters.get("realm", ""))
+        violation = "its URL is invalid" if realm is None else find_realm_violation(realm, self.base)
         if realm is None or violation:
-            display_url = "" if realm is None else f" “{redacted(realm)}”"
+            display_url = "" if realm is None else f" “{redact_url(realm)}”"
             raise NoAnswerError(
                 f"refusing to use the token server{display_url} specified by {self.repository.domain}: {violation}",
                 stage=stage,
@@ -189,39 +195,39 @@ class Access:
             )
         return realm
 
-    def refusal(self, status: int, said: str, *, stage: Stage) -> SourceError:
+    def make_access_error(self, status: int, detail: str, *, stage: Stage) -> SourceError:
         """Build the error for a 401 or 403 that followed authentication or had no challenge."""
         domain = self.repository.domain
         if self._withheld_from:
-            return self._withheld(said, stage)
+            return self._make_withheld_error(detail, stage)
         if self._sent_from:
             return NoAnswerError(
-                f"{domain} rejected the given authentication credentials ({status}) for “{self.scope}”: {said}",
+                f"{domain} rejected the given authentication credentials ({status}) for “{self.scope}”: {detail}",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_REJECTED,
                 hint=f"check that the credentials in {self._sent_from} can read "
                 f"{self.repository.path or 'the catalog'}",
             )
         return NoAnswerError(
-            f"{domain} requires authentication credentials ({status}) for “{self.scope}”: {said}",
+            f"{domain} requires authentication credentials ({status}) for “{self.scope}”: {detail}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_REQUIRED,
-            hint=self._how_to_configure(),
+            hint=self._get_login_hint(),
         )
 
-    def _how_to_configure(self) -> str:
+    def _get_login_hint(self) -> str:
         if self.repository.domain != self.repository.host:
             return (
                 f"use {self.repository.host} in `repository_template` and in your credentials. OpenTofu "
                 f"sends requests for {self.repository.domain} to that host without credentials"
             )
-        return _CONFIGURE.format(domain=self.repository.domain)
+        return _LOGIN_HINT.format(domain=self.repository.domain)
 
-    def _withheld(self, said: str, stage: Stage) -> SourceError:
+    def _make_withheld_error(self, detail: str, stage: Stage) -> SourceError:
         origin = "" if self._credential is None else f" from {self._credential.origin}"
         return NoAnswerError(
             f"the credentials{origin} were not sent because {self.repository.domain} uses a token server on "
-            f"another host, {self._withheld_from}. Anonymous access failed: {said}",
+            f"another host, {self._withheld_from}. Anonymous access failed: {detail}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_WITHHELD,
             hint=Hint(
@@ -231,24 +237,24 @@ class Access:
             ),
         )
 
-    def _wants_password(self, credential: OciCredential | None, stage: Stage) -> SourceError:
+    def _make_password_required_error(self, credential: OciCredential | None, stage: Stage) -> SourceError:
         domain = self.repository.domain
         if credential is None:
             return NoAnswerError(
                 f"{domain} requires a username and password, but none are configured",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_REQUIRED,
-                hint=self._how_to_configure(),
+                hint=self._get_login_hint(),
             )
         return NoAnswerError(
             f"{domain} requires a username and password, but {credential.origin} contains an access token",
             stage=stage,
             code=ProblemCode.CREDENTIALS_UNUSABLE,
-            hint=_CONFIGURE.format(domain=domain),
+            hint=_LOGIN_HINT.format(domain=domain),
         )
 
-    def _no_way_in(self, offered: tuple[Challenge, ...], stage: Stage) -> SourceError:
-        schemes = ", ".join(f"“{challenge.scheme[:40]}”" for challenge in offered)
+    def _make_unsupported_scheme_error(self, challenges: tuple[Challenge, ...], stage: Stage) -> SourceError:
+        schemes = ", ".join(f"“{challenge.scheme[:40]}”" for challenge in challenges)
         detail = f"offers only unsupported schemes: {schemes}" if schemes else "did not specify a scheme"
         return NoAnswerError(
             f"{self.repository.domain} requires authentication (401), but {detail}",

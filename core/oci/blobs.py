@@ -11,20 +11,20 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.cache.local_packages import StoredPackage
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.downloads import download
 from lockwarden.core.http.package_streams import PackageStream
-from lockwarden.core.oci.authentication import Access
+from lockwarden.core.oci.authentication import RepositoryAuth
 from lockwarden.core.oci.documents import Descriptor
-from lockwarden.core.oci.error_responses import sentence
-from lockwarden.core.oci.registry import Registries, unsuccessful
+from lockwarden.core.oci.error_responses import describe_status
+from lockwarden.core.oci.registry import OciClient, make_status_error
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import redacted
+from lockwarden.core.values.urls import redact_url
 
-MAX_CONFIG: Final = 4 * 1024 * 1024
+MAX_CONFIG_SIZE: Final = 4 * 1024 * 1024
 
 
 class Blob(Struct, frozen=True, kw_only=True):
@@ -32,7 +32,7 @@ class Blob(Struct, frozen=True, kw_only=True):
 
     location: str
     """The blob's redacted URL."""
-    stored: KnownPackage
+    stored: InspectedPackage
 
 
 class StoredBlob(Blob, frozen=True, kw_only=True):
@@ -51,13 +51,13 @@ class _ChallengedError(NoAnswerError):
         self.url = stream.url
 
 
-class Blobs:
+class BlobClient:
     """Fetches blobs from one repository."""
 
-    def __init__(self, registries: Registries, access: Access, store: PackageStore) -> None:
+    def __init__(self, registries: OciClient, access: RepositoryAuth, store: PackageStore) -> None:
         self._registries = registries
         self._access = access
-        self._store = store.of_giver(f"OCI repository {access.repository}")
+        self._store = store.scope_to_source(f"OCI repository {access.repository}")
 
     async def fetch(self, descriptor: Descriptor, *, on_bytes: Callable[[int], None] = lambda _: None) -> StoredBlob:
         """Download a blob, passing the running byte count to `on_bytes`.
@@ -65,53 +65,58 @@ class Blobs:
         Raises NoAnswerError if the download fails, and BadAnswerError if the size is wrong or too large. A digest
         mismatch is not an error here, but such a blob is not cached.
         """
-        digest = self._digest(descriptor, Stage.PACKAGE)
-        authorization = self._access.header()
+        digest = self._parse_digest(descriptor, Stage.PACKAGE)
+        authorization = self._access.get_header()
         try:
             stored = await self._download(digest, authorization, descriptor.size, on_bytes)
         except _ChallengedError as error:
-            if not self._access.answers_for(error.url):
-                raise self._refused_elsewhere(error) from error
-            new_authorization = await self._access.renewed(error.challenge, authorization, stage=Stage.PACKAGE)
+            if not self._access.is_registry_url(error.url):
+                raise self._make_redirected_auth_error(error) from error
+            new_authorization = await self._access.authenticate(error.challenge, authorization, stage=Stage.PACKAGE)
             if new_authorization == authorization:
-                raise self._access.refusal(401, error.message, stage=Stage.PACKAGE) from error
-            stored = await self._again(digest, new_authorization, descriptor.size, on_bytes)
-        return StoredBlob(location=redacted(self._url(digest)), stored=stored)
+                raise self._access.make_access_error(401, error.message, stage=Stage.PACKAGE) from error
+            stored = await self._retry_download(digest, new_authorization, descriptor.size, on_bytes)
+        return StoredBlob(location=redact_url(self._build_url(digest)), stored=stored)
 
-    async def known(self, descriptor: Descriptor) -> Blob | None:
+    async def find_cached(self, descriptor: Descriptor) -> Blob | None:
         """Look up a blob in the cache. Raises BadAnswerError for an unsupported digest.
 
         OpenTofu verifies the descriptor's digest, so it installs these bytes or nothing. A hit does not prove that the
         registry still serves them.
         """
-        digest = self._digest(descriptor, Stage.PACKAGE)
+        digest = self._parse_digest(descriptor, Stage.PACKAGE)
         cached = None if digest.zh is None else await self._store.find(digest.zh)
         if cached is None or cached.size != descriptor.size:
             return None
-        return Blob(location=redacted(self._url(digest)), stored=cached)
+        return Blob(location=redact_url(self._build_url(digest)), stored=cached)
 
-    async def examined(self, descriptor: Descriptor, *, on_bytes: Callable[[int], None] = lambda _: None) -> Blob:
+    async def inspect(self, descriptor: Descriptor, *, on_bytes: Callable[[int], None] = lambda _: None) -> Blob:
         """Return the cached result or download the blob. Raises like `find_cached` and `fetch`."""
-        url = self._url(self._digest(descriptor, Stage.PACKAGE))
+        url = self._build_url(self._parse_digest(descriptor, Stage.PACKAGE))
 
-        async def fetch() -> KnownPackage:
-            blob = await self.known(descriptor) or await self.fetch(descriptor, on_bytes=on_bytes)
+        async def fetch() -> InspectedPackage:
+            blob = await self.find_cached(descriptor) or await self.fetch(descriptor, on_bytes=on_bytes)
             return blob.stored
 
-        return Blob(location=redacted(url), stored=await self._registries.http.tape.package(url, Stage.PACKAGE, fetch))
+        return Blob(
+            location=redact_url(url),
+            stored=await self._registries.http.interceptor.get_package(url, Stage.PACKAGE, fetch),
+        )
 
-    async def _again(self, digest: Digest, sent: str, size: int, on_bytes: Callable[[int], None]) -> StoredPackage:
+    async def _retry_download(
+        self, digest: Digest, authorization: str, size: int, on_bytes: Callable[[int], None]
+    ) -> StoredPackage:
         try:
-            return await self._download(digest, sent, size, on_bytes)
+            return await self._download(digest, authorization, size, on_bytes)
         except _ChallengedError as error:
-            if not self._access.answers_for(error.url):
-                raise self._refused_elsewhere(error) from error
-            raise self._access.refusal(401, error.message, stage=Stage.PACKAGE) from error
+            if not self._access.is_registry_url(error.url):
+                raise self._make_redirected_auth_error(error) from error
+            raise self._access.make_access_error(401, error.message, stage=Stage.PACKAGE) from error
 
     async def _download(
         self, digest: Digest, authorization: str, size: int, on_bytes: Callable[[int], None]
     ) -> StoredPackage:
-        url = self._url(digest)
+        url = self._build_url(digest)
         return await download(
             self._registries.http,
             url,
@@ -119,17 +124,17 @@ class Blobs:
             on_bytes=on_bytes,
             declared_size=size,
             headers={"Authorization": authorization} if authorization else {},
-            plain_secrets=self._access.plain,
-            unsuccessful=self._unsuccessful,
+            plain_secrets=self._access.is_plain_http,
+            make_error=self._make_status_error,
             promised=lambda zh: digest.zh in {None, zh},
         )
 
-    def _unsuccessful(self, stream: PackageStream, stage: Stage) -> SourceError:
+    def _make_status_error(self, stream: PackageStream, stage: Stage) -> SourceError:
         if stream.status == 401:
             return _ChallengedError(stream, stage)
-        detail = sentence(stream.url, stream.status, stream.said)
-        if stream.status == 403 and self._access.answers_for(stream.url):
-            return self._access.refusal(403, detail, stage=stage)
+        detail = describe_status(stream.url, stream.status, stream.server_message)
+        if stream.status == 403 and self._access.is_registry_url(stream.url):
+            return self._access.make_access_error(403, detail, stage=stage)
         if stream.status in {404, 410}:
             return BadAnswerError(
                 f"{self._access.repository} references a blob that is missing from the registry: {detail}",
@@ -144,7 +149,7 @@ class Blobs:
             hint="try again later, or contact the registry's administrator",
         )
 
-    def _refused_elsewhere(self, error: _ChallengedError) -> SourceError:
+    def _make_redirected_auth_error(self, error: _ChallengedError) -> SourceError:
         return NoAnswerError(
             f"{self._access.repository.domain} redirected a blob download, and {error.message}. Registry "
             "credentials are not forwarded to other hosts",
@@ -154,22 +159,22 @@ class Blobs:
         )
 
     async def read_small(
-        self, descriptor: Descriptor, *, stage: Stage = Stage.METADATA, limit: int = MAX_CONFIG
+        self, descriptor: Descriptor, *, stage: Stage = Stage.METADATA, limit: int = MAX_CONFIG_SIZE
     ) -> bytes:
         """Read a small blob into memory and verify its digest and size.
 
         Raises BadAnswerError on a mismatch or if it is too large, and NoAnswerError if the request fails.
         """
-        digest = self._digest(descriptor, stage)
+        digest = self._parse_digest(descriptor, stage)
         if descriptor.size > limit:
             raise BadAnswerError(
                 f"a config blob in {self._access.repository} is too large ({descriptor.size} bytes, limit {limit})",
                 stage=stage,
                 code=ProblemCode.TOO_LARGE,
             )
-        document = await self._registries.ask(self._access, self._url(digest), stage=stage, limit=limit)
+        document = await self._registries.request(self._access, self._build_url(digest), stage=stage, limit=limit)
         if document.status != 200:
-            raise unsuccessful(document, self._access, stage=stage)
+            raise make_status_error(document, self._access, stage=stage)
         if len(document.body) != descriptor.size or Digest.of(document.body, digest.algorithm) != digest:
             raise BadAnswerError(
                 f"{self._access.repository}: digest or size mismatch for blob {digest}",
@@ -179,10 +184,10 @@ class Blobs:
             )
         return document.body
 
-    def _url(self, digest: Digest) -> str:
+    def _build_url(self, digest: Digest) -> str:
         return f"{self._access.base}{self._access.repository.path}/blobs/{digest}"
 
-    def _digest(self, descriptor: Descriptor, stage: Stage) -> Digest:
+    def _parse_digest(self, descriptor: Descriptor, stage: Stage) -> Digest:
         try:
             return Digest.parse(descriptor.digest)
         except ValueError as error:

@@ -12,7 +12,7 @@ from lockwarden.core.values.platforms import Platform
 
 MAX_ENTRIES: Final = 1_000
 """Per index or image. Go supports fewer than 50 platforms, and images have at most 127 layers."""
-MAX_TEXT: Final = 4_096
+MAX_STRING_LENGTH: Final = 4_096
 MAX_SIZE: Final = 2**63 - 1
 
 
@@ -122,7 +122,7 @@ class ImageConfig(Struct, frozen=True, kw_only=True):
     diff_ids: tuple[str, ...]
     """Digests of the decompressed layers, base layer first."""
 
-    def label(self, name: str) -> str | None:
+    def get_label(self, name: str) -> str | None:
         return dict(self.labels).get(name)
 
 
@@ -131,11 +131,11 @@ def read_index(body: bytes) -> IndexDocument:
     manifest = read_json(body, _Manifest, whole=True)
     if not manifest.manifests and (manifest.layers or manifest.config):
         raise BodyError("is an image manifest, but an index manifest was expected")
-    _limit(manifest, manifest.manifests, "manifests")
+    _check_limits(manifest, manifest.manifests, "manifests")
     return IndexDocument(
         media_type=manifest.mediaType,
         artifact_type=manifest.artifactType,
-        manifests=tuple(map(_descriptor, manifest.manifests)),
+        manifests=tuple(map(_convert_descriptor, manifest.manifests)),
     )
 
 
@@ -144,17 +144,17 @@ def read_image(body: bytes) -> ImageDocument:
     manifest = read_json(body, _Manifest, whole=True)
     if manifest.manifests and not manifest.layers:
         raise BodyError("is an index manifest, but an image manifest was expected")
-    _limit(manifest, manifest.layers, "layers")
+    _check_limits(manifest, manifest.layers, "layers")
     return ImageDocument(
         media_type=manifest.mediaType,
         artifact_type=manifest.artifactType,
-        config=None if manifest.config is None else _descriptor(manifest.config),
-        layers=tuple(map(_descriptor, manifest.layers)),
-        subject=None if manifest.subject is None else _descriptor(manifest.subject),
+        config=None if manifest.config is None else _convert_descriptor(manifest.config),
+        layers=tuple(map(_convert_descriptor, manifest.layers)),
+        subject=None if manifest.subject is None else _convert_descriptor(manifest.subject),
     )
 
 
-def read_config(body: bytes) -> ImageConfig:
+def read_image_config(body: bytes) -> ImageConfig:
     """Read the configuration of a container image. Raises BodyError."""
     config = read_json(body, _Config)
     labels = {} if config.config is None else config.config.Labels
@@ -169,39 +169,37 @@ def read_config(body: bytes) -> ImageConfig:
     )
 
 
-def _descriptor(written: _Descriptor) -> Descriptor:
-    platform = written.platform
-    texts = [written.mediaType, written.digest, written.artifactType]
+def _convert_descriptor(raw: _Descriptor) -> Descriptor:
+    platform = raw.platform
+    texts = [raw.mediaType, raw.digest, raw.artifactType]
     texts += [] if platform is None else [platform.os, platform.architecture, platform.os_version, platform.variant]
-    if max(map(len, texts)) > MAX_TEXT:
-        raise BodyError(f"contains a string longer than {MAX_TEXT} characters")
-    if not 0 <= written.size <= MAX_SIZE:
-        raise BodyError(f"declares an invalid size of {written.size} bytes")
+    if max(map(len, texts)) > MAX_STRING_LENGTH:
+        raise BodyError(f"contains a string longer than {MAX_STRING_LENGTH} characters")
+    if not 0 <= raw.size <= MAX_SIZE:
+        raise BodyError(f"declares an invalid size of {raw.size} bytes")
     return Descriptor(
-        media_type=written.mediaType,
-        digest=written.digest,
-        size=written.size,
-        artifact_type=written.artifactType,
-        platform=None if platform is None else _target(platform),
-        urls=tuple(written.urls),
-        annotations=_annotations(written.annotations),
+        media_type=raw.mediaType,
+        digest=raw.digest,
+        size=raw.size,
+        artifact_type=raw.artifactType,
+        platform=None if platform is None else _convert_platform(platform),
+        urls=tuple(raw.urls),
+        annotations=_convert_annotations(raw.annotations),
     )
 
 
-def _annotations(written: dict[str, str]) -> tuple[tuple[str, str], ...]:
-    if len(written) > MAX_ENTRIES:
-        raise BodyError(f"has {len(written)} annotations; the limit is {MAX_ENTRIES}")
-    return tuple(written.items())
+def _convert_annotations(raw: dict[str, str]) -> tuple[tuple[str, str], ...]:
+    if len(raw) > MAX_ENTRIES:
+        raise BodyError(f"has {len(raw)} annotations; the limit is {MAX_ENTRIES}")
+    return tuple(raw.items())
 
 
-def _target(written: _Platform) -> TargetPlatform:
-    return TargetPlatform(
-        os=written.os, architecture=written.architecture, os_version=written.os_version, variant=written.variant
-    )
+def _convert_platform(raw: _Platform) -> TargetPlatform:
+    return TargetPlatform(os=raw.os, architecture=raw.architecture, os_version=raw.os_version, variant=raw.variant)
 
 
-def _limit(manifest: _Manifest, entries: list[_Descriptor], what: str) -> None:
+def _check_limits(manifest: _Manifest, entries: list[_Descriptor], entry_name: str) -> None:
     if len(entries) > MAX_ENTRIES:
-        raise BodyError(f"has {len(entries)} {what}; the limit is {MAX_ENTRIES}")
-    if max(len(manifest.mediaType), len(manifest.artifactType)) > MAX_TEXT:
-        raise BodyError(f"contains a string longer than {MAX_TEXT} characters")
+        raise BodyError(f"has {len(entries)} {entry_name}; the limit is {MAX_ENTRIES}")
+    if max(len(manifest.mediaType), len(manifest.artifactType)) > MAX_STRING_LENGTH:
+        raise BodyError(f"contains a string longer than {MAX_STRING_LENGTH} characters")

@@ -14,19 +14,19 @@ from typing import Final, Self
 
 from msgspec import Struct
 
-from lockwarden.core.archives.compression import Compression, PieceReader, decompressed
+from lockwarden.core.archives.compression import Compression, PieceReader, decompress_streams
 from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget
 from lockwarden.core.archives.facts import ArchiveLimits
 from lockwarden.core.archives.oddities import OddityCode
-from lockwarden.core.archives.tar import TarEntry, entries_of
-from lockwarden.core.oci.trees import FileTree, TreeFacts, facts_of
+from lockwarden.core.archives.tar import TarEntry, hash_tar_entries
+from lockwarden.core.oci.trees import FileTree, TreeMetadata, hash_file_tree
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.oci_references import Digest
 
 MAX_LAYERS: Final = 127
 """The limit in container runtimes."""
-_READ: Final = 64 * 1024
+_READ_SIZE: Final = 64 * 1024
 _HINT: Final = "contact the image's publisher"
 _OVER_BUDGET: Final = {OddityCode.RATIO: ArchiveFault.RATIO, OddityCode.TOO_LARGE: ArchiveFault.TOO_LARGE}
 
@@ -42,7 +42,7 @@ class Layer(Struct, frozen=True, kw_only=True):
 
 def inspect_layers(
     layers: Sequence[Layer], *, limits: ArchiveLimits | None = None, stop: Callable[[], bool] = lambda: False
-) -> TreeFacts:
+) -> TreeMetadata:
     """Apply the layers, base first, and hash the tree. This blocks, so call it in a thread.
 
     Raises ArchiveError for a digest mismatch, an unreadable layer, an invalid entry or an exceeded limit, or if `stop`
@@ -60,11 +60,11 @@ def inspect_layers(
         stop=stop,
     )
     tree = FileTree()
-    entry_budget = _Room(members=effective_limits.members, names=effective_limits.directory_size)
+    entry_budget = _EntryBudget(members=effective_limits.members, names=effective_limits.directory_size)
     try:
         for layer in layers:
-            tree.add_layer(_entries(layer, budget, entry_budget))
-        return facts_of(tree)
+            tree.add_layer(_read_entries(layer, budget, entry_budget))
+        return hash_file_tree(tree)
     except MemberError as error:
         raise ArchiveError(
             f"cannot read an image layer: {error.message}", code=_OVER_BUDGET[error.code], hint=_HINT
@@ -76,14 +76,14 @@ def inspect_layers(
 
 
 @dataclass(kw_only=True)
-class _Room:
+class _EntryBudget:
     """The remaining budget for entries across all layers."""
 
     members: int
     names: int
     """Bytes of names and link targets. A small layer can expand to many long names."""
 
-    def take(self, entry: TarEntry) -> None:
+    def charge(self, entry: TarEntry) -> None:
         """Count an entry. Raises ArchiveError if the budget is exceeded."""
         self.members -= 1
         self.names -= len(entry.name) + len(entry.target)
@@ -94,29 +94,29 @@ class _Room:
             )
 
 
-def _entries(layer: Layer, budget: UnpackBudget, room: _Room) -> list[TarEntry]:
+def _read_entries(layer: Layer, budget: UnpackBudget, entry_budget: _EntryBudget) -> list[TarEntry]:
     """Read a whole layer and verify its digests before returning its entries."""
     entries: list[TarEntry] = []
-    with _LayerBytes(layer, budget) as source:
-        for entry in entries_of(source):
-            room.take(entry)
+    with _LayerReader(layer, budget) as source:
+        for entry in hash_tar_entries(source):
+            entry_budget.charge(entry)
             entries.append(entry)
         source.finish()
     return entries
 
 
-class _LayerBytes:
+class _LayerReader:
     """Decompresses a layer, counting and hashing the bytes as they are read."""
 
     def __init__(self, layer: Layer, budget: UnpackBudget) -> None:
         self._layer = layer
         self._budget = budget
         self._file = layer.path.open("rb")
-        self._stored = hashlib.new(layer.digest.algorithm)
-        self._plain = hashlib.new("sha256" if layer.diff_id is None else layer.diff_id.algorithm)
-        raw = self._raw()
-        self._pieces = decompressed(raw, Compression.GZIP, budget, what="a layer") if layer.compressed else raw
-        self._reader = PieceReader(iter(self._next, b""))
+        self._file_hash = hashlib.new(layer.digest.algorithm)
+        self._content_hash = hashlib.new("sha256" if layer.diff_id is None else layer.diff_id.algorithm)
+        raw = self._iter_raw()
+        self._chunks = decompress_streams(raw, Compression.GZIP, budget, what="a layer") if layer.compressed else raw
+        self._reader = PieceReader(iter(self._read_chunk, b""))
 
     def __enter__(self) -> Self:
         return self
@@ -129,29 +129,29 @@ class _LayerBytes:
 
     def finish(self) -> None:
         """Read the remainder and verify both digests. Raises ArchiveError on a mismatch."""
-        while self._next():
+        while self._read_chunk():
             pass
-        if self._stored.hexdigest() != self._layer.digest.value:
+        if self._file_hash.hexdigest() != self._layer.digest.value:
             raise ArchiveError(
                 f"digest mismatch for layer {self._layer.digest}",
                 code=ArchiveFault.DIGEST_MISMATCH,
                 hint="do not use this registry until you know why the content changed",
             )
-        if self._layer.diff_id is not None and self._plain.hexdigest() != self._layer.diff_id.value:
+        if self._layer.diff_id is not None and self._content_hash.hexdigest() != self._layer.diff_id.value:
             raise ArchiveError(
                 "a decompressed layer does not match its diff ID in the image config",
                 code=ArchiveFault.WRONG_DATA,
                 hint=_HINT,
             )
 
-    def _next(self) -> bytes:
-        chunk = next(self._pieces, b"")
+    def _read_chunk(self) -> bytes:
+        chunk = next(self._chunks, b"")
         self._budget.spend(len(chunk))
-        self._plain.update(chunk)
+        self._content_hash.update(chunk)
         return chunk
 
-    def _raw(self) -> Iterator[bytes]:
-        while chunk := self._file.read(_READ):
+    def _iter_raw(self) -> Iterator[bytes]:
+        while chunk := self._file.read(_READ_SIZE):
             self._budget.consumed += len(chunk)
-            self._stored.update(chunk)
+            self._file_hash.update(chunk)
             yield chunk

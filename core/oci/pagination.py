@@ -10,15 +10,15 @@ from typing import Final
 import httpx
 
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.oci.authentication import Access
-from lockwarden.core.oci.registry import Registries
+from lockwarden.core.oci.authentication import RepositoryAuth
+from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import redacted, resolved
+from lockwarden.core.values.urls import redact_url, resolve_url
 
 MAX_PAGES: Final = 1_000
 """Guards against endless pagination."""
-MAX_PAGE: Final = 8 * 1024 * 1024
+MAX_PAGE_SIZE: Final = 8 * 1024 * 1024
 """Ten thousand tags take about 200 kB."""
 MAX_SECONDS: Final = 120.0
 """Total time allowed for all pages of a list."""
@@ -26,15 +26,15 @@ _LINK: Final = re.compile(r"\s*<([^>]*)>((?:[^,\"]|\"[^\"]*\")*)(?:,|$)")
 _RELATION: Final = re.compile(r";\s*rel\s*=\s*(?:\"([^\"]*)\"|([^\s;,]+))", re.IGNORECASE)
 
 
-async def each_page(
-    registries: Registries,
-    access: Access,
+async def fetch_pages(
+    registries: OciClient,
+    access: RepositoryAuth,
     url: str,
-    take: Callable[[HttpDocument], None],
+    on_page: Callable[[HttpDocument], None],
     *,
     stage: Stage,
-    most: int | None = None,
-    limit: int = MAX_PAGE,
+    max_pages: int | None = None,
+    limit: int = MAX_PAGE_SIZE,
     headers: Mapping[str, str] | None = None,
 ) -> None:
     """Pass each page to `on_page`, stopping after one whose status is not 200.
@@ -42,49 +42,51 @@ async def each_page(
     Raises BadAnswerError for a link to another host, a loop or too many pages, and NoAnswerError on timeout. Request
     and callback errors propagate.
     """
-    most = most or MAX_PAGES
+    max_pages = max_pages or MAX_PAGES
     loop = asyncio.get_running_loop()
     deadline = loop.time() + MAX_SECONDS
     seen: set[str] = set()
     next_url: str | None = url
     while next_url is not None:
         if next_url in seen:
-            raise _endless(next_url, "has a pagination loop", ProblemCode.LINK_LOOP, stage)
+            raise _make_pagination_error(next_url, "has a pagination loop", ProblemCode.LINK_LOOP, stage)
         seen.add(next_url)
-        if len(seen) > most:
-            raise _endless(url, f"exceeds the limit of {most} pages", ProblemCode.TOO_MANY_PAGES, stage)
-        request = registries.ask(access, next_url, stage=stage, limit=limit, headers=headers)
-        document = await _page(request, next_url, deadline - loop.time(), stage)
-        take(document)
+        if len(seen) > max_pages:
+            raise _make_pagination_error(
+                url, f"exceeds the limit of {max_pages} pages", ProblemCode.TOO_MANY_PAGES, stage
+            )
+        request = registries.request(access, next_url, stage=stage, limit=limit, headers=headers)
+        document = await _await_page(request, next_url, deadline - loop.time(), stage)
+        on_page(document)
         if document.status != 200:
             return
-        next_url = _next(document, access, stage)
+        next_url = _get_next_url(document, access, stage)
 
 
-async def _page(asked: Awaitable[HttpDocument], url: str, seconds: float, stage: Stage) -> HttpDocument:
+async def _await_page(request: Awaitable[HttpDocument], url: str, seconds: float, stage: Stage) -> HttpDocument:
     try:
         async with asyncio.timeout(seconds):
-            return await asked
+            return await request
     except TimeoutError as error:
         raise NoAnswerError(
-            f"timed out after {MAX_SECONDS:.0f} seconds while listing {redacted(url)}",
+            f"timed out after {MAX_SECONDS:.0f} seconds while listing {redact_url(url)}",
             stage=stage,
             code=ProblemCode.TIMEOUT,
             hint="try again later. The registry may be overloaded, or its pagination may never end",
         ) from error
 
 
-def _next(document: HttpDocument, access: Access, stage: Stage) -> str | None:
+def _get_next_url(document: HttpDocument, access: RepositoryAuth, stage: Stage) -> str | None:
     header = document.headers.get("link", "")
     if not header.strip():
         return None
-    reference = next_link(header)
+    reference = parse_next_link(header)
     if reference is None:
         return None
-    url = resolved(document.url, reference, stage=stage)
-    if not access.answers_for(url) or httpx.URL(url).userinfo:
+    url = resolve_url(document.url, reference, stage=stage)
+    if not access.is_registry_url(url) or httpx.URL(url).userinfo:
         raise BadAnswerError(
-            f"refusing to follow a pagination link from {redacted(document.url)} to {redacted(url)}: it "
+            f"refusing to follow a pagination link from {redact_url(document.url)} to {redact_url(url)}: it "
             "leaves the registry or contains credentials",
             stage=stage,
             code=ProblemCode.LINK_ELSEWHERE,
@@ -93,7 +95,7 @@ def _next(document: HttpDocument, access: Access, stage: Stage) -> str | None:
     return url
 
 
-def next_link(header: str) -> str | None:
+def parse_next_link(header: str) -> str | None:
     """Return the first link with `rel="next"` or with no relation."""
     offset = 0
     while match := _LINK.match(header, offset):
@@ -105,9 +107,9 @@ def next_link(header: str) -> str | None:
     return None
 
 
-def _endless(url: str, what: str, code: ProblemCode, stage: Stage) -> SourceError:
+def _make_pagination_error(url: str, detail: str, code: ProblemCode, stage: Stage) -> SourceError:
     return BadAnswerError(
-        f"the list at {redacted(url)} {what}",
+        f"the list at {redact_url(url)} {detail}",
         stage=stage,
         code=code,
         hint="report this to the registry's administrator",

@@ -13,7 +13,14 @@ from typing import Final
 import httpx
 from msgspec import Struct
 
-from lockwarden.core.values.urls import LONGEST_URL, host_of, ip_address_of, is_inside, is_loopback, readable
+from lockwarden.core.values.urls import (
+    LONGEST_URL,
+    get_url_host,
+    is_local_address,
+    is_loopback,
+    parse_http_url,
+    parse_ip_address,
+)
 
 KNOWN_TOKEN_HOSTS: Final[Mapping[str, frozenset[str]]] = MappingProxyType(
     {
@@ -27,25 +34,25 @@ KNOWN_TOKEN_HOSTS: Final[Mapping[str, frozenset[str]]] = MappingProxyType(
 MAX_LENGTH: Final = 16 * 1024
 """The header is truncated to this length."""
 MAX_CHALLENGES: Final = 20
-_WORD: Final = r"[!#$%&'*+.^_`|~0-9A-Za-z-]+"
+_TOKEN: Final = r"[!#$%&'*+.^_`|~0-9A-Za-z-]+"
 _BLANK_OR_COMMA: Final = re.compile(r"[\s,]*")
-_SCHEME: Final = re.compile(rf"({_WORD})(?=\s|,|$)")
-_PARAMETER: Final = re.compile(rf'\s*({_WORD})\s*=\s*(?:"((?:[^"\\]|\\.)*)"|({_WORD}))\s*(?=,|$)')
-_SINGLE: Final = re.compile(r"\s+[A-Za-z0-9._~+/-]+=*\s*(?=,|$)")
+_SCHEME: Final = re.compile(rf"({_TOKEN})(?=\s|,|$)")
+_PARAMETER: Final = re.compile(rf'\s*({_TOKEN})\s*=\s*(?:"((?:[^"\\]|\\.)*)"|({_TOKEN}))\s*(?=,|$)')
+_TOKEN68: Final = re.compile(r"\s+[A-Za-z0-9._~+/-]+=*\s*(?=,|$)")
 _ESCAPED: Final = re.compile(r"\\(.)")
 
 
-def realm_url(text: str) -> httpx.URL | None:
+def parse_realm(text: str) -> httpx.URL | None:
     """Return the realm's URL, or None if it is invalid."""
     if len(text) > LONGEST_URL:
         return None
     try:
-        return readable(text).copy_with(fragment=None)
+        return parse_http_url(text).copy_with(fragment=None)
     except httpx.InvalidURL:
         return None
 
 
-def realm_objection(realm: httpx.URL, registry: httpx.URL) -> str:
+def find_realm_violation(realm: httpx.URL, registry: httpx.URL) -> str:
     """Return the reason to reject a token server, or an empty string.
 
     Plain HTTP requires a plain HTTP registry on loopback. A public registry must not direct requests to this machine or
@@ -59,21 +66,21 @@ def realm_objection(realm: httpx.URL, registry: httpx.URL) -> str:
         return "its URL contains a username or password"
     if realm.scheme == "http" and not (registry.scheme == "http" and is_loopback(realm.host)):
         return "it uses plain HTTP"
-    if is_inside(realm.host) and not is_inside(registry.host):
+    if is_local_address(realm.host) and not is_local_address(registry.host):
         return "it has a loopback or link-local address, but the registry does not"
-    if _is_private(realm.host) and not (_is_private(registry.host) or is_inside(registry.host)):
+    if _is_private(realm.host) and not (_is_private(registry.host) or is_local_address(registry.host)):
         return "it has a private network address, but the registry does not"
     return ""
 
 
-def may_see_credentials(realm: httpx.URL, registry: httpx.URL, allowed: frozenset[str]) -> bool:
+def can_receive_credentials(realm: httpx.URL, registry: httpx.URL, allowed: frozenset[str]) -> bool:
     """Check that the token server is the registry itself, a well-known one, or among the user's `allowed` hosts."""
-    host, registry_host = host_of(realm), host_of(registry)
+    host, registry_host = get_url_host(realm), get_url_host(registry)
     return host == registry_host or host in allowed or host in KNOWN_TOKEN_HOSTS.get(registry_host, frozenset())
 
 
 def _is_private(host: str) -> bool:
-    address = ip_address_of(host)
+    address = parse_ip_address(host)
     return address is not None and not address.is_global
 
 
@@ -86,32 +93,32 @@ class Challenge(Struct, frozen=True, kw_only=True):
     """Keyed by lower-case name. The first occurrence of a duplicate wins."""
 
 
-def challenges_in(header: str) -> tuple[Challenge, ...]:
+def parse_challenges(header: str) -> tuple[Challenge, ...]:
     """Parse the challenges of one or more comma-joined headers, stopping at the first syntax error."""
     text = header[:MAX_LENGTH]
     challenges: list[Challenge] = []
-    offset = _skip(text, 0)
+    offset = _skip_separators(text, 0)
     while offset < len(text) and len(challenges) < MAX_CHALLENGES:
         match = _SCHEME.match(text, offset)
         if match is None:
             break
-        parameters, offset = _parameters(text, match.end())
+        parameters, offset = _parse_parameters(text, match.end())
         challenges.append(Challenge(scheme=match[1].lower(), parameters=MappingProxyType(parameters)))
     return tuple(challenges)
 
 
-def _parameters(text: str, at: int) -> tuple[dict[str, str], int]:
+def _parse_parameters(text: str, offset: int) -> tuple[dict[str, str], int]:
     """Return a scheme's parameters and the offset of the next challenge."""
     parameters: dict[str, str] = {}
-    if match := _SINGLE.match(text, at):
-        return parameters, _skip(text, match.end())
-    while match := _PARAMETER.match(text, at):
+    if match := _TOKEN68.match(text, offset):
+        return parameters, _skip_separators(text, match.end())
+    while match := _PARAMETER.match(text, offset):
         value = match[3] if match[2] is None else _ESCAPED.sub(r"\1", match[2])
         parameters.setdefault(match[1].lower(), value)
-        at = _skip(text, match.end())
-    return parameters, _skip(text, at)
+        offset = _skip_separators(text, match.end())
+    return parameters, _skip_separators(text, offset)
 
 
-def _skip(text: str, at: int) -> int:
-    match = _BLANK_OR_COMMA.match(text, at)
-    return at if match is None else match.end()
+def _skip_separators(text: str, offset: int) -> int:
+    match = _BLANK_OR_COMMA.match(text, offset)
+    return offset if match is None else match.end()

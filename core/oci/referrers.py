@@ -13,38 +13,38 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.oci.authentication import Access
-from lockwarden.core.oci.blobs import Blobs
+from lockwarden.core.oci.authentication import RepositoryAuth
+from lockwarden.core.oci.blobs import BlobClient
 from lockwarden.core.oci.documents import Descriptor, ImageDocument, read_image, read_index
-from lockwarden.core.oci.manifests import Manifest, Manifests
+from lockwarden.core.oci.manifests import Manifest, ManifestClient
 from lockwarden.core.oci.media_types import OCI_INDEX, OCI_MANIFEST
-from lockwarden.core.oci.pagination import each_page
-from lockwarden.core.oci.registry import Registries, unsuccessful
+from lockwarden.core.oci.pagination import fetch_pages
+from lockwarden.core.oci.registry import OciClient, make_status_error
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.problem_codes import ProblemCode
 
-MAX_LIST: Final = 1024 * 1024
+MAX_LIST_SIZE: Final = 1024 * 1024
 """Applies to the list and to each manifest in it."""
 MAX_PAGES: Final = 16
 MAX_REFERRERS: Final = 64
 """Maximum referrers inspected per index."""
 MAX_LAYERS: Final = 64
-_ALGORITHM: Final = 32
-_VALUE: Final = 64
+_MAX_ALGORITHM_LENGTH: Final = 32
+_MAX_DIGEST_LENGTH: Final = 64
 """The referrers tag schema truncates the algorithm and the digest to these lengths."""
 _NO_SUCH_API: Final = frozenset({404, 405, 406, 501})
-_LED_AWAY: Final = frozenset(
+_REDIRECT_ERRORS: Final = frozenset(
     {ProblemCode.REDIRECT_REFUSED, ProblemCode.REDIRECT_BROKEN, ProblemCode.TOO_MANY_REDIRECTS, ProblemCode.URL_REFUSED}
 )
 _API: Final = "the registry's list of referrers"
 
-Wanted = Callable[[Descriptor], int]
+LayerSizeLimit = Callable[[Descriptor], int]
 """Returns the maximum size to fetch for a layer, or 0 to skip it."""
 
 
-class LayerBeside(Struct, frozen=True, kw_only=True):
+class AttachedLayer(Struct, frozen=True, kw_only=True):
     """A referrer's layer, verified against the digest in its manifest."""
 
     media_type: str
@@ -53,77 +53,81 @@ class LayerBeside(Struct, frozen=True, kw_only=True):
     found_at: str
 
 
-class Beside(Struct, frozen=True, kw_only=True):
+class Attachments(Struct, frozen=True, kw_only=True):
     """The result of a referrer search."""
 
-    layers: tuple[LayerBeside, ...]
+    layers: tuple[AttachedLayer, ...]
     gaps: tuple[str, ...]
     """Messages about failed lookups and invalid entries. If there are any, `layers` may be incomplete."""
 
 
-class _Listed(Struct, frozen=True, kw_only=True):
+class _Referrer(Struct, frozen=True, kw_only=True):
     descriptor: Descriptor
     found_at: str
 
 
-class Referrers:
+class ReferrerClient:
     """Finds referrers in one repository."""
 
-    def __init__(self, registries: Registries, access: Access, manifests: Manifests, blobs: Blobs) -> None:
+    def __init__(
+        self, registries: OciClient, access: RepositoryAuth, manifests: ManifestClient, blobs: BlobClient
+    ) -> None:
         self._registries = registries
         self._access = access
         self._manifests = manifests
         self._blobs = blobs
 
-    async def beside(self, digest: Digest, wanted: Wanted) -> Beside:
+    async def fetch_attachments(self, digest: Digest, get_size_limit: LayerSizeLimit) -> Attachments:
         """Fetch the selected layers of all referrers of `digest`. Registry errors are returned as gaps."""
         gaps: list[str] = []
-        listed = [*await self._by_api(digest, gaps), *await self._by_tag(digest, gaps)]
-        referrers: dict[str, _Listed] = {}
+        listed = [*await self._list_by_api(digest, gaps), *await self._list_by_tag(digest, gaps)]
+        referrers: dict[str, _Referrer] = {}
         for referrer in listed:
             referrers.setdefault(referrer.descriptor.digest, referrer)
         if len(referrers) > MAX_REFERRERS:
             gaps.append(f"there are {len(referrers)} referrers of {digest}; the limit is {MAX_REFERRERS}")
         selected = list(referrers.values())[:MAX_REFERRERS]
-        images = [await self._old_tag(digest, gaps)]
-        images += await asyncio.gather(*(self._referrer(referrer, digest, gaps) for referrer in selected))
-        return Beside(layers=tuple(await self._layers(images, wanted, gaps)), gaps=tuple(dict.fromkeys(gaps)))
+        images = [await self._fetch_legacy_signature(digest, gaps)]
+        images += await asyncio.gather(*(self._fetch_referrer(referrer, digest, gaps) for referrer in selected))
+        return Attachments(
+            layers=tuple(await self._fetch_layers(images, get_size_limit, gaps)), gaps=tuple(dict.fromkeys(gaps))
+        )
 
-    async def _by_api(self, digest: Digest, gaps: list[str]) -> list[_Listed]:
-        referrers: list[_Listed] = []
+    async def _list_by_api(self, digest: Digest, gaps: list[str]) -> list[_Referrer]:
+        referrers: list[_Referrer] = []
 
         def add_page(page: HttpDocument) -> None:
             if page.status != 200:
-                if page.status not in _NO_SUCH_API and self._access.answers_for(page.url):
-                    raise unsuccessful(page, self._access, stage=Stage.METADATA)
+                if page.status not in _NO_SUCH_API and self._access.is_registry_url(page.url):
+                    raise make_status_error(page, self._access, stage=Stage.METADATA)
                 return
             try:
                 entries = read_index(page.body).manifests
             except BodyError:
                 return  # a server without this API may return a web page
-            referrers.extend(_Listed(descriptor=entry, found_at=_API) for entry in entries)
+            referrers.extend(_Referrer(descriptor=entry, found_at=_API) for entry in entries)
 
         url = f"{self._access.base}{self._access.repository.path}/referrers/{digest}"
         try:
-            await each_page(
+            await fetch_pages(
                 self._registries,
                 self._access,
                 url,
                 add_page,
                 stage=Stage.METADATA,
-                most=MAX_PAGES,
-                limit=MAX_LIST,
+                max_pages=MAX_PAGES,
+                limit=MAX_LIST_SIZE,
                 headers={"Accept": OCI_INDEX},
             )
         except SourceError as error:
-            if error.code not in _LED_AWAY:
+            if error.code not in _REDIRECT_ERRORS:
                 gaps.append(f"cannot list the referrers of {digest}: {error.message}")
         return referrers
 
-    async def _by_tag(self, digest: Digest, gaps: list[str]) -> list[_Listed]:
+    async def _list_by_tag(self, digest: Digest, gaps: list[str]) -> list[_Referrer]:
         """Read the fallback tag that publishers maintain on registries without the referrers API."""
-        tag = f"{digest.algorithm[:_ALGORITHM]}-{digest.value[:_VALUE]}"
-        manifest = await self._tagged(tag, OCI_INDEX, gaps)
+        tag = f"{digest.algorithm[:_MAX_ALGORITHM_LENGTH]}-{digest.value[:_MAX_DIGEST_LENGTH]}"
+        manifest = await self._fetch_tag(tag, OCI_INDEX, gaps)
         if manifest is None:
             return []
         try:
@@ -131,61 +135,63 @@ class Referrers:
         except BodyError as error:
             gaps.append(f"the manifest for tag {tag} {error}")
             return []
-        return [_Listed(descriptor=entry, found_at=f"the tag {tag}") for entry in entries]
+        return [_Referrer(descriptor=entry, found_at=f"the tag {tag}") for entry in entries]
 
-    async def _old_tag(self, digest: Digest, gaps: list[str]) -> tuple[ImageDocument, str] | None:
+    async def _fetch_legacy_signature(self, digest: Digest, gaps: list[str]) -> tuple[ImageDocument, str] | None:
         tag = f"{digest.algorithm}-{digest.value}.sig"
-        manifest = await self._tagged(tag, OCI_MANIFEST, gaps)
-        return None if manifest is None else _image(manifest, f"the tag {tag}", gaps)
+        manifest = await self._fetch_tag(tag, OCI_MANIFEST, gaps)
+        return None if manifest is None else _parse_image(manifest, f"the tag {tag}", gaps)
 
-    async def _tagged(self, tag: str, accept: str, gaps: list[str]) -> Manifest | None:
+    async def _fetch_tag(self, tag: str, accept: str, gaps: list[str]) -> Manifest | None:
         try:
-            return await self._manifests.tagged(tag, accept=accept, limit=MAX_LIST, stage=Stage.METADATA)
+            return await self._manifests.get_by_tag(tag, accept=accept, limit=MAX_LIST_SIZE, stage=Stage.METADATA)
         except SourceError as error:
             gaps.append(f"cannot fetch tag {tag}: {error.message}")
             return None
 
-    async def _referrer(self, listed: _Listed, digest: Digest, gaps: list[str]) -> tuple[ImageDocument, str] | None:
-        descriptor = listed.descriptor
+    async def _fetch_referrer(
+        self, referrer: _Referrer, digest: Digest, gaps: list[str]
+    ) -> tuple[ImageDocument, str] | None:
+        descriptor = referrer.descriptor
         if descriptor.media_type != OCI_MANIFEST:
             return None
-        short_digest = descriptor.digest[:_VALUE]
-        if descriptor.size > MAX_LIST:
-            gaps.append(f"the referrer {short_digest} has {descriptor.size} bytes; the limit is {MAX_LIST}")
+        short_digest = descriptor.digest[:_MAX_DIGEST_LENGTH]
+        if descriptor.size > MAX_LIST_SIZE:
+            gaps.append(f"the referrer {short_digest} has {descriptor.size} bytes; the limit is {MAX_LIST_SIZE}")
             return None
         try:
             manifest = await self._manifests.get(descriptor, stage=Stage.METADATA)
         except SourceError as error:
             gaps.append(f"cannot fetch referrer {short_digest}: {error.message}")
             return None
-        image = _image(manifest, f"{listed.found_at}, manifest {manifest.digest}", gaps)
+        image = _parse_image(manifest, f"{referrer.found_at}, manifest {manifest.digest}", gaps)
         subject = None if image is None or image[0].subject is None else image[0].subject.digest
         if image is not None and subject != str(digest):
             gaps.append(
                 f"{short_digest} is listed as a referrer of {digest}, but its subject is "
-                f"{(subject or 'missing')[: _VALUE * 2]}"
+                f"{(subject or 'missing')[: _MAX_DIGEST_LENGTH * 2]}"
             )
         return image
 
-    async def _layers(
-        self, images: Iterable[tuple[ImageDocument, str] | None], wanted: Wanted, gaps: list[str]
-    ) -> list[LayerBeside]:
-        candidates = list(_wanted_layers(images, wanted))
+    async def _fetch_layers(
+        self, images: Iterable[tuple[ImageDocument, str] | None], get_size_limit: LayerSizeLimit, gaps: list[str]
+    ) -> list[AttachedLayer]:
+        candidates = list(_select_layers(images, get_size_limit))
         if len(candidates) > MAX_LAYERS:
             gaps.append(f"there are {len(candidates)} layers with signatures; the limit is {MAX_LAYERS}")
         selected = candidates[:MAX_LAYERS]
         bodies: dict[str, bytes | None] = {}
         for layer, _, limit in selected:
             if layer.digest not in bodies:
-                bodies[layer.digest] = await self._body(layer, limit, gaps)
+                bodies[layer.digest] = await self._fetch_body(layer, limit, gaps)
         return [
-            LayerBeside(media_type=layer.media_type, annotations=layer.annotations, body=body, found_at=found_at)
+            AttachedLayer(media_type=layer.media_type, annotations=layer.annotations, body=body, found_at=found_at)
             for layer, found_at, _ in selected
             if (body := bodies[layer.digest]) is not None
         ]
 
-    async def _body(self, layer: Descriptor, limit: int, gaps: list[str]) -> bytes | None:
-        short_digest = layer.digest[:_VALUE]
+    async def _fetch_body(self, layer: Descriptor, limit: int, gaps: list[str]) -> bytes | None:
+        short_digest = layer.digest[:_MAX_DIGEST_LENGTH]
         if layer.size > limit:
             gaps.append(f"the layer {short_digest} has {layer.size} bytes; the limit is {limit}")
             return None
@@ -196,7 +202,7 @@ class Referrers:
             return None
 
 
-def _image(manifest: Manifest, found_at: str, gaps: list[str]) -> tuple[ImageDocument, str] | None:
+def _parse_image(manifest: Manifest, found_at: str, gaps: list[str]) -> tuple[ImageDocument, str] | None:
     try:
         return read_image(manifest.body), found_at
     except BodyError as error:
@@ -204,11 +210,11 @@ def _image(manifest: Manifest, found_at: str, gaps: list[str]) -> tuple[ImageDoc
         return None
 
 
-def _wanted_layers(
-    images: Iterable[tuple[ImageDocument, str] | None], wanted: Wanted
+def _select_layers(
+    images: Iterable[tuple[ImageDocument, str] | None], get_size_limit: LayerSizeLimit
 ) -> Iterator[tuple[Descriptor, str, int]]:
     for image in images:
         if image is not None:
             for layer in image[0].layers:
-                if limit := wanted(layer):
+                if limit := get_size_limit(layer):
                     yield layer, image[1], limit

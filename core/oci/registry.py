@@ -11,14 +11,14 @@ from msgspec import Struct
 
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.interceptor import DocumentQuestion
-from lockwarden.core.oci.authentication import CATALOG_SCOPE, Access, pull_scope
+from lockwarden.core.http.interceptor import DocumentRequest
+from lockwarden.core.oci.authentication import CATALOG_SCOPE, RepositoryAuth, build_pull_scope
 from lockwarden.core.oci.credentials import NoCredentials, OciCredentialsLookup
-from lockwarden.core.oci.error_responses import status_in_words
+from lockwarden.core.oci.error_responses import describe_response
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of, is_loopback, is_named
+from lockwarden.core.values.urls import get_url_host, is_host_listed, is_loopback
 
 _UNAUTHORIZED: Final = 401
 _NO_ACCESS: Final = frozenset({401, 403})
@@ -33,7 +33,7 @@ class RegistryRules(Struct, frozen=True, kw_only=True):
     """Token servers that may receive another host's registry credentials. The port defaults to 443."""
 
 
-class Registries:
+class OciClient:
     """The OCI client for one audit, with separate authentication for each repository."""
 
     def __init__(
@@ -49,20 +49,20 @@ class Registries:
         self._credentials = credentials or NoCredentials()
         self._rules = rules or RegistryRules()
         self._now = now
-        self._accesses: dict[tuple[OciRepository, str], Access] = {}
+        self._accesses: dict[tuple[OciRepository, str], RepositoryAuth] = {}
 
-    def pulling(self, repository: OciRepository) -> Access:
-        return self._access(repository, pull_scope(repository.path))
+    def get_pull_auth(self, repository: OciRepository) -> RepositoryAuth:
+        return self._get_auth(repository, build_pull_scope(repository.path))
 
-    def cataloguing(self, domain: str) -> Access:
-        return self._access(OciRepository(domain, ""), CATALOG_SCOPE)
+    def get_catalog_auth(self, domain: str) -> RepositoryAuth:
+        return self._get_auth(OciRepository(domain, ""), CATALOG_SCOPE)
 
-    def _access(self, repository: OciRepository, scope: str) -> Access:
+    def _get_auth(self, repository: OciRepository, scope: str) -> RepositoryAuth:
         key = (repository, scope)
         if key not in self._accesses:
-            self._accesses[key] = Access(
+            self._accesses[key] = RepositoryAuth(
                 http=self.http,
-                base=self._base(repository.host),
+                base=self._build_base_url(repository.host),
                 repository=repository,
                 scope=scope,
                 lookup=self._credentials,
@@ -71,15 +71,15 @@ class Registries:
             )
         return self._accesses[key]
 
-    def _base(self, host: str) -> httpx.URL:
+    def _build_base_url(self, host: str) -> httpx.URL:
         secure = httpx.URL(f"https://{host}/v2/")
         plain = httpx.URL(f"http://{host}/v2/")
-        allowed = is_loopback(secure.host) and is_named(host_of(plain), self._rules.plain_http_hosts)
+        allowed = is_loopback(secure.host) and is_host_listed(get_url_host(plain), self._rules.plain_http_hosts)
         return plain if allowed else secure
 
-    async def ask(
+    async def request(
         self,
-        access: Access,
+        access: RepositoryAuth,
         url: str,
         *,
         stage: Stage,
@@ -94,15 +94,15 @@ class Registries:
         """
 
         async def send() -> HttpDocument:
-            return await self._ask(access, url, stage=stage, limit=limit, method=method, headers=headers)
+            return await self._send_authenticated(access, url, stage=stage, limit=limit, method=method, headers=headers)
 
         # Record only the final response, not the authentication exchange.
-        document_request = DocumentQuestion.of(url, headers or {}, method=method, stage=stage, limit=limit)
-        return await self.http.tape.document(document_request, send)
+        document_request = DocumentRequest.from_headers(url, headers or {}, method=method, stage=stage, limit=limit)
+        return await self.http.interceptor.get_document(document_request, send)
 
-    async def _ask(
+    async def _send_authenticated(
         self,
-        access: Access,
+        access: RepositoryAuth,
         url: str,
         *,
         stage: Stage,
@@ -110,13 +110,13 @@ class Registries:
         method: str,
         headers: Mapping[str, str] | None,
     ) -> HttpDocument:
-        authorization = access.header()
+        authorization = access.get_header()
         document = await self._send(
             access, url, authorization, stage=stage, limit=limit, method=method, headers=headers
         )
-        if document.status != _UNAUTHORIZED or not access.answers_for(document.url):
+        if document.status != _UNAUTHORIZED or not access.is_registry_url(document.url):
             return document
-        new_authorization = await access.renewed(
+        new_authorization = await access.authenticate(
             document.headers.get("www-authenticate", ""), authorization, stage=stage
         )
         if new_authorization == authorization:
@@ -127,7 +127,7 @@ class Registries:
 
     async def _send(
         self,
-        access: Access,
+        access: RepositoryAuth,
         url: str,
         authorization: str,
         *,
@@ -145,32 +145,32 @@ class Registries:
             limit=limit,
             method=method,
             headers=request_headers,
-            plain_secrets=access.plain,
-            on_tape=False,
+            plain_secrets=access.is_plain_http,
+            intercept=False,
         )
 
 
-def unsuccessful(document: HttpDocument, access: Access, *, stage: Stage) -> SourceError:
+def make_status_error(document: HttpDocument, access: RepositoryAuth, *, stage: Stage) -> SourceError:
     """Build an access error for 401 or 403, and a registry error for any other status."""
     if document.status in _NO_ACCESS:
-        if not access.answers_for(document.url):
+        if not access.is_registry_url(document.url):
             return NoAnswerError(
-                f"{access.repository.domain} redirected the request, and {status_in_words(document)}. "
+                f"{access.repository.domain} redirected the request, and {describe_response(document)}. "
                 "Registry credentials are not forwarded to other hosts",
                 stage=stage,
                 code=ProblemCode.HTTP_STATUS,
                 hint="report this to the registry's administrator",
             )
-        return access.refusal(document.status, status_in_words(document), stage=stage)
+        return access.make_access_error(document.status, describe_response(document), stage=stage)
     if 400 <= document.status < 500:
         return BadAnswerError(
-            status_in_words(document),
+            describe_response(document),
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
             hint="report this to the registry's administrator",
         )
     return NoAnswerError(
-        status_in_words(document),
+        describe_response(document),
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
         hint="check that the address points to an OCI registry",

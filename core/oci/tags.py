@@ -10,15 +10,15 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.oci.authentication import Access
-from lockwarden.core.oci.error_responses import is_not_found, status_in_words
-from lockwarden.core.oci.pagination import each_page
-from lockwarden.core.oci.registry import Registries, unsuccessful
+from lockwarden.core.oci.authentication import RepositoryAuth
+from lockwarden.core.oci.error_responses import describe_response, is_not_found
+from lockwarden.core.oci.pagination import fetch_pages
+from lockwarden.core.oci.registry import OciClient, make_status_error
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json
-from lockwarden.core.values.oci_references import is_tag, version_of
+from lockwarden.core.values.oci_references import is_tag, parse_version_tag
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import redacted
+from lockwarden.core.values.urls import redact_url
 from lockwarden.core.values.versions import Version
 
 MAX_TAGS: Final = 100_000
@@ -32,12 +32,12 @@ class TagList(Struct, frozen=True, kw_only=True):
     """The tags that parse as each version. OpenTofu requests the canonical tag, even if only `1.0` exists."""
 
     @classmethod
-    def of(cls, tags: tuple[str, ...]) -> TagList:
+    def from_tags(cls, tags: tuple[str, ...]) -> TagList:
         """Group tags by version. Other tags appear only in `tags`."""
         tags_by_version: dict[Version, list[str]] = {}
         unique_tags = tuple(dict.fromkeys(tags))
         for tag in unique_tags:
-            version = version_of(tag) if is_tag(tag) else None
+            version = parse_version_tag(tag) if is_tag(tag) else None
             if version is not None:
                 # Append to a list, because any number of tags can map to one version (1.2.3, 01.2.3, 001.2.3).
                 tags_by_version.setdefault(version, []).append(tag)
@@ -49,7 +49,7 @@ class _Page(msgspec.Struct):
     tags: list[str] = []
 
 
-async def list_tags(registries: Registries, access: Access) -> TagList:
+async def list_tags(registries: OciClient, access: RepositoryAuth) -> TagList:
     """Fetch all tags of a repository.
 
     Raises NotThereError if it does not exist, NoAnswerError if the request fails or is denied, and BadAnswerError for
@@ -60,8 +60,8 @@ async def list_tags(registries: Registries, access: Access) -> TagList:
 
     def add_page(document: HttpDocument) -> None:
         if document.status != 200:
-            raise _no_list(document, access)
-        tags.extend(_tags_of(document))
+            raise _make_list_error(document, access)
+        tags.extend(_parse_page(document))
         if len(tags) > MAX_TAGS:
             raise BadAnswerError(
                 f"{access.repository} exceeds the limit of {MAX_TAGS} tags",
@@ -69,26 +69,26 @@ async def list_tags(registries: Registries, access: Access) -> TagList:
                 code=ProblemCode.TOO_MANY_TAGS,
             )
 
-    await each_page(registries, access, url, add_page, stage=Stage.VERSIONS)
-    return TagList.of(tuple(tags))
+    await fetch_pages(registries, access, url, add_page, stage=Stage.VERSIONS)
+    return TagList.from_tags(tuple(tags))
 
 
-def _no_list(document: HttpDocument, access: Access) -> SourceError:
+def _make_list_error(document: HttpDocument, access: RepositoryAuth) -> SourceError:
     if is_not_found(document):
         return NotThereError(
             f"{access.repository.domain} does not have the repository {access.repository.path}:"
-            f" {status_in_words(document)}",
+            f" {describe_response(document)}",
             stage=Stage.VERSIONS,
         )
-    return unsuccessful(document, access, stage=Stage.VERSIONS)
+    return make_status_error(document, access, stage=Stage.VERSIONS)
 
 
-def _tags_of(document: HttpDocument) -> list[str]:
+def _parse_page(document: HttpDocument) -> list[str]:
     try:
         return read_json(document.body, _Page).tags
     except BodyError as error:
         raise BadAnswerError(
-            f"the response from {redacted(document.url)} {error}",
+            f"the response from {redact_url(document.url)} {error}",
             stage=Stage.VERSIONS,
             code=ProblemCode.UNUSABLE_JSON,
             hint="check the registry address, and whether a proxy or login page is intercepting the request",

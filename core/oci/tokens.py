@@ -12,21 +12,21 @@ from msgspec import Struct
 
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.redirect_policy import MOST_OF_A_TOKEN
+from lockwarden.core.http.redirect_policy import MAX_TOKEN_REDIRECTS
 from lockwarden.core.oci.credentials import OciCredential
-from lockwarden.core.oci.error_responses import status_in_words
+from lockwarden.core.oci.error_responses import describe_response
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of, redacted
+from lockwarden.core.values.urls import get_url_host, redact_url
 
-MAX_ANSWER: Final = 256 * 1024
-MAX_TOKEN: Final = 64 * 1024
+MAX_RESPONSE_SIZE: Final = 256 * 1024
+MAX_TOKEN_LENGTH: Final = 64 * 1024
 """Tokens with many permissions reach a few thousand characters."""
 DEFAULT_SECONDS: Final = 60.0
 """The protocol's default token lifetime."""
-_LONGEST: Final = 24 * 3600.0
-_USED_FOR: Final = 0.9
+_MAX_LIFETIME_SECONDS: Final = 24 * 3600.0
+_LIFETIME_FRACTION: Final = 0.9
 """Renew early so that a token does not expire in transit."""
 _REFUSED: Final = frozenset({400, 401, 403})
 
@@ -60,7 +60,7 @@ class _TokenBody(msgspec.Struct):
     expires_in: Any = None
 
 
-def basic(credential: OciCredential) -> str:
+def build_basic_authorization(credential: OciCredential) -> str:
     pair = f"{credential.username}:{credential.password}".encode()
     return f"Basic {base64.b64encode(pair).decode()}"
 
@@ -75,60 +75,60 @@ async def fetch_token(
     document = await http.get_document(
         request.url,
         stage=stage,
-        limit=MAX_ANSWER,
-        max_redirects=MOST_OF_A_TOKEN,
-        headers={} if credential is None else {"Authorization": basic(credential)},
+        limit=MAX_RESPONSE_SIZE,
+        max_redirects=MAX_TOKEN_REDIRECTS,
+        headers={} if credential is None else {"Authorization": build_basic_authorization(credential)},
         plain_secrets=request.plain_secrets,
-        on_tape=False,
+        intercept=False,
     )
     if document.status != 200:
-        raise _refused(document, request, credential, stage)
+        raise _make_status_error(document, request, credential, stage)
     try:
         body = read_json(document.body, _TokenBody)
     except BodyError as error:
-        raise _unusable(document, str(error), stage) from error
+        raise _make_response_error(document, str(error), stage) from error
     value = body.access_token or body.token
     if not value:
-        raise _unusable(document, "contains no token", stage)
-    if len(value) > MAX_TOKEN or not (value.isascii() and value.isprintable()):
-        raise _unusable(document, "contains a token that is too long or has invalid characters", stage)
-    return BearerToken(value=value, seconds=_seconds(body.expires_in))
+        raise _make_response_error(document, "contains no token", stage)
+    if len(value) > MAX_TOKEN_LENGTH or not (value.isascii() and value.isprintable()):
+        raise _make_response_error(document, "contains a token that is too long or has invalid characters", stage)
+    return BearerToken(value=value, seconds=_compute_lifetime(body.expires_in))
 
 
-def _seconds(expires_in: object) -> float:
+def _compute_lifetime(expires_in: object) -> float:
     lifetime = expires_in if isinstance(expires_in, int | float) and expires_in > 0 else DEFAULT_SECONDS
-    return min(float(min(lifetime, _LONGEST)), _LONGEST) * _USED_FOR
+    return min(float(min(lifetime, _MAX_LIFETIME_SECONDS)), _MAX_LIFETIME_SECONDS) * _LIFETIME_FRACTION
 
 
-def _refused(
+def _make_status_error(
     document: HttpDocument, request: TokenRequest, credential: OciCredential | None, stage: Stage
 ) -> SourceError:
-    server = host_of(request.realm)
+    server = get_url_host(request.realm)
     if document.status not in _REFUSED:
         return NoAnswerError(
-            f"the token server {server} did not issue a token: {status_in_words(document)}",
+            f"the token server {server} did not issue a token: {describe_response(document)}",
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
             hint="check the registry address, and whether a proxy or login page is intercepting the request",
         )
     if credential is None:
         return NoAnswerError(
-            f"the token server {server} requires credentials for “{request.scope}”: {status_in_words(document)}",
+            f"the token server {server} requires credentials for “{request.scope}”: {describe_response(document)}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_REQUIRED,
             hint="add an `oci_credentials` block to the CLI configuration, or log in with `docker login`",
         )
     return NoAnswerError(
-        f"the token server {server} rejected the credentials for “{request.scope}”: {status_in_words(document)}",
+        f"the token server {server} rejected the credentials for “{request.scope}”: {describe_response(document)}",
         stage=stage,
         code=ProblemCode.CREDENTIALS_REJECTED,
         hint=f"update the credentials in {credential.origin}. The server may require an access token as the password",
     )
 
 
-def _unusable(document: HttpDocument, why: str, stage: Stage) -> BadAnswerError:
+def _make_response_error(document: HttpDocument, reason: str, stage: Stage) -> BadAnswerError:
     return BadAnswerError(
-        f"the response from token server {redacted(document.url)} {why}",
+        f"the response from token server {redact_url(document.url)} {reason}",
         stage=stage,
         code=ProblemCode.TOKEN_UNUSABLE,
         hint="check the registry address, and whether a proxy or login page is intercepting the request",

@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.git.executable import Git
-from lockwarden.core.git.trees import names_in, read_file
-from lockwarden.core.tfconfig.files import Folder, Limits, Spending, body_of
-from lockwarden.core.tfconfig.reading import required_in
-from lockwarden.core.tfconfig.requirements import Required
+from lockwarden.core.git.trees import list_linked_directory, read_tree_file
+from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
+from lockwarden.core.tfconfig.reading import read_requirements
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import GitError
@@ -19,11 +19,11 @@ _ROOT: Final = Path("/repository")
 """A placeholder root, so that paths that escape the repository can be detected."""
 
 
-def required_at(git: Git, commit: str, folder: bytes) -> Required:
+def read_committed_requirements(git: Git, commit: str, directory: bytes) -> ConfigurationRequirements:
     """Return the providers that a root module requires under OpenTofu's rules. Does not raise."""
-    limits = Limits()
-    root = _ROOT / os.fsdecode(folder) if folder else _ROOT
-    return required_in(root, CommittedFiles(git, commit, limits), client=Client.OPENTOFU, limits=limits)
+    limits = ConfigurationLimits()
+    root = _ROOT / os.fsdecode(directory) if directory else _ROOT
+    return read_requirements(root, CommittedFiles(git, commit, limits), client=Client.OPENTOFU, limits=limits)
 
 
 class CommittedFiles:
@@ -31,35 +31,35 @@ class CommittedFiles:
 
     within = _ROOT
 
-    def __init__(self, git: Git, commit: str, limits: Limits) -> None:
+    def __init__(self, git: Git, commit: str, limits: ConfigurationLimits) -> None:
         self._git = git
         self._commit = commit
         self._limits = limits
-        self._spent = Spending(limits)
+        self._usage = ReadBudget(limits)
 
-    def folder(self, path: Path) -> Folder | None:
+    def list_directory(self, path: Path) -> DirectoryListing | None:
         """List a directory, or return None if it does not exist. Raises UnreadableProblem."""
         try:
-            names = names_in(self._git, self._commit, self._place(path))
+            names = list_linked_directory(self._git, self._commit, self._to_git_path(path))
         except GitError as error:
             raise UnreadableProblem(error.message) from error
         if names is None:
             return None
         limited = tuple(map(os.fsdecode, names[: self._limits.names]))
-        return Folder(path=path, names=limited, complete=len(limited) == len(names))
+        return DirectoryListing(path=path, names=limited, complete=len(limited) == len(names))
 
-    def body(self, path: Path) -> Body | None:
+    def parse_file(self, path: Path) -> Body | None:
         """Parse a configuration file, or return None for a directory. Raises UnreadableProblem."""
-        self._spent.count_file()
+        self._usage.count_file()
         try:
-            blob = read_file(self._git, self._commit, self._place(path))
+            blob = read_tree_file(self._git, self._commit, self._to_git_path(path))
         except GitError as error:
             if error.code == "folder":
                 return None
             raise UnreadableProblem(error.message) from error
-        return body_of(self._spent.count_bytes(b"" if blob is None else blob[1]), path.name)
+        return parse_configuration(self._usage.count_bytes(b"" if blob is None else blob[1]), path.name)
 
-    def _place(self, path: Path) -> bytes:
+    def _to_git_path(self, path: Path) -> bytes:
         if path != _ROOT and _ROOT not in path.parents:
             raise UnreadableProblem(f"{path.name} is outside the repository")
         return os.fsencode(path.relative_to(_ROOT)) if path != _ROOT else b"."

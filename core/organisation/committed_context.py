@@ -18,64 +18,64 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, SIGNATURE_FILES, Approvals
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.signed_approvals import judge_signature
+from lockwarden.core.approvals.signed_approvals import verify_approvals_signature
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Commit
-from lockwarden.core.git.trees import nearest, read_plain
-from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy, together
+from lockwarden.core.git.trees import read_nearest_file, read_regular_file
+from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy, combine_policies
 from lockwarden.core.policy.other_signers import NamedFile
-from lockwarden.core.review.context import StandardFile
+from lockwarden.core.review.context import ContextFile
 from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.workspace.files.effective_approvals import as_wanted
-from lockwarden.core.workspace.files.policy_files import FoundPolicy, load_policy, policy_of
-from lockwarden.core.workspace.files.policy_named_files import committed_beside
+from lockwarden.core.workspace.files.effective_approvals import enforce_signed_approvals
+from lockwarden.core.workspace.files.policy_files import FoundPolicy, build_policy, load_policy
+from lockwarden.core.workspace.files.policy_named_files import create_commit_reader
 
-_NO_PLAIN_FILE: Final = frozenset({"not-a-file", "too-large"})
+_INVALID_FILE_CODES: Final = frozenset({"not-a-file", "too-large"})
 
 
-class CommittedStandards(Struct, frozen=True, kw_only=True):
+class CommittedContext(Struct, frozen=True, kw_only=True):
     """The policy and approvals for one lock file."""
 
     policy: Policy
     approvals: Approvals
-    policy_files: tuple[StandardFile, ...]
-    approval_files: tuple[StandardFile, ...]
+    policy_files: tuple[ContextFile, ...]
+    approval_files: tuple[ContextFile, ...]
     problems: tuple[Problem, ...]
 
 
 class OrganisationPolicy:
     """The organisation-wide policy, with a cache of its combinations with repository policies."""
 
-    def __init__(self, found: FoundPolicy | None) -> None:
+    def __init__(self, policy_file: FoundPolicy | None) -> None:
         """Raises PolicyError for an invalid policy."""
-        self.policy = NO_POLICY if found is None else load_policy(found)
-        self.files: tuple[StandardFile, ...] = ()
-        if found is not None:
-            self.files = (StandardFile(path=found.name, digest=_digest(found.data), outside=True),)
-        self._with: dict[tuple[str, Path, bytes], Policy] = {}
+        self.policy = NO_POLICY if policy_file is None else load_policy(policy_file)
+        self.files: tuple[ContextFile, ...] = ()
+        if policy_file is not None:
+            self.files = (ContextFile(path=policy_file.name, digest=_compute_digest(policy_file.data), outside=True),)
+        self._combined: dict[tuple[str, Path, bytes], Policy] = {}
         self._lock = Lock()
 
-    def with_own(self, data: bytes, *, name: str, folder: Path, files: NamedFile) -> Policy:
+    def combine_with(self, data: bytes, *, name: str, directory: Path, files: NamedFile) -> Policy:
         """Combine with a repository's policy. Raises PolicyError.
 
         Identical policies return the same object, so their evaluations can be shared.
         """
         # Only these settings can contain paths that are relative to the policy file.
         has_paths = any(keyword in data for keyword in (b"mirror", b"public_key", b"trusted_root", b"allowed_signers"))
-        key = (name, folder if has_paths else Path(), data)
+        key = (name, directory if has_paths else Path(), data)
         with self._lock:
-            if key not in self._with:
-                repository_policy = policy_of(data, path=name, folder=folder, files=files)
-                self._with[key] = together(
+            if key not in self._combined:
+                repository_policy = build_policy(data, path=name, directory=directory, files=files)
+                self._combined[key] = combine_policies(
                     (self.policy, repository_policy) if self.policy.path else (repository_policy,)
                 )
-            return self._with[key]
+            return self._combined[key]
 
 
-class RepositoryStandards:
+class RepositoryContextLoader:
     """Loads policies and approvals from a repository's trusted commit."""
 
     def __init__(self, git: Git, trusted: Commit, organisation: OrganisationPolicy, *, now: datetime) -> None:
@@ -85,9 +85,9 @@ class RepositoryStandards:
         self._trusted = trusted
         self._organisation = organisation
         self._signature: bytes | None = None
-        self._approvals: tuple[Approvals, tuple[StandardFile, ...], tuple[Problem, ...]] | None = None
+        self._approvals: tuple[Approvals, tuple[ContextFile, ...], tuple[Problem, ...]] | None = None
 
-    def of(self, place: bytes) -> CommittedStandards:
+    def load(self, lock_path: bytes) -> CommittedContext:
         """Load the context for a lock file, which need not exist in the trusted commit.
 
         An unreadable policy or approvals file is skipped and makes the result incomplete. Raises GitError if Git fails.
@@ -96,22 +96,28 @@ class RepositoryStandards:
         files = self._organisation.files
         problems: tuple[Problem, ...] = ()
         try:
-            policy_blob = nearest(self._git, self._trusted.id, place, os.fsencode(POLICY_FILE_NAME))
+            policy_blob = read_nearest_file(self._git, self._trusted.id, lock_path, os.fsencode(POLICY_FILE_NAME))
             if policy_blob is not None:
                 name = os.fsdecode(policy_blob[0])
-                directory = self._git.folder / Path(name).parent
-                read_sibling = committed_beside(name, lambda path: read_plain(self._git, self._trusted.id, path))
-                policy = self._organisation.with_own(policy_blob[1], name=name, folder=directory, files=read_sibling)
-                files = (*files, self._told(name, policy_blob[1]))
+                directory = self._git.directory / Path(name).parent
+                read_sibling = create_commit_reader(
+                    name, lambda path: read_regular_file(self._git, self._trusted.id, path)
+                )
+                policy = self._organisation.combine_with(
+                    policy_blob[1], name=name, directory=directory, files=read_sibling
+                )
+                files = (*files, self._describe_file(name, policy_blob[1]))
         except GitError as error:
-            problems = (self._unreadable(error),)
+            problems = (self._build_problem(error),)
         except PolicyError as error:
-            problems = (self._unreadable(error),)
-        approvals, approval_files, approval_problems = self._own_approvals()
-        marked, verdict = judge_signature(approvals, self._signature if approvals.path else None, policy, self._now)
-        approvals, unsigned = as_wanted(marked, policy)
+            problems = (self._build_problem(error),)
+        approvals, approval_files, approval_problems = self._get_approvals()
+        marked, verdict = verify_approvals_signature(
+            approvals, self._signature if approvals.path else None, policy, self._now
+        )
+        approvals, unsigned = enforce_signed_approvals(marked, policy)
         approval_files = tuple(replace(file, signature=verdict) for file in approval_files)
-        return CommittedStandards(
+        return CommittedContext(
             policy=policy,
             approvals=approvals,
             policy_files=files,
@@ -119,42 +125,42 @@ class RepositoryStandards:
             problems=(*problems, *approval_problems, *unsigned),
         )
 
-    def _own_approvals(self) -> tuple[Approvals, tuple[StandardFile, ...], tuple[Problem, ...]]:
+    def _get_approvals(self) -> tuple[Approvals, tuple[ContextFile, ...], tuple[Problem, ...]]:
         if self._approvals is None:
             self._approvals = self._read_approvals()
         return self._approvals
 
-    def _read_approvals(self) -> tuple[Approvals, tuple[StandardFile, ...], tuple[Problem, ...]]:
+    def _read_approvals(self) -> tuple[Approvals, tuple[ContextFile, ...], tuple[Problem, ...]]:
         try:
-            data = read_plain(self._git, self._trusted.id, os.fsencode(APPROVALS_FILE))
+            data = read_regular_file(self._git, self._trusted.id, os.fsencode(APPROVALS_FILE))
             if data is None:
                 return NO_APPROVALS, (), ()
             self._signature = self._read_signature()
-            return read_approvals(data, path=APPROVALS_FILE), (self._told(APPROVALS_FILE, data),), ()
+            return read_approvals(data, path=APPROVALS_FILE), (self._describe_file(APPROVALS_FILE, data),), ()
         except GitError as error:
-            return NO_APPROVALS, (), (self._unreadable(error),)
+            return NO_APPROVALS, (), (self._build_problem(error),)
         except ApprovalsError as error:
-            return NO_APPROVALS, (), (self._unreadable(error),)
+            return NO_APPROVALS, (), (self._build_problem(error),)
 
     def _read_signature(self) -> bytes | None:
         """Read the approvals signature. A non-regular or oversized file yields an empty, invalid signature."""
         for name in SIGNATURE_FILES:
             try:
-                data = read_plain(self._git, self._trusted.id, os.fsencode(name))
+                data = read_regular_file(self._git, self._trusted.id, os.fsencode(name))
             except GitError as error:
-                if error.code not in _NO_PLAIN_FILE:
+                if error.code not in _INVALID_FILE_CODES:
                     raise
                 return b""
             if data is not None:
                 return data
         return None
 
-    def _told(self, name: str, data: bytes) -> StandardFile:
+    def _describe_file(self, name: str, data: bytes) -> ContextFile:
         trusted = self._trusted
-        return StandardFile(path=name, digest=_digest(data), commit=trusted.id, revision=trusted.name)
+        return ContextFile(path=name, digest=_compute_digest(data), commit=trusted.id, revision=trusted.name)
 
-    def _unreadable(self, error: GitError | PolicyError | ApprovalsError) -> Problem:
-        if isinstance(error, GitError) and error.code not in _NO_PLAIN_FILE:
+    def _build_problem(self, error: GitError | PolicyError | ApprovalsError) -> Problem:
+        if isinstance(error, GitError) and error.code not in _INVALID_FILE_CODES:
             raise error
         return Problem(
             code=ProblemCode.BASE_STANDARDS_UNREADABLE,
@@ -164,5 +170,5 @@ class RepositoryStandards:
         )
 
 
-def _digest(data: bytes) -> str:
+def _compute_digest(data: bytes) -> str:
     return hashlib.sha256(data).hexdigest()

@@ -9,13 +9,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.release_history import SeenReleases
+from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.organisation.committed_lock_files import (
     CommittedFile,
     CommittedState,
     StateReader,
-    repository_label,
+    format_repository_label,
 )
 from lockwarden.core.organisation.reports.result import (
     OrganisationResult,
@@ -25,71 +25,73 @@ from lockwarden.core.organisation.reports.result import (
 )
 from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.changes.other_versions import locked_in_run
-from lockwarden.core.review.context import NOWHERE, StandardFile
+from lockwarden.core.review.changes.other_versions import index_locked_versions
+from lockwarden.core.review.context import EMPTY_VERSION_INDEX, ContextFile
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.workspace.lock_files import MAX_HASHES, Loaded
+from lockwarden.core.workspace.lock_files import MAX_HASHES, LoadedLockFile
 
-_AT_ONCE: Final = 4
+_READ_THREADS: Final = 4
 """Reading is I/O-bound, so threads help."""
 
 
-def read_all(places: Sequence[RepositoryRef], reader: StateReader) -> tuple[CommittedState, ...]:
+def read_repositories(refs: Sequence[RepositoryRef], reader: StateReader) -> tuple[CommittedState, ...]:
     """Read the repositories in order, within the hash limit. Raises ToolError if Git is missing."""
-    with ThreadPoolExecutor(max_workers=_AT_ONCE, thread_name_prefix="repositories") as pool:
-        return tuple(within_limits(pool.map(reader.read, places), reader.forget))
+    with ThreadPoolExecutor(max_workers=_READ_THREADS, thread_name_prefix="repositories") as pool:
+        return tuple(apply_hash_limit(pool.map(reader.read, refs), reader.forget))
 
 
-def within_limits(
+def apply_hash_limit(
     states: Iterable[CommittedState], forget: Callable[[CommittedState], None] = lambda _: None
 ) -> Iterator[CommittedState]:
     """Replace a repository's files with an error if they would exceed the run's hash limit.
 
     `forget` is called with each rejected state to free its memory.
     """
-    budget = _Total()
+    budget = _HashBudget()
     for state in states:
-        limited = budget.bounded(state)
+        limited = budget.admit(state)
         if limited is not state:
             forget(state)
         yield limited
 
 
-def ready(states: Iterable[CommittedState], *, today: date, seen: SeenReleases | None) -> tuple[CommittedState, ...]:
+def prepare_states(
+    states: Iterable[CommittedState], *, today: date, seen: CachedReleaseHistory | None
+) -> tuple[CommittedState, ...]:
     """Give each file a unique name and add the other files' entries to its review context.
 
     `today` is used for approval expiry. `seen` holds releases from earlier runs.
     """
-    renamed = _called_apart(tuple(states))
-    in_run = locked_in_run(file for state in renamed for file in _lock_files(state))
+    renamed = _make_paths_unique(tuple(states))
+    in_run = index_locked_versions(file for state in renamed for file in _iter_lock_files(state))
 
     def add_context(file: CommittedFile) -> CommittedFile:
         lock_file = file.loaded.lock_file
-        history = NOWHERE if seen is None or lock_file is None else seen.of(lock_file)
-        context = replace(file.loaded.standards.with_run(in_run), today=today, seen=history)
-        return replace(file, loaded=replace(file.loaded, standards=context))
+        history = EMPTY_VERSION_INDEX if seen is None or lock_file is None else seen.find_other_versions(lock_file)
+        context = replace(file.loaded.context.with_run(in_run), today=today, cached_releases=history)
+        return replace(file, loaded=replace(file.loaded, context=context))
 
     return tuple(replace(state, files=tuple(map(add_context, state.files))) for state in renamed)
 
 
-def to_audit(states: Iterable[CommittedState]) -> tuple[Loaded, ...]:
+def list_loaded_files(states: Iterable[CommittedState]) -> tuple[LoadedLockFile, ...]:
     """Return all lock files in the order that `assemble_result` expects."""
     return tuple(file.loaded for state in states for file in state.files)
 
 
-def put_together(
-    states: Sequence[CommittedState], run: RunResult, *, policy_files: tuple[StandardFile, ...], standards_at: str
+def assemble_result(
+    states: Sequence[CommittedState], run: RunResult, *, policy_files: tuple[ContextFile, ...], standards_at: str
 ) -> OrganisationResult:
     """Group the results by repository. They must be in the order of `list_loaded_files`."""
     results = iter(run.files)
-    labels = _Names()
+    labels = _UniqueNames()
     return OrganisationResult(
         repositories=tuple(
             RepositoryResult(
-                name=state.place.name,
-                label=labels.called(repository_label(state.place)),
-                revision=state.place.revision,
+                name=state.ref.name,
+                label=labels.allocate(format_repository_label(state.ref)),
+                revision=state.ref.revision,
                 commit=state.commit,
                 files=tuple(RepositoryFile(path=file.path, result=next(results)) for file in state.files),
                 problems=state.problems,
@@ -102,17 +104,17 @@ def put_together(
     )
 
 
-class _Total:
+class _HashBudget:
     """Counts distinct hashes across all lock files."""
 
     def __init__(self) -> None:
         self._seen: set[object] = set()
         self._files: set[int] = set()
 
-    def bounded(self, state: CommittedState) -> CommittedState:
+    def admit(self, state: CommittedState) -> CommittedState:
         """Return the state unchanged if its hashes fit, or with an error instead of its files."""
         new_hashes: set[object] = set()
-        for lock_file in _lock_files(state):
+        for lock_file in _iter_lock_files(state):
             for entry in lock_file.entries:
                 if id(entry) not in self._files:
                     new_hashes.update((entry.address, entry.version, hash_) for hash_ in entry.hash_set or (None,))
@@ -125,20 +127,20 @@ class _Total:
             )
             return replace(state, files=(), problems=(*state.problems, problem))
         self._seen |= new_hashes
-        self._files |= {id(entry) for lock_file in _lock_files(state) for entry in lock_file.entries}
+        self._files |= {id(entry) for lock_file in _iter_lock_files(state) for entry in lock_file.entries}
         return state
 
 
-def _lock_files(state: CommittedState) -> Iterator[LockFile]:
+def _iter_lock_files(state: CommittedState) -> Iterator[LockFile]:
     yield from (file.loaded.lock_file for file in state.files if file.loaded.lock_file is not None)
 
 
-def _called_apart(states: tuple[CommittedState, ...]) -> tuple[CommittedState, ...]:
-    names = _Names()
+def _make_paths_unique(states: tuple[CommittedState, ...]) -> tuple[CommittedState, ...]:
+    names = _UniqueNames()
 
     def rename(file: CommittedFile) -> CommittedFile:
         loaded = file.loaded
-        name = names.called(loaded.path)
+        name = names.allocate(loaded.path)
         if name == loaded.path:
             return file
         lock_file = None if loaded.lock_file is None else replace(loaded.lock_file, path=name)
@@ -147,17 +149,17 @@ def _called_apart(states: tuple[CommittedState, ...]) -> tuple[CommittedState, .
     return tuple(replace(state, files=tuple(map(rename, state.files))) for state in states)
 
 
-class _Names:
+class _UniqueNames:
     """Allocates unique names. Repository and file names are untrusted and may collide."""
 
     def __init__(self) -> None:
         self._taken: set[str] = set()
 
-    def called(self, wanted: str) -> str:
+    def allocate(self, preferred: str) -> str:
         """Return the name, with a numeric suffix if it is taken."""
-        name, number = wanted, 1
+        name, number = preferred, 1
         while name in self._taken:
             number += 1
-            name = f"{wanted} ({number})"
+            name = f"{preferred} ({number})"
         self._taken.add(name)
         return name

@@ -16,12 +16,12 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ListedByMirror, Observation, ReportedByTrustedMirror, SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult
 from lockwarden.core.policy.key_expiry import apply_key_expiry
 from lockwarden.core.policy.model import Policy, Rule, TrustedKey
-from lockwarden.core.policy.pins import Pins, documents_read, pinned, signers_by_document
-from lockwarden.core.policy.signature_problems import signature_problems
-from lockwarden.core.policy.signed_otherwise import OtherRules, under_rules
+from lockwarden.core.policy.pins import Pins, apply_pins, has_checksum_documents, signers_by_document
+from lockwarden.core.policy.signature_problems import report_other_signatures
+from lockwarden.core.policy.signed_otherwise import OtherRules, evaluate_other_signatures
 from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -54,22 +54,25 @@ def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> Appli
 
     `now` is used to check key validity when a signature has no verified timestamp.
     """
-    original, (audit, signature_findings) = audit, _under_other_rules(policy, apply_key_expiry(policy, audit, now), now)
+    original, (audit, signature_findings) = (
+        audit,
+        _apply_non_gpg_rules(policy, apply_key_expiry(policy, audit, now), now),
+    )
     keys = policy.keys_for(audit.address)
     if not keys and not policy.mirrors_for(audit.address):
         return AppliedPolicy(before_policy=original, audit=audit, problems=signature_findings)
     pins = Pins.of(audit, keys)
-    trusted, distrusted, unqueried = _mirrors(policy, audit)
+    trusted, distrusted, unqueried = _classify_mirrors(policy, audit)
     results = []
     problems: list[Problem] = []
     for result in audit.source_answers:
         if result.source.id in trusted:
-            results.append(_vouching(result))
+            results.append(_trust_mirror(result))
             continue
-        evaluated = _distrusted(result) if result.source.id in distrusted else result
+        evaluated = _distrust_mirror(result) if result.source.id in distrusted else result
         if keys:
-            evaluated = pinned(evaluated, pins)
-            problems += _alarms(result, keys, pins)
+            evaluated = apply_pins(evaluated, pins)
+            problems += _check_pinned_keys(result, keys, pins)
         results.append(evaluated)
     return AppliedPolicy(
         before_policy=original,
@@ -81,15 +84,15 @@ def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> Appli
     )
 
 
-def _under_other_rules(policy: Policy, audit: Audit, now: datetime) -> tuple[Audit, tuple[Problem, ...]]:
+def _apply_non_gpg_rules(policy: Policy, audit: Audit, now: datetime) -> tuple[Audit, tuple[Problem, ...]]:
     rules = OtherRules.of(policy, audit, now)
-    results = tuple(under_rules(result, rules) for result in audit.source_answers)
+    results = tuple(evaluate_other_signatures(result, rules) for result in audit.source_answers)
     changed = any(result is not other for result, other in zip(results, audit.source_answers, strict=True))
     evaluated = replace(audit, source_answers=results) if changed else audit
-    return evaluated, tuple(signature_problems(evaluated, ruled=rules.names_somebody))
+    return evaluated, tuple(report_other_signatures(evaluated, ruled=rules.has_signers))
 
 
-def _mirrors(policy: Policy, audit: Audit) -> tuple[dict[str, Rule], frozenset[str], tuple[str, ...]]:
+def _classify_mirrors(policy: Policy, audit: Audit) -> tuple[dict[str, Rule], frozenset[str], tuple[str, ...]]:
     """Return the trusted, distrusted, and trusted but unqueried mirrors. The first matching rule wins."""
     rules: dict[str, tuple[bool, Rule]] = {}
     for mirror in policy.mirrors_for(audit.address):
@@ -108,9 +111,9 @@ def _mirrors(policy: Policy, audit: Audit) -> tuple[dict[str, Rule], frozenset[s
     return trusted, distrusted, unqueried
 
 
-def _vouching(answer: SourceAnswer) -> SourceAnswer:
+def _trust_mirror(result: SourceResult) -> SourceResult:
     """Accept the mirror's listed hashes if a package matched one of them, as the clients do."""
-    checksum_verified = any(package.promised and not package.client_refusal for package in answer.packages)
+    checksum_verified = any(package.promised and not package.client_refusal for package in result.packages)
 
     def promote(observation: Observation) -> Observation:
         if not checksum_verified or not isinstance(observation, ListedByMirror):
@@ -123,11 +126,11 @@ def _vouching(answer: SourceAnswer) -> SourceAnswer:
         )
 
     return replace(
-        answer, observations=tuple((hash_, promote(observation)) for hash_, observation in answer.observations)
+        result, observations=tuple((hash_, promote(observation)) for hash_, observation in result.observations)
     )
 
 
-def _distrusted(answer: SourceAnswer) -> SourceAnswer:
+def _distrust_mirror(result: SourceResult) -> SourceResult:
     def demote(observation: Observation) -> Observation:
         if not isinstance(observation, ReportedByTrustedMirror):
             return observation
@@ -139,17 +142,17 @@ def _distrusted(answer: SourceAnswer) -> SourceAnswer:
         )
 
     return replace(
-        answer, observations=tuple((hash_, demote(observation)) for hash_, observation in answer.observations)
+        result, observations=tuple((hash_, demote(observation)) for hash_, observation in result.observations)
     )
 
 
-def _alarms(answer: SourceAnswer, keys: tuple[TrustedKey, ...], pins: Pins) -> Iterator[Problem]:
+def _check_pinned_keys(result: SourceResult, keys: tuple[TrustedKey, ...], pins: Pins) -> Iterator[Problem]:
     """Report a key change if no pinned key signed some signed document, or a missing pin if none is signed."""
-    if not answer.source.is_origin:
+    if not result.source.is_origin:
         return
-    by_document = signers_by_document(answer)
+    by_document = signers_by_document(result)
     unpinned = {signer for signers in by_document.values() if not signers & pins.fingerprints for signer in signers}
-    names = " or ".join(_named(key) for key in keys)
+    names = " or ".join(_format_key(key) for key in keys)
     if unpinned:
         actual = ", ".join(sorted(unpinned))
         yield Problem(
@@ -157,18 +160,18 @@ def _alarms(answer: SourceAnswer, keys: tuple[TrustedKey, ...], pins: Pins) -> I
             severity=Severity.ERROR,
             message=f"the signing key changed: the release is signed by {actual}, but {pins.rules} pins {names}",
             hint="before approving, confirm the new key with the publisher through a channel other than the registry",
-            source=answer.source.id,
+            source=result.source.id,
         )
-    elif not by_document and documents_read(answer):
-        yield _missing(answer, pins, names)
+    elif not by_document and has_checksum_documents(result):
+        yield _report_missing_pin(result, pins, names)
 
 
-def _missing(answer: SourceAnswer, pins: Pins, names: str) -> Problem:
+def _report_missing_pin(result: SourceResult, pins: Pins, names: str) -> Problem:
     """Report that no signature was accepted, noting any rejected signature by a pinned key."""
     rejected = next(
         (
             observation
-            for _, observation in answer.observations
+            for _, observation in result.observations
             if isinstance(observation, SignedBy) and observation.fingerprint in pins.fingerprints
         ),
         None,
@@ -185,9 +188,9 @@ def _missing(answer: SourceAnswer, pins: Pins, names: str) -> Problem:
         severity=Severity.ERROR,
         message=message,
         hint=hint,
-        source=answer.source.id,
+        source=result.source.id,
     )
 
 
-def _named(key: TrustedKey) -> str:
+def _format_key(key: TrustedKey) -> str:
     return f"{key.fingerprint} ({key.owner})" if key.owner else key.fingerprint

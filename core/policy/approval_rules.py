@@ -5,8 +5,8 @@ from __future__ import annotations
 import posixpath
 from typing import Final
 
-from lockwarden.core.hcl.blocks import BlockReader, PlacedText
-from lockwarden.core.hcl.diagnostics import BlockDiagnostics, shown_name
+from lockwarden.core.hcl.blocks import BlockReader, LocatedString
+from lockwarden.core.hcl.diagnostics import BlockDiagnostics, quote_name
 from lockwarden.core.policy.other_signers import NamedFile
 from lockwarden.core.signing.ssh.allowed_signers import NO_SIGNERS, AllowedSigners, read_allowed_signers
 from lockwarden.core.signing.ssh.minisign import read_minisign_key
@@ -39,8 +39,8 @@ class ApprovalRules:
             )
         self._line = block.line
         error_count = len(self._diagnostics.diagnostics)
-        from_change, signed = block.truth("from_change"), block.truth("signed")
-        signers_path, revoked = block.text("allowed_signers"), block.texts("revoked")
+        from_change, signed = block.read_bool("from_change"), block.read_bool("signed")
+        signers_path, revoked = block.read_string("allowed_signers"), block.read_strings("revoked")
         if (from_change, signed, signers_path, revoked) == (None, None, None, None):
             if len(self._diagnostics.diagnostics) == error_count:
                 self._diagnostics.add(
@@ -48,28 +48,28 @@ class ApprovalRules:
                 )
             return
         self.from_change, self.signed = bool(from_change), bool(signed)
-        self.revoked = frozenset(key for text in revoked or () if (key := self._key(text)) is not None)
+        self.revoked = frozenset(key for text in revoked or () if (key := self._parse_revoked_key(text)) is not None)
         if signers_path is not None:
-            self._read_list(signers_path)
+            self._load_allowed_signers(signers_path)
 
-    def _read_list(self, named: PlacedText) -> None:
+    def _load_allowed_signers(self, setting: LocatedString) -> None:
         """Load the file. It must be under the policy's directory so that the same access controls protect both."""
-        path = posixpath.normpath(named.value)
+        path = posixpath.normpath(setting.value)
         if path.startswith(("/", "..")) or "\\" in path:
             self._diagnostics.add(
-                named.line,
-                f"{shown_name(named.value)} is outside the policy's directory",
+                setting.line,
+                f"{quote_name(setting.value)} is outside the policy's directory",
                 hint="use a path relative to the policy file, for example keys/allowed_signers",
             )
             return
         if self._files is None:
             return
         try:
-            self.allowed_signers = read_allowed_signers(self._files(named.value), path=named.value)
+            self.allowed_signers = read_allowed_signers(self._files(setting.value), path=setting.value)
         except InputError as error:
-            self._diagnostics.add(named.line, error.message, hint=error.hint)
+            self._diagnostics.add(setting.line, error.message, hint=error.hint)
 
-    def _key(self, text: PlacedText) -> str | None:
+    def _parse_revoked_key(self, text: LocatedString) -> str | None:
         """Parse an SSH fingerprint, or a full minisign or signify public key."""
         try:
             if text.value.startswith("SHA256:"):
@@ -77,7 +77,7 @@ class ApprovalRules:
             read_minisign_key(text.value)
         except InputError as error:
             self._diagnostics.add(
-                text.line, f"{shown_name(text.value)} is not a valid key: {error.message}", hint=error.hint
+                text.line, f"{quote_name(text.value)} is not a valid key: {error.message}", hint=error.hint
             )
             return None
         return text.value

@@ -11,9 +11,9 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.hcl.writing import NamedValue, appended, block_text
+from lockwarden.core.hcl.writing import NamedValue, append_hcl_block, format_hcl_block
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy, Rule, TrustedKey, TrustedMirror
-from lockwarden.core.policy.other_signers import LONGEST_OWNER
+from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
 from lockwarden.core.policy.read import MIRROR, SIGNING_KEY, read_policy
 from lockwarden.core.values.errors import OwnFileEditError, PolicyError
 from lockwarden.core.values.fingerprints import read_fingerprint
@@ -24,7 +24,7 @@ HEADER: Final = """\
 # Trusted signing keys and mirrors for the providers in this repository.
 # Lockwarden checks every lock file in the repository against this policy.
 """
-_ANYWHERE: Final = Path("/")
+_PLACEHOLDER_DIRECTORY: Final = Path("/")
 """Base for relative paths when comparing the policy before and after an edit."""
 _NO_RULE: Final = Rule("", 0)
 
@@ -38,12 +38,12 @@ def with_signing_key(policy: Policy, fingerprint: str, owner: str, patterns: Ite
     key = TrustedKey(
         rule=_NO_RULE,
         fingerprint=read_fingerprint(fingerprint),
-        owner=owner[:LONGEST_OWNER],
+        owner=owner[:MAX_OWNER_LENGTH],
         providers=tuple(patterns),
     )
     settings: list[NamedValue] = [("owner", key.owner)] if key.owner else []
     settings.append(("providers", tuple(provider.text for provider in key.providers)))
-    return _added(policy, block_text(SIGNING_KEY, key.fingerprint, settings), key)
+    return _append_rule(policy, format_hcl_block(SIGNING_KEY, key.fingerprint, settings), key)
 
 
 def with_mirror(policy: Policy, location: str, trusted: bool, patterns: Iterable[ProviderPattern]) -> bytes:
@@ -52,22 +52,22 @@ def with_mirror(policy: Policy, location: str, trusted: bool, patterns: Iterable
     A relative `location` is relative to the policy file. Raises InputError for an invalid location, and
     OwnFileEditError if the result does not parse as expected.
     """
-    normalized = mirror_location(location, directory=_ANYWHERE)
+    normalized = mirror_location(location, directory=_PLACEHOLDER_DIRECTORY)
     label = normalized if "://" in location else location
     mirror = TrustedMirror(rule=_NO_RULE, location=normalized, trusted=trusted, providers=tuple(patterns))
     settings: list[NamedValue] = [
         ("trusted", trusted),
         ("providers", tuple(provider.text for provider in mirror.providers)),
     ]
-    return _added(policy, block_text(MIRROR, label, settings), mirror)
+    return _append_rule(policy, format_hcl_block(MIRROR, label, settings), mirror)
 
 
-def _added(policy: Policy, block: str, rule: TrustedKey | TrustedMirror) -> bytes:
+def _append_rule(policy: Policy, block: str, rule: TrustedKey | TrustedMirror) -> bytes:
     path = policy.path or POLICY_FILE_NAME
-    data = appended(policy.data, block if policy.data else f"{HEADER}\n{block}")
+    data = append_hcl_block(policy.data, block if policy.data else f"{HEADER}\n{block}")
     try:
-        before = read_policy(policy.data, path=path, folder=_ANYWHERE)
-        after = read_policy(data, path=path, folder=_ANYWHERE)
+        before = read_policy(policy.data, path=path, folder=_PLACEHOLDER_DIRECTORY)
+        after = read_policy(data, path=path, folder=_PLACEHOLDER_DIRECTORY)
     except PolicyError as error:
         raise OwnFileEditError(
             f"cannot add the rule to {path}: {error.diagnostics[0].message}",

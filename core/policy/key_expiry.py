@@ -9,13 +9,13 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.expired_keys import build_expiry_warning, describe_expiry
 from lockwarden.core.evidence.observations import Observation, SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult
 from lockwarden.core.policy.model import Policy, Rule
 from lockwarden.core.policy.pins import signers_by_document
 from lockwarden.core.values.key_copies import merge_key_copies
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import KeyJudgement, KeyValidity, SignatureState
+from lockwarden.core.values.signing_keys import KeyEvaluation, KeyValidity, SignatureState
 
 
 def apply_key_expiry(policy: Policy, audit: Audit, now: datetime) -> Audit:
@@ -27,16 +27,16 @@ def apply_key_expiry(policy: Policy, audit: Audit, now: datetime) -> Audit:
     return replace(audit, source_answers=tuple(_update(result, copies, rule, now) for result in audit.source_answers))
 
 
-def _update(answer: SourceAnswer, copies: Sequence[KeyValidity], rule: Rule | None, now: datetime) -> SourceAnswer:
-    signers = signers_by_document(answer)
+def _update(result: SourceResult, copies: Sequence[KeyValidity], rule: Rule | None, now: datetime) -> SourceResult:
+    signers = signers_by_document(result)
     evaluations = {
         (signature.document.sha256, evaluation.signing_fingerprint): merge_key_copies(evaluation, copies, now)
-        for signature in answer.signatures
+        for signature in result.signatures
         for evaluation in signature.judgements
-        if evaluation.vouches and evaluation.fingerprint in signers.get(signature.document.sha256, ())
+        if evaluation.is_accepted and evaluation.fingerprint in signers.get(signature.document.sha256, ())
     }
     if not evaluations:
-        return answer
+        return result
 
     def update_observation(observation: Observation) -> Observation:
         if not isinstance(observation, SignedBy) or not observation.vouches:
@@ -52,44 +52,44 @@ def _update(answer: SourceAnswer, copies: Sequence[KeyValidity], rule: Rule | No
         )
 
     updated = replace(
-        answer,
-        observations=tuple((hash_, update_observation(observation)) for hash_, observation in answer.observations),
+        result,
+        observations=tuple((hash_, update_observation(observation)) for hash_, observation in result.observations),
     )
     rejected = signers_by_document(updated).keys() != signers.keys()
     severity = Severity.ERROR if rejected else Severity.WARNING
     problems = [
         problem
-        for problem in answer.problems
+        for problem in result.problems
         if (problem.code, problem.severity) != (ProblemCode.SIGNING_KEY_EXPIRED, Severity.WARNING)
     ]
     for evaluation in evaluations.values():
-        problems += _report(evaluation, rule, severity, answer.source.id)
+        problems += _report(evaluation, rule, severity, result.source.id)
     updated = replace(updated, problems=tuple(dict.fromkeys(problems)))
     return _reject(updated) if rejected else updated
 
 
-def _reject(answer: SourceAnswer) -> SourceAnswer:
+def _reject(result: SourceResult) -> SourceResult:
     """Withdraw all evidence of a registry whose checksums no longer have an accepted signature."""
     reason = "the policy rejects the signing key as expired or revoked"
     observations = tuple(
         (hash_, replace(observation, refused=observation.refused or reason))
-        for hash_, observation in answer.observations
+        for hash_, observation in result.observations
     )
-    return replace(answer, observations=observations, lists=())
+    return replace(result, observations=observations, lists=())
 
 
-def _report(judgement: KeyJudgement, rule: Rule | None, severity: Severity, source: str) -> Iterator[Problem]:
-    if judgement.state is SignatureState.REVOKED:
+def _report(evaluation: KeyEvaluation, rule: Rule | None, severity: Severity, source: str) -> Iterator[Problem]:
+    if evaluation.state is SignatureState.REVOKED:
         yield Problem(
             code=ProblemCode.SIGNING_KEY_REVOKED,
             severity=severity,
-            message=f"signing key {judgement.key_id} is revoked in the policy's copy of the key",
+            message=f"signing key {evaluation.key_id} is revoked in the policy's copy of the key",
             hint="upgrade to a release that is signed with the publisher's current key",
             source=source,
         )
-    elif judgement.state is not SignatureState.GOOD:
-        problem = build_expiry_warning(judgement, source=source)
+    elif evaluation.state is not SignatureState.GOOD:
+        problem = build_expiry_warning(evaluation, source=source)
         if rule is not None:
-            message = f"{describe_expiry(judgement)}. The policy requires unexpired keys ({rule})"
+            message = f"{describe_expiry(evaluation)}. The policy requires unexpired keys ({rule})"
             problem = replace(problem, severity=severity, message=message, cause=None)
         yield problem

@@ -151,14 +151,14 @@ class Policy(Struct, frozen=True, kw_only=True):
     """Other policies that apply equally. Their own `also` is empty."""
 
     @property
-    def each(self) -> tuple[Policy, ...]:
+    def layers(self) -> tuple[Policy, ...]:
         """Every applicable policy, separately."""
         return (replace(self, also=()), *self.also) if self.also else (self,)
 
     @property
     def lets_changes_approve(self) -> bool:
         """Whether every applicable policy accepts approvals added by the change under review."""
-        return all(policy.approvals_from_change for policy in self.each)
+        return all(policy.approvals_from_change for policy in self.layers)
 
     @property
     def rules(self) -> Hashable:
@@ -170,45 +170,48 @@ class Policy(Struct, frozen=True, kw_only=True):
             self.allowed_signers,
             self.revoked_signers,
         )
-        return tuple(tuple(replace(rule, rule=_NOWHERE) for rule in group) for group in groups), approval_settings
+        return tuple(tuple(replace(rule, rule=_NO_LOCATION) for rule in group) for group in groups), approval_settings
 
     def keys_for(self, address: ProviderAddress) -> tuple[TrustedKey, ...]:
         """Return the GPG keys pinned for a provider. If there are none, any key is accepted."""
-        return tuple(key for policy in self.each for key in policy.keys if _speaks_of(key.providers, address))
+        return tuple(key for policy in self.layers for key in policy.keys if _matches_any(key.providers, address))
 
     def other_keys_for(self, address: ProviderAddress) -> tuple[OtherKey, ...]:
         """Return the non-GPG keys trusted for a provider."""
-        return tuple(key for policy in self.each for key in policy.other_keys if _speaks_of(key.providers, address))
+        return tuple(key for policy in self.layers for key in policy.other_keys if _matches_any(key.providers, address))
 
     def identities_for(self, address: ProviderAddress) -> tuple[TrustedIdentity, ...]:
         return tuple(
             identity
-            for policy in self.each
+            for policy in self.layers
             for identity in policy.identities
-            if _speaks_of(identity.providers, address)
+            if _matches_any(identity.providers, address)
         )
 
     def mirrors_for(self, address: ProviderAddress) -> tuple[TrustedMirror, ...]:
-        return tuple(rule for policy in self.each for rule in policy.mirrors if _speaks_of(rule.providers, address))
+        return tuple(rule for policy in self.layers for rule in policy.mirrors if _matches_any(rule.providers, address))
 
     def requirements_for(self, address: ProviderAddress) -> tuple[PolicyRequirement, ...]:
         return tuple(
-            rule for policy in self.each for rule in policy.requirements if _speaks_of(rule.providers, address)
+            rule for policy in self.layers for rule in policy.requirements if _matches_any(rule.providers, address)
         )
 
     @property
     def platforms(self) -> frozenset[Platform]:
         """Every platform that some requirement names."""
         return frozenset(
-            platform for policy in self.each for rule in policy.requirements for platform in rule.platforms
+            platform for policy in self.layers for rule in policy.requirements for platform in rule.platforms
         )
+
+    # Aliases for backward compatibility.
+    each = layers
 
 
 NO_POLICY: Final = Policy()
-_NOWHERE: Final = Rule("", 0)
+_NO_LOCATION: Final = Rule("", 0)
 
 
-def together(policies: Iterable[Policy]) -> Policy:
+def combine_policies(policies: Iterable[Policy]) -> Policy:
     """Combine policies in order, dropping those with duplicate rules."""
     distinct: dict[Hashable, Policy] = {}
     for policy in policies:
@@ -217,5 +220,9 @@ def together(policies: Iterable[Policy]) -> Policy:
     return replace(first, also=tuple(others))
 
 
-def _speaks_of(patterns: tuple[ProviderPattern, ...], address: ProviderAddress) -> bool:
+def _matches_any(patterns: tuple[ProviderPattern, ...], address: ProviderAddress) -> bool:
     return any(pattern.matches(address) for pattern in patterns)
+
+
+# Aliases for backward compatibility.
+together = combine_policies

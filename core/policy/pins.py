@@ -21,13 +21,13 @@ from lockwarden.core.evidence.observations import (
     ReportedByTrustedMirror,
     SignedBy,
 )
-from lockwarden.core.evidence.source_answers import Audit, HashList, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, HashList, SourceResult
 from lockwarden.core.policy.model import TrustedKey
 from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.platforms import Platform
 
 
-def signers_by_document(answer: SourceAnswer) -> dict[str, frozenset[str]]:
+def signers_by_document(answer: SourceResult) -> dict[str, frozenset[str]]:
     """Map each document's digest to the primary fingerprints of its accepted signers."""
     by_digest: defaultdict[str, set[str]] = defaultdict(set)
     for _, observation in answer.observations:
@@ -36,7 +36,7 @@ def signers_by_document(answer: SourceAnswer) -> dict[str, frozenset[str]]:
     return {digest: frozenset(signers) for digest, signers in by_digest.items()}
 
 
-def documents_read(answer: SourceAnswer) -> bool:
+def has_checksum_documents(answer: SourceResult) -> bool:
     """Return whether a checksum document was fetched. Without one, a missing signature is inconclusive."""
     return bool(answer.signatures or answer.lists) or any(
         isinstance(observation, SignedBy)
@@ -67,7 +67,7 @@ class Pins(Struct, frozen=True, kw_only=True):
             if isinstance(observation, SignedBy) and observation.vouches and observation.fingerprint in fingerprints
         ]
         return cls(
-            rules=_named(keys),
+            rules=_format_rule_locations(keys),
             fingerprints=fingerprints,
             signed=frozenset(hash_ for hash_, _ in signed),
             platforms=frozenset(platform for _, platform in signed if platform is not None),
@@ -104,7 +104,7 @@ class Pins(Struct, frozen=True, kw_only=True):
                 return ""
 
 
-def pinned(answer: SourceAnswer, pins: Pins) -> SourceAnswer:
+def apply_pins(answer: SourceResult, pins: Pins) -> SourceResult:
     """Mark all evidence that no pinned key covers as refused."""
 
     def evaluate(hash_: Hash, observation: Observation) -> Observation:
@@ -115,11 +115,11 @@ def pinned(answer: SourceAnswer, pins: Pins) -> SourceAnswer:
     return replace(
         answer,
         observations=tuple((hash_, evaluate(hash_, observation)) for hash_, observation in answer.observations),
-        lists=tuple(_list_under(hash_list, pins, signers) for hash_list in answer.lists),
+        lists=tuple(_restrict_list(hash_list, pins, signers) for hash_list in answer.lists),
     )
 
 
-def _list_under(hash_list: HashList, pins: Pins, signers: Mapping[str, frozenset[str]]) -> HashList:
+def _restrict_list(hash_list: HashList, pins: Pins, signers: Mapping[str, frozenset[str]]) -> HashList:
     covered = all(signers.get(document.sha256, frozenset()) & pins.fingerprints for document in hash_list.documents)
     return replace(
         hash_list,
@@ -128,9 +128,14 @@ def _list_under(hash_list: HashList, pins: Pins, signers: Mapping[str, frozenset
     )
 
 
-def _named(keys: Iterable[TrustedKey]) -> str:
+def _format_rule_locations(keys: Iterable[TrustedKey]) -> str:
     rules = list(dict.fromkeys(key.rule for key in keys))
     lines = [str(rule.line) for rule in rules]
     if len(lines) < 2:
         return "".join(map(str, rules))
     return f"{rules[0].path} lines {', '.join(lines[:-1])} and {lines[-1]}"
+
+
+# Aliases for backward compatibility.
+documents_read = has_checksum_documents
+pinned = apply_pins

@@ -12,8 +12,8 @@ from functools import partial
 from pathlib import Path
 from typing import Final, TypeVar
 
-from lockwarden.core.hcl.blocks import BlockKind, BlockReader, PlacedText, read_blocks
-from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, shown_name
+from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, LocatedString, read_blocks
+from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
 from lockwarden.core.policy.approval_rules import SETTINGS, ApprovalRules
 from lockwarden.core.policy.model import (
     MAX_BYTES,
@@ -25,14 +25,14 @@ from lockwarden.core.policy.model import (
     TrustedKey,
     TrustedMirror,
 )
-from lockwarden.core.policy.other_signers import NamedFile, OtherSigners, owner_of, required_scheme
-from lockwarden.core.policy.repetitions import complain_of_repetitions
+from lockwarden.core.policy.other_signers import NamedFile, OtherSigners, parse_required_scheme, read_owner
+from lockwarden.core.policy.repetitions import report_duplicate_rules
 from lockwarden.core.values.addresses import Hostname
-from lockwarden.core.values.domain_names import DomainNameError, normalised_name
+from lockwarden.core.values.domain_names import DomainNameError, normalise_domain_name
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.fingerprints import read_fingerprint
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES
-from lockwarden.core.values.mirror_locations import FolderOf, folder_as_written, mirror_location
+from lockwarden.core.values.mirror_locations import FolderOf, mirror_location, resolve_lexically
 from lockwarden.core.values.platforms import read_platform
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeyValidity
@@ -42,20 +42,20 @@ SIGNING_IDENTITY: Final = "signing_identity"
 MIRROR: Final = "mirror"
 REQUIRE: Final = "require"
 APPROVALS: Final = "approvals"
-_KINDS: Final[Mapping[str, BlockKind]] = {
-    SIGNING_KEY: BlockKind(
+_KINDS: Final[Mapping[str, BlockSchema]] = {
+    SIGNING_KEY: BlockSchema(
         label="the full fingerprint of the key", settings=("scheme", "owner", "public_key", "providers", "not_after")
     ),
-    SIGNING_IDENTITY: BlockKind(
+    SIGNING_IDENTITY: BlockSchema(
         label="a descriptive name",
         settings=("issuer", "subject", "source_repository", "source_ref", "trusted_root", "providers"),
     ),
-    MIRROR: BlockKind(label="the mirror's URL or directory", settings=("trusted", "providers")),
-    REQUIRE: BlockKind(
+    MIRROR: BlockSchema(label="the mirror's URL or directory", settings=("trusted", "providers")),
+    REQUIRE: BlockSchema(
         label="",
         settings=("providers", "signed", "unexpired_keys", "signatures", "platforms", "schemes", "hosts", "namespaces"),
     ),
-    APPROVALS: BlockKind(label="", settings=SETTINGS),
+    APPROVALS: BlockSchema(label="", settings=SETTINGS),
 }
 _T = TypeVar("_T")
 GpgKeyReader = Callable[[bytes], tuple[KeyValidity, ...]]
@@ -69,7 +69,7 @@ def read_policy(
     folder: Path,
     known: Iterable[str] = (),
     named_file: NamedFile | None = None,
-    folder_of: FolderOf = folder_as_written,
+    folder_of: FolderOf = resolve_lexically,
     read_gpg_key: GpgKeyReader | None = None,
 ) -> Policy:
     """Parse a policy. `path` is used in rule locations and error messages.
@@ -81,23 +81,23 @@ def read_policy(
     Raises PolicyError with all diagnostics. Parsing does not prove that the keys and mirrors exist or are trustworthy.
     """
     diagnostics = BlockDiagnostics()
-    reader = _Reader(
+    reader = _PolicyParser(
         path=path,
-        mirror=partial(mirror_location, directory=folder, folder_of=folder_of),
-        known=frozenset(known),
+        parse_mirror=partial(mirror_location, directory=folder, folder_of=folder_of),
+        known_fingerprints=frozenset(known),
         files=named_file,
         read_gpg_key=read_gpg_key,
         diagnostics=diagnostics,
     )
     try:
         for block in read_blocks(data.removeprefix(codecs.BOM_UTF8), _KINDS, diagnostics, limit=MAX_BYTES):
-            reader.take(block)
+            reader.add_block(block)
         others: tuple[OtherKey | TrustedIdentity, ...] = (*reader.others.keys, *reader.others.identities)
-        complain_of_repetitions(reader.keys, reader.mirrors, reader.requirements, others, diagnostics)
+        report_duplicate_rules(reader.keys, reader.mirrors, reader.requirements, others, diagnostics)
     except TooManyDiagnostics:
         pass
     if diagnostics.diagnostics:
-        raise PolicyError(path=path, diagnostics=diagnostics.in_order)
+        raise PolicyError(path=path, diagnostics=diagnostics.sorted_diagnostics)
     return Policy(
         path=path,
         data=data,
@@ -113,22 +113,22 @@ def read_policy(
     )
 
 
-class _Reader:
+class _PolicyParser:
     """Collects the rules of one file."""
 
     def __init__(
         self,
         *,
         path: str,
-        mirror: Callable[[str], str],
-        known: frozenset[str],
+        parse_mirror: Callable[[str], str],
+        known_fingerprints: frozenset[str],
         files: NamedFile | None,
         read_gpg_key: GpgKeyReader | None,
         diagnostics: BlockDiagnostics,
     ) -> None:
         self._path = path
-        self._mirror = mirror
-        self._known = known
+        self._parse_mirror = parse_mirror
+        self._known_fingerprints = known_fingerprints
         self._files = files
         self._read_gpg_key = read_gpg_key
         self._diagnostics = diagnostics
@@ -138,36 +138,38 @@ class _Reader:
         self.requirements: list[PolicyRequirement] = []
         self.approvals = ApprovalRules(files=files, diagnostics=diagnostics)
 
-    def take(self, block: BlockReader) -> None:
+    def add_block(self, block: BlockReader) -> None:
         """Add the block's rule if it is valid."""
         error_count = len(self._diagnostics.diagnostics)
         if block.name == APPROVALS:
             self.approvals.take(block)
             return
-        providers = self._each(block.texts("providers", required=True), ProviderPattern.parse)
+        providers = self._parse_values(block.read_strings("providers", required=True), ProviderPattern.parse)
         if block.name == SIGNING_IDENTITY:
             self.others.take_identity(block, providers, error_count)
-        elif block.name == SIGNING_KEY and (scheme := block.text("scheme")) is not None and scheme.value != "gpg":
+        elif (
+            block.name == SIGNING_KEY and (scheme := block.read_string("scheme")) is not None and scheme.value != "gpg"
+        ):
             self.others.take_key(block, scheme, providers, error_count)
         elif block.name == SIGNING_KEY:
-            self._take_key(block, providers, error_count)
+            self._add_key(block, providers, error_count)
         elif block.name == MIRROR:
-            self._take_mirror(block, providers, error_count)
+            self._add_mirror(block, providers, error_count)
         else:
-            self._take_requirement(block, providers, error_count)
+            self._add_requirement(block, providers, error_count)
 
-    def _take_key(self, block: BlockReader, providers: tuple[ProviderPattern, ...], before: int) -> None:
-        label = PlacedText(block.label, block.line)
-        fingerprints = self._each((label,), lambda text: read_fingerprint(text, known=self._known))
-        owner = owner_of(block)
-        public_key = block.text("public_key")
-        if block.text("not_after") is not None:
+    def _add_key(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
+        label = LocatedString(block.label, block.line)
+        fingerprints = self._parse_values((label,), lambda text: read_fingerprint(text, known=self._known_fingerprints))
+        owner = read_owner(block)
+        public_key = block.read_string("public_key")
+        if block.read_string("not_after") is not None:
             self._diagnostics.add(
-                block.line_of("not_after"),
+                block.get_line("not_after"),
                 "`not_after` does not apply to GPG keys, which declare their own expiry",
                 hint='remove the setting, or specify the key scheme, for example `scheme = "cosign-key"`',
             )
-        if self._clean(before):
+        if self._has_no_new_errors(error_count):
             self.keys.append(
                 TrustedKey(
                     rule=Rule(self._path, block.line),
@@ -178,7 +180,7 @@ class _Reader:
                 )
             )
 
-    def _read_validity(self, public_key: PlacedText | None, fingerprint: str) -> tuple[KeyValidity, ...]:
+    def _read_validity(self, public_key: LocatedString | None, fingerprint: str) -> tuple[KeyValidity, ...]:
         if public_key is None or self._files is None or self._read_gpg_key is None:
             return ()
         try:
@@ -190,16 +192,16 @@ class _Reader:
         if not validity:
             self._diagnostics.add(
                 public_key.line,
-                f"{shown_name(public_key.value)} does not contain the key {fingerprint}",
+                f"{quote_name(public_key.value)} does not contain the key {fingerprint}",
                 hint=f"create the file with `gpg --armor --export {fingerprint}`",
             )
         return validity
 
-    def _take_mirror(self, block: BlockReader, providers: tuple[ProviderPattern, ...], before: int) -> None:
-        label = PlacedText(block.label, block.line)
-        locations = self._each((label,), self._mirror)
-        trusted = block.truth("trusted", required=True)
-        if self._clean(before):
+    def _add_mirror(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
+        label = LocatedString(block.label, block.line)
+        locations = self._parse_values((label,), self._parse_mirror)
+        trusted = block.read_bool("trusted", required=True)
+        if self._has_no_new_errors(error_count):
             self.mirrors.append(
                 TrustedMirror(
                     rule=Rule(self._path, block.line),
@@ -209,21 +211,21 @@ class _Reader:
                 )
             )
 
-    def _take_requirement(self, block: BlockReader, providers: tuple[ProviderPattern, ...], before: int) -> None:
+    def _add_requirement(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
         requirement = PolicyRequirement(
             rule=Rule(self._path, block.line),
             providers=providers,
-            signed=block.truth("signed") or False,
-            unexpired_keys=block.truth("unexpired_keys") or False,
-            platforms=frozenset(self._each(block.texts("platforms"), read_platform)),
-            schemes=frozenset(self._each(block.texts("schemes"), _scheme)),
-            signatures=frozenset(self._each(block.texts("signatures"), required_scheme)),
-            hosts=self._allowed(block.texts("hosts"), _host),
-            namespaces=self._allowed(block.texts("namespaces"), _namespace),
+            signed=block.read_bool("signed") or False,
+            unexpired_keys=block.read_bool("unexpired_keys") or False,
+            platforms=frozenset(self._parse_values(block.read_strings("platforms"), read_platform)),
+            schemes=frozenset(self._parse_values(block.read_strings("schemes"), _parse_hash_scheme)),
+            signatures=frozenset(self._parse_values(block.read_strings("signatures"), parse_required_scheme)),
+            hosts=self._parse_allowlist(block.read_strings("hosts"), _parse_host),
+            namespaces=self._parse_allowlist(block.read_strings("namespaces"), _parse_namespace),
         )
         requires = requirement.signed or requirement.platforms or requirement.schemes or requirement.signatures
         limits = requirement.hosts is not None or requirement.namespaces is not None
-        if self._clean(before) and not (requires or limits or requirement.unexpired_keys):
+        if self._has_no_new_errors(error_count) and not (requires or limits or requirement.unexpired_keys):
             self._diagnostics.add(
                 block.line,
                 "this `require` block has no requirements",
@@ -232,10 +234,12 @@ class _Reader:
             )
         self.requirements.append(requirement)
 
-    def _allowed(self, texts: tuple[PlacedText, ...] | None, read: Callable[[str], str]) -> frozenset[str] | None:
-        return None if texts is None else frozenset(self._each(texts, read))
+    def _parse_allowlist(
+        self, texts: tuple[LocatedString, ...] | None, read: Callable[[str], str]
+    ) -> frozenset[str] | None:
+        return None if texts is None else frozenset(self._parse_values(texts, read))
 
-    def _each(self, texts: tuple[PlacedText, ...] | None, read: Callable[[str], _T]) -> tuple[_T, ...]:
+    def _parse_values(self, texts: tuple[LocatedString, ...] | None, read: Callable[[str], _T]) -> tuple[_T, ...]:
         """Parse each value, recording a diagnostic for invalid ones."""
         values: list[_T] = []
         for text in texts or ():
@@ -245,35 +249,35 @@ class _Reader:
                 self._diagnostics.add(text.line, error.message, hint=error.hint)
         return tuple(values)
 
-    def _clean(self, before: int) -> bool:
-        return len(self._diagnostics.diagnostics) == before
+    def _has_no_new_errors(self, error_count: int) -> bool:
+        return len(self._diagnostics.diagnostics) == error_count
 
 
-def _scheme(text: str) -> str:
+def _parse_hash_scheme(text: str) -> str:
     if text not in PREFERRED_SCHEMES:
         bare = text.rstrip(":").lower()
         hint = f"did you mean {bare}?" if bare in PREFERRED_SCHEMES else "use h1 or zh"
-        raise InputError(f"unsupported hash scheme {shown_name(text)}", hint=hint)
+        raise InputError(f"unsupported hash scheme {quote_name(text)}", hint=hint)
     return text
 
 
-def _host(text: str) -> str:
+def _parse_host(text: str) -> str:
     if text == "*":
         raise InputError("“*” is not a valid hostname", hint="omit `hosts` to allow all hosts")
     return Hostname.parse(text).ascii
 
 
-def _namespace(text: str) -> str:
+def _parse_namespace(text: str) -> str:
     try:
-        name = normalised_name(text, allow_underscores=True)[1]
+        name = normalise_domain_name(text, allow_underscores=True)[1]
     except DomainNameError as error:
-        raise InputError(f"{shown_name(text)} is not a valid namespace: {error}", hint=_NAMESPACES) from error
+        raise InputError(f"{quote_name(text)} is not a valid namespace: {error}", hint=_NAMESPACE_HINT) from error
     if any(forbidden in variant for forbidden in (".", "--") for variant in (text, name)):
         raise InputError(
-            f"{shown_name(text)} is not a valid namespace: dots and consecutive dashes are not allowed",
-            hint=_NAMESPACES,
+            f"{quote_name(text)} is not a valid namespace: dots and consecutive dashes are not allowed",
+            hint=_NAMESPACE_HINT,
         )
     return name
 
 
-_NAMESPACES: Final = "use a name such as hashicorp, without a hostname or wildcard"
+_NAMESPACE_HINT: Final = "use a name such as hashicorp, without a hostname or wildcard"

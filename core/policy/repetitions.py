@@ -10,7 +10,7 @@ from lockwarden.core.policy.model import OtherKey, PolicyRequirement, TrustedIde
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 
-def complain_of_repetitions(
+def report_duplicate_rules(
     keys: Iterable[TrustedKey],
     mirrors: Iterable[TrustedMirror],
     requirements: Iterable[PolicyRequirement],
@@ -24,20 +24,23 @@ def complain_of_repetitions(
     mirrors = tuple(mirrors)
     seen: dict[Hashable, int] = {}
     for identity, line in chain(
-        _of_keys(keys), _of_others(others), _of_mirrors(mirrors), _of_requirements(requirements)
+        _identify_keys(keys),
+        _identify_other_signers(others),
+        _identify_mirrors(mirrors),
+        _identify_requirements(requirements),
     ):
         if identity in seen:
             diagnostics.add(line, f"duplicate of the block on line {seen[identity]}", hint="remove one of the blocks")
         seen.setdefault(identity, line)
-    _complain_of_contradictions(mirrors, diagnostics)
+    _report_contradictions(mirrors, diagnostics)
 
 
-def _of_keys(keys: Iterable[TrustedKey]) -> Iterator[tuple[Hashable, int]]:
+def _identify_keys(keys: Iterable[TrustedKey]) -> Iterator[tuple[Hashable, int]]:
     for key in keys:
         yield ("key", key.fingerprint, frozenset(key.providers)), key.rule.line
 
 
-def _of_others(others: Iterable[OtherKey | TrustedIdentity]) -> Iterator[tuple[Hashable, int]]:
+def _identify_other_signers(others: Iterable[OtherKey | TrustedIdentity]) -> Iterator[tuple[Hashable, int]]:
     for signer in others:
         if isinstance(signer, OtherKey):
             yield ("key", signer.scheme, signer.fingerprint, frozenset(signer.providers)), signer.rule.line
@@ -46,12 +49,12 @@ def _of_others(others: Iterable[OtherKey | TrustedIdentity]) -> Iterator[tuple[H
             yield ("identity", *claims, frozenset(signer.providers)), signer.rule.line
 
 
-def _of_mirrors(mirrors: Iterable[TrustedMirror]) -> Iterator[tuple[Hashable, int]]:
+def _identify_mirrors(mirrors: Iterable[TrustedMirror]) -> Iterator[tuple[Hashable, int]]:
     for mirror in mirrors:
         yield ("mirror", mirror.location, mirror.trusted, frozenset(mirror.providers)), mirror.rule.line
 
 
-def _of_requirements(requirements: Iterable[PolicyRequirement]) -> Iterator[tuple[Hashable, int]]:
+def _identify_requirements(requirements: Iterable[PolicyRequirement]) -> Iterator[tuple[Hashable, int]]:
     for requirement in requirements:
         settings = (
             requirement.signed,
@@ -67,7 +70,7 @@ def _of_requirements(requirements: Iterable[PolicyRequirement]) -> Iterator[tupl
         )
 
 
-def _complain_of_contradictions(mirrors: Iterable[TrustedMirror], diagnostics: BlockDiagnostics) -> None:
+def _report_contradictions(mirrors: Iterable[TrustedMirror], diagnostics: BlockDiagnostics) -> None:
     first_rules: dict[tuple[str, ProviderPattern], TrustedMirror] = {}
     for mirror in mirrors:
         for pattern in mirror.providers:
@@ -78,3 +81,7 @@ def _complain_of_contradictions(mirrors: Iterable[TrustedMirror], diagnostics: B
                     f"`trusted` for this mirror and {pattern} conflicts with the block on line {first.rule.line}",
                     hint="remove one of the blocks",
                 )
+
+
+# Aliases for backward compatibility.
+complain_of_repetitions = report_duplicate_rules

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from lockwarden.core.evidence.seen_signatures import SeenSignature, signature_in_words
-from lockwarden.core.evidence.source_answers import Audit, Problem, SourceAnswer
+from lockwarden.core.evidence.seen_signatures import SeenSignature, describe_other_signature
+from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState
@@ -37,15 +37,15 @@ _HINTS: Final[Mapping[ProblemCode, str]] = {
     ProblemCode.OTHER_SIGNATURE_IDENTITY: "check that the policy's `signing_identity` block matches exactly",
     ProblemCode.OTHER_SIGNATURE_LOG: "ask the signer for a transparency log proof, or update the trusted root",
 }
-_ASK: Final = "contact the signer through a channel other than the registry"
+_DEFAULT_HINT: Final = "contact the signer through a channel other than the registry"
 
 
-def signature_problems(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
+def report_other_signatures(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
     """Yield problems for an evaluated audit. `ruled` is whether the policy lists signers for the provider."""
     for result in audit.source_answers:
         signed = {signature.document.digest for signature in result.other_signatures if signature.counts}
         for signature in result.other_signatures:
-            yield from _of_signature(result, signature, ruled=ruled and signature.document.digest not in signed)
+            yield from _report_signature(result, signature, enforced=ruled and signature.document.digest not in signed)
         for gap in result.signature_gaps:
             yield Problem(
                 code=ProblemCode.SIGNATURES_UNASKED,
@@ -56,14 +56,18 @@ def signature_problems(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
             )
 
 
-def _of_signature(answer: SourceAnswer, seen: SeenSignature, *, ruled: bool) -> Iterator[Problem]:
-    if seen.state is EvidenceState.GOOD:
+def _report_signature(result: SourceResult, signature: SeenSignature, *, enforced: bool) -> Iterator[Problem]:
+    if signature.state is EvidenceState.GOOD:
         return
-    code, severity = _CODES[seen.state]
+    code, severity = _CODES[signature.state]
     yield Problem(
         code=code,
-        severity=severity if ruled else Severity.NOTE,
-        message=f"{answer.source.id}: {signature_in_words(seen)}",
-        hint=_HINTS.get(code, _ASK),
-        source=answer.source.id,
+        severity=severity if enforced else Severity.NOTE,
+        message=f"{result.source.id}: {describe_other_signature(signature)}",
+        hint=_HINTS.get(code, _DEFAULT_HINT),
+        source=result.source.id,
     )
+
+
+# Aliases for backward compatibility.
+signature_problems = report_other_signatures

@@ -13,9 +13,9 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import Observation, OtherSignature
 from lockwarden.core.evidence.seen_signatures import MaterialKind, SeenSignature
-from lockwarden.core.evidence.source_answers import Audit, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.policy.model import OtherKey, Policy, TrustedIdentity
-from lockwarden.core.values.public_keys import spki_of
+from lockwarden.core.values.public_keys import decode_pem_public_key
 from lockwarden.core.values.signature_schemes import EvidenceState
 
 
@@ -31,7 +31,7 @@ class OtherRules(Struct, frozen=True, kw_only=True):
     now: datetime
 
     @property
-    def names_somebody(self) -> bool:
+    def has_signers(self) -> bool:
         return bool(self.keys or self.identities)
 
     @classmethod
@@ -39,13 +39,16 @@ class OtherRules(Struct, frozen=True, kw_only=True):
         return cls(
             keys=policy.other_keys_for(audit.address),
             identities=policy.identities_for(audit.address),
-            known_keys=tuple(key for layer in policy.each for key in layer.other_keys),
+            known_keys=tuple(key for layer in policy.layers for key in layer.other_keys),
             version=str(audit.version),
             now=now,
         )
 
+    # Aliases for backward compatibility.
+    names_somebody = has_signers
 
-def under_rules(answer: SourceAnswer, rules: OtherRules) -> SourceAnswer:
+
+def evaluate_other_signatures(answer: SourceResult, rules: OtherRules) -> SourceResult:
     if not answer.other_signatures and not any(
         isinstance(observation, OtherSignature) for _, observation in answer.observations
     ):
@@ -55,7 +58,7 @@ def under_rules(answer: SourceAnswer, rules: OtherRules) -> SourceAnswer:
     def evaluate(signature: SeenSignature) -> SeenSignature:
         # All hashes that a signature covers share one object, so verify it once.
         if id(signature) not in cache:
-            cache[id(signature)] = judged(signature, rules)
+            cache[id(signature)] = evaluate_other_signature(signature, rules)
         return cache[id(signature)]
 
     def update(observation: Observation) -> Observation:
@@ -70,7 +73,7 @@ def under_rules(answer: SourceAnswer, rules: OtherRules) -> SourceAnswer:
     )
 
 
-def judged(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
+def evaluate_other_signature(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
     """Verify a signature and attach the rule that trusts its signer.
 
     A good signature without a rule identifies the signer but is not accepted.
@@ -78,37 +81,44 @@ def judged(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
     seen, material = replace(seen, rule=""), seen.material  # only the policy may set the rule
     if seen.state is EvidenceState.NO_KNOWN_KEY and material is not None:
         if material.kind is MaterialKind.IDENTITY_BUNDLE:
-            from lockwarden.core.policy.signing_identities import by_identities
-            from lockwarden.core.signing.cosign.keyless import claiming
+            from lockwarden.core.policy.signing_identities import match_identities
+            from lockwarden.core.signing.cosign.keyless import attach_claimed_identity
 
-            return by_identities(claiming(seen, material), material, rules.identities, rules.version)
+            return match_identities(attach_claimed_identity(seen, material), material, rules.identities, rules.version)
         keys = [key.public_key for key in rules.known_keys if key.scheme is seen.scheme and key.public_key]
-        from lockwarden.core.signing.cosign.key_verification import by_keys
+        from lockwarden.core.signing.cosign.key_verification import verify_with_keys
 
-        seen = by_keys(seen, material, map(spki_of, keys))
-    return _named(seen, rules) if seen.state is EvidenceState.GOOD else seen
+        seen = verify_with_keys(seen, material, map(decode_pem_public_key, keys))
+    return _match_key_rule(seen, rules) if seen.state is EvidenceState.GOOD else seen
 
 
-def _named(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
+def _match_key_rule(signature: SeenSignature, rules: OtherRules) -> SeenSignature:
     """Attach the rule for a good signature's key, or mark the key as expired."""
-    keys = [key for key in rules.keys if (key.scheme, key.fingerprint) == (seen.scheme, seen.signer.fingerprint)]
-    valid_keys = [key for key in keys if _holds(key, seen, rules.now)]
+    keys = [
+        key for key in rules.keys if (key.scheme, key.fingerprint) == (signature.scheme, signature.signer.fingerprint)
+    ]
+    valid_keys = [key for key in keys if _is_key_valid(key, signature, rules.now)]
     if valid_keys:
-        return replace(seen, rule=str(valid_keys[0].rule))
+        return replace(signature, rule=str(valid_keys[0].rule))
     if keys:
-        return replace(seen, state=EvidenceState.KEY_EXPIRED, detail=_ended(keys, seen))
-    return seen
+        return replace(signature, state=EvidenceState.KEY_EXPIRED, detail=_describe_key_expiry(keys, signature))
+    return signature
 
 
-def _holds(key: OtherKey, seen: SeenSignature, now: datetime) -> bool:
-    return key.not_after is None or (seen.signed_at or now) <= key.not_after
+def _is_key_valid(key: OtherKey, signature: SeenSignature, now: datetime) -> bool:
+    return key.not_after is None or (signature.signed_at or now) <= key.not_after
 
 
-def _ended(named: Sequence[OtherKey], seen: SeenSignature) -> str:
-    last = max(key.not_after for key in named if key.not_after is not None)
+def _describe_key_expiry(keys: Sequence[OtherKey], signature: SeenSignature) -> str:
+    last = max(key.not_after for key in keys if key.not_after is not None)
     timing = (
-        f"the signature is dated {seen.signed_at:%Y-%m-%d}"
-        if seen.signed_at
+        f"the signature is dated {signature.signed_at:%Y-%m-%d}"
+        if signature.signed_at
         else "the signature has no verified timestamp"
     )
-    return f"the key expired on {last:%Y-%m-%d} ({named[0].rule}) and {timing}"
+    return f"the key expired on {last:%Y-%m-%d} ({keys[0].rule}) and {timing}"
+
+
+# Aliases for backward compatibility.
+under_rules = evaluate_other_signatures
+judged = evaluate_other_signature

@@ -8,11 +8,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.seen_signatures import SeenSignature, SignatureMaterial
 from lockwarden.core.policy.model import TrustedIdentity
-from lockwarden.core.signing.cosign.keyless import by_identity
+from lockwarden.core.signing.cosign.keyless import verify_keyless
 from lockwarden.core.values.signature_schemes import EvidenceState, Signer
 
 
-def by_identities(
+def match_identities(
     seen: SeenSignature, material: SignatureMaterial, rules: Iterable[TrustedIdentity], version: str
 ) -> SeenSignature:
     """Verify a Sigstore bundle against each rule's trusted root and identity.
@@ -23,9 +23,9 @@ def by_identities(
         return seen
     best: SeenSignature | None = None
     for rule in rules:
-        verified = by_identity(seen, material, rule.trusted_root)
+        verified = verify_keyless(seen, material, rule.trusted_root)
         if verified.state is EvidenceState.GOOD:
-            fields = ", ".join(_differences(verified.signer, rule, version))
+            fields = ", ".join(_find_mismatched_fields(verified.signer, rule, version))
             if not fields:
                 return replace(verified, rule=str(rule.rule))
             detail = f"{rule.rule} requires a different {fields}"
@@ -35,7 +35,7 @@ def by_identities(
     return best or replace(seen, detail="not verified because the policy has no signing identity for this provider")
 
 
-def _differences(signer: Signer, rule: TrustedIdentity, version: str) -> Iterator[str]:
+def _find_mismatched_fields(signer: Signer, rule: TrustedIdentity, version: str) -> Iterator[str]:
     """Yield the fields that differ from the rule. The comparison is exact and case-sensitive."""
     if signer.issuer != rule.issuer:
         yield "issuer"
@@ -45,3 +45,7 @@ def _differences(signer: Signer, rule: TrustedIdentity, version: str) -> Iterato
         yield "source repository"
     if rule.source_ref and signer.source_ref != rule.ref_for(version):
         yield "ref"
+
+
+# Aliases for backward compatibility.
+by_identities = match_identities

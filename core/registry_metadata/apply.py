@@ -20,11 +20,11 @@ class Conflict(Struct, frozen=True, kw_only=True):
 
     version: str
     platform: str
-    there: str
+    existing: str
     computed: str
 
 
-class Filling(Struct, frozen=True, kw_only=True):
+class FillPlan(Struct, frozen=True, kw_only=True):
     """The edits and conflicts for one file."""
 
     fills: tuple[Fill, ...]
@@ -33,37 +33,37 @@ class Filling(Struct, frozen=True, kw_only=True):
     """Targets skipped because their version would remain incomplete."""
 
 
-def filling_of(
+def plan_fills(
     metadata: ProviderMetadata, journal: Mapping[str, JournalLine], *, whole_versions: bool = False
-) -> Filling:
+) -> FillPlan:
     """Plan the edits to a file. `whole_versions` skips versions that would remain incomplete."""
     fills: list[Fill] = []
     conflicts: list[Conflict] = []
     withheld = 0
-    for version_index, version in enumerate(metadata.listed):
+    for version_index, version in enumerate(metadata.listed_versions):
         version_fills: list[Fill] = []
         for target_index, target in enumerate(version.packages):
-            line = None if target.filled else journal.get(target.key)
+            line = None if target.is_filled else journal.get(target.key)
             if line is None or not line.has_evidence:
                 continue
-            mismatches = tuple(_differing(target, line))
+            mismatches = tuple(_find_mismatches(target, line))
             if mismatches:
                 conflicts += (
-                    Conflict(version=version.version, platform=target.platform, there=existing, computed=computed)
+                    Conflict(version=version.version, platform=target.platform, existing=existing, computed=computed)
                     for existing, computed in mismatches
                 )
             else:
                 version_fills.append(
                     Fill(version=version_index, target=target_index, h1=line.h1_archive, size=line.size)
                 )
-        if whole_versions and len(version_fills) < sum(not package.filled for package in version.packages):
+        if whole_versions and len(version_fills) < sum(not package.is_filled for package in version.packages):
             withheld += len(version_fills)
         else:
             fills += version_fills
-    return Filling(fills=tuple(fills), conflicts=tuple(conflicts), withheld=withheld)
+    return FillPlan(fills=tuple(fills), conflicts=tuple(conflicts), withheld=withheld)
 
 
-def _differing(target: Target, line: JournalLine) -> Iterator[tuple[str, str]]:
+def _find_mismatches(target: Target, line: JournalLine) -> Iterator[tuple[str, str]]:
     if target.h1 and target.h1 != line.h1_archive:
         yield target.h1, line.h1_archive
     if target.size and target.size != line.size:

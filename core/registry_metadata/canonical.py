@@ -33,31 +33,31 @@ def is_canonical(data: bytes) -> bool:
     return text.encode("utf-8") == data
 
 
-def odd_keys(data: bytes) -> tuple[str, ...]:
+def find_key_anomalies(data: bytes) -> tuple[str, ...]:
     """Describe the unknown and misordered keys in a parseable metadata file."""
-    return tuple(dict.fromkeys(_odd_keys(msgspec.json.decode(data))))
+    return tuple(dict.fromkeys(_check_document_keys(msgspec.json.decode(data))))
 
 
-def _odd_keys(document: Any) -> Iterator[str]:
-    yield from _odd(document, FILE_KEYS, "the file")
-    for version in _list(document.get("versions")):
-        yield from _odd(version, VERSION_KEYS, "a version")
-        for target in _list(version.get("targets")):
-            yield from _odd(target, TARGET_KEYS, "a target")
-    for error in _list(document.get("versions_errors")):
-        yield from _odd(error, ERROR_KEYS, "a `versions_errors` entry")
+def _check_document_keys(document: Any) -> Iterator[str]:
+    yield from _check_keys(document, FILE_KEYS, "the file")
+    for version in _as_list(document.get("versions")):
+        yield from _check_keys(version, VERSION_KEYS, "a version")
+        for target in _as_list(version.get("targets")):
+            yield from _check_keys(target, TARGET_KEYS, "a target")
+    for error in _as_list(document.get("versions_errors")):
+        yield from _check_keys(error, ERROR_KEYS, "a `versions_errors` entry")
 
 
-def _list(value: Any) -> Sequence[Any]:
+def _as_list(value: Any) -> Sequence[Any]:
     return value if isinstance(value, list) else ()
 
 
-def _odd(value: Mapping[str, Any], known: Sequence[str], what: str) -> Iterator[str]:
+def _check_keys(value: Mapping[str, Any], expected: Sequence[str], subject: str) -> Iterator[str]:
     names = list(value)
     for name in names:
-        if name not in known:
-            kind = "a wrongly capitalised" if name.casefold() in known else "an unknown"
-            yield f"{what} has {kind} key “{name[:80]}”"
-    ordered = [name for name in names if name in known]
-    if ordered != sorted(ordered, key=known.index):
-        yield f"{what} has keys in a non-standard order"
+        if name not in expected:
+            kind = "a wrongly capitalised" if name.casefold() in expected else "an unknown"
+            yield f"{subject} has {kind} key “{name[:80]}”"
+    ordered = [name for name in names if name in expected]
+    if ordered != sorted(ordered, key=expected.index):
+        yield f"{subject} has keys in a non-standard order"

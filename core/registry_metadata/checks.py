@@ -17,7 +17,7 @@ from lockwarden.core.registry_metadata.model import (
     ProviderMetadata,
     Target,
 )
-from lockwarden.core.registry_metadata.plan import fill_of_versions, urlsplit_or_none
+from lockwarden.core.registry_metadata.plan import classify_version_coverage, urlsplit_or_none
 from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -28,10 +28,10 @@ ARCHITECTURES: Final = ("386", "amd64", "arm", "arm64")
 PROTOCOLS: Final = frozenset({"1.0", "1.0.0", "4.0", "5.0", "6.0"})
 _SHASUM_DIGITS: Final = 64
 _DISCOVERED: Final = re.compile(r"(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(\.\d{1,9})?Z\Z")
-_BUMP: Final = "re-index this version in the registry, or fix the file by hand"
+_REINDEX_HINT: Final = "re-index this version in the registry, or fix the file by hand"
 
 
-class MetadataFile:
+class MetadataChecker:
     """Validates one provider's metadata."""
 
     def __init__(self, metadata: ProviderMetadata, *, namespace: str, name: str, now: datetime) -> None:
@@ -41,23 +41,23 @@ class MetadataFile:
         self.name = name
         self.now = now
 
-    def findings(self) -> Iterator[MetadataFinding]:
+    def check(self) -> Iterator[MetadataFinding]:
         """Yield all findings, in file order."""
-        versions = self.metadata.listed
+        versions = self.metadata.listed_versions
         if not versions:
             yield MetadataFinding(
                 code=ProblemCode.METADATA_RULE,
                 severity=Severity.ERROR,
                 message="the file lists no versions",
-                hint=_BUMP,
+                hint=_REINDEX_HINT,
             )
-        yield from self._order()
-        yield from self._coverage()
+        yield from self._check_order()
+        yield from self._check_coverage()
         for version_index, version in enumerate(versions):
-            for code, severity, message, hint in self._of_version(version):
+            for code, severity, message, hint in self._check_version(version):
                 yield MetadataFinding(code=code, severity=severity, message=message, hint=hint, version=version_index)
             for target_index, target in enumerate(version.packages):
-                for code, severity, message, hint in self._of_target(version, target):
+                for code, severity, message, hint in self._check_target(version, target):
                     text = f"{version.version} {target.platform}: {message}"
                     yield MetadataFinding(
                         code=code,
@@ -68,8 +68,8 @@ class MetadataFile:
                         target=target_index,
                     )
 
-    def _order(self) -> Iterator[MetadataFinding]:
-        parsed = [version.parsed for version in self.metadata.listed]
+    def _check_order(self) -> Iterator[MetadataFinding]:
+        parsed = [version.parsed_version for version in self.metadata.listed_versions]
         for version_index, (before, after) in enumerate(pairwise(parsed)):
             if before is not None and after is not None and before < after:
                 yield MetadataFinding(
@@ -80,9 +80,9 @@ class MetadataFile:
                 )
                 return
 
-    def _coverage(self) -> Iterator[MetadataFinding]:
-        versions = self.metadata.listed
-        coverage = fill_of_versions(versions)
+    def _check_coverage(self) -> Iterator[MetadataFinding]:
+        versions = self.metadata.listed_versions
+        coverage = classify_version_coverage(versions)
         counts = Counter(coverage)
         incomplete = counts["unfilled"] + counts["partial"]
         if not incomplete:
@@ -101,37 +101,37 @@ class MetadataFile:
             hint="run `lockwarden registry backfill` so that OpenTofu 1.12 and later can install these versions",
         )
 
-    def _of_version(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+    def _check_version(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         name = version.version
-        if version.parsed is None or not re.match(r"\d+\.\d+\.\d+", name):
-            yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"“{name}” is not a semantic version", _BUMP)
+        if version.parsed_version is None or not re.match(r"\d+\.\d+\.\d+", name):
+            yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"“{name}” is not a semantic version", _REINDEX_HINT)
         for protocol in version.protocols or ():
             if protocol not in PROTOCOLS:
                 yield (
                     ProblemCode.METADATA_RULE,
                     Severity.ERROR,
                     f"{name} has the unknown protocol “{protocol}”",
-                    _BUMP,
+                    _REINDEX_HINT,
                 )
         if not version.packages:
-            yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"{name} has no target", _BUMP)
-        yield from self._platforms(version)
-        yield from _repeated(version)
-        yield from _folders(version)
-        yield from self._discovered(version)
+            yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"{name} has no target", _REINDEX_HINT)
+        yield from self._check_platforms(version)
+        yield from _check_duplicate_hashes(version)
+        yield from _check_release_urls(version)
+        yield from self._check_discovered(version)
 
-    def _platforms(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+    def _check_platforms(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         platforms = [package.platform for package in version.packages]
-        for platform in _twice(platforms):
+        for platform in _find_duplicates(platforms):
             message = f"{version.version} lists {platform} more than once"
-            yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _BUMP)
-        ranks = [_place(package) for package in version.packages]
+            yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _REINDEX_HINT)
+        ranks = [_rank_platform(package) for package in version.packages]
         supported = [rank for rank in ranks if rank is not None]
         if supported != sorted(supported):
             message = f"the targets of {version.version} are not in the registry's standard order"
             yield (ProblemCode.METADATA_ORDER, Severity.WARNING, message, "")
 
-    def _discovered(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+    def _check_discovered(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         text = version.discovered
         if text is None:
             return
@@ -145,17 +145,21 @@ class MetadataFile:
             message = f"{version.version}: `discovered` value “{text}” {reason}"
             yield (ProblemCode.METADATA_DISCOVERED, Severity.WARNING, message, "")
 
-    def _of_target(self, version: MetadataVersion, target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-        if _place(target) is None:
+    def _check_target(
+        self, version: MetadataVersion, target: Target
+    ) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+        if _rank_platform(target) is None:
             message = "the registry does not support this platform"
-            yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _BUMP)
+            yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _REINDEX_HINT)
         if not target.filename or not target.download_url.endswith(f"/{target.filename}"):
             message = "`download_url` does not end with `filename`"
-            yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _BUMP)
-        yield from self._names(version, target)
-        yield from _hash_fields(target)
+            yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _REINDEX_HINT)
+        yield from self._check_names(version, target)
+        yield from _check_hash_fields(target)
 
-    def _names(self, version: MetadataVersion, target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+    def _check_names(
+        self, version: MetadataVersion, target: Target
+    ) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         stem, suffix = f"terraform-provider-{self.name}_", f"_{target.platform}.zip"
         expected = {f"{stem}{prefix}{version.version}{suffix}".lower() for prefix in ("", "v")}
         if target.filename.lower() not in expected:
@@ -176,11 +180,11 @@ class MetadataFile:
             )
 
 
-def listed_findings(metadata: ProviderMetadata, blacklisted: Iterable[str]) -> Iterator[MetadataFinding]:
+def check_version_lists(metadata: ProviderMetadata, blacklisted: Iterable[str]) -> Iterator[MetadataFinding]:
     """Report published versions that are also blacklisted or recorded as failed."""
     indexes = {
         metadata_version.version: version_index
-        for version_index, metadata_version in reversed([*enumerate(metadata.listed)])
+        for version_index, metadata_version in reversed([*enumerate(metadata.listed_versions)])
     }
     failed = {error.version.removeprefix("v") for error in metadata.versions_errors or ()}
     for version in sorted(failed & set(indexes)):
@@ -200,7 +204,7 @@ def listed_findings(metadata: ProviderMetadata, blacklisted: Iterable[str]) -> I
         )
 
 
-def form_findings(odd: Sequence[str], *, canonical: bool) -> Iterator[MetadataFinding]:
+def check_metadata_format(key_anomalies: Sequence[str], *, canonical: bool) -> Iterator[MetadataFinding]:
     if not canonical:
         yield MetadataFinding(
             code=ProblemCode.METADATA_FORM,
@@ -209,16 +213,16 @@ def form_findings(odd: Sequence[str], *, canonical: bool) -> Iterator[MetadataFi
             hint="reformat it in a separate commit to keep later diffs small. A backfill preserves the current "
             "formatting",
         )
-    for message in odd:
+    for message in key_anomalies:
         yield MetadataFinding(code=ProblemCode.METADATA_FORM, severity=Severity.WARNING, message=message)
 
 
-def _hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+def _check_hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     hint = "recompute the value from the package"
     if not Hash(f"{ZH}:{target.shasum}").usable:
         expected = "64 characters" if len(target.shasum) != _SHASUM_DIGITS else "lower-case hexadecimal digits"
         message = f"`shasum` is not {expected}, so `init` rejects the package"
-        yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, _BUMP)
+        yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, _REINDEX_HINT)
     if target.shasum == EMPTY_DIGEST or target.h1 == EMPTY_H1:
         message = "the hash is that of empty content, which suggests that a missing file was hashed"
         yield (ProblemCode.METADATA_EMPTY, Severity.ERROR, message, hint)
@@ -227,24 +231,24 @@ def _hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, str, s
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, hint)
     if (target.size or 0) < 0:
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, f"invalid size {target.size}", hint)
-    if target.half_filled:
+    if target.is_half_filled:
         present, missing = ("h1", "size") if target.h1 else ("size", "h1")
         message = f"`{present}` is set but `{missing}` is missing"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, hint)
 
 
-def _repeated(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+def _check_duplicate_hashes(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     for field_name, values in (
         ("shasum", [package.shasum for package in version.packages]),
         ("h1", [package.h1 for package in version.packages]),
     ):
-        for value in _twice([digest for digest in values if digest]):
+        for value in _find_duplicates([digest for digest in values if digest]):
             message = f"two targets of {version.version} have the same {field_name}, {value[:80]}"
             hint = "correct the target with the wrong package. Duplicates can crash Terraform and OpenTofu"
             yield (ProblemCode.METADATA_REPEATED, Severity.ERROR, message, hint)
 
 
-def _folders(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+def _check_release_urls(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     urls = [*(package.download_url for package in version.packages), version.shasums_url, version.shasums_signature_url]
     directories = list(dict.fromkeys(url.rpartition("/")[0] for url in urls if url))
     if len(directories) > 1:
@@ -258,11 +262,11 @@ def _folders(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, 
         yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "check that all URLs belong to this release")
 
 
-def _place(target: Target) -> tuple[int, int] | None:
+def _rank_platform(target: Target) -> tuple[int, int] | None:
     if target.os not in SYSTEMS or target.arch not in ARCHITECTURES:
         return None
     return SYSTEMS.index(target.os), ARCHITECTURES.index(target.arch)
 
 
-def _twice(values: Iterable[str]) -> Iterator[str]:
+def _find_duplicates(values: Iterable[str]) -> Iterator[str]:
     yield from (value for value, count in Counter(values).items() if count > 1)

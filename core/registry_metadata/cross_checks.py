@@ -14,23 +14,23 @@ from lockwarden.core.registry_metadata.model import ProviderMetadata, Target
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-_DIGEST: Final = 12
+_DIGEST_BYTES: Final = 12
 """Long enough to avoid collisions at the scale of a registry."""
 _Seen = tuple[bytes, int, int, int]
 """A value's digest, and the indexes of its file, version and target."""
 
 
-class AcrossFiles:
+class CrossFileChecker:
     """Compares files incrementally, storing only digests to limit memory use."""
 
     def __init__(self) -> None:
         self._files: list[str] = []
         self._paths: dict[str, str] = {}
-        self._zh_of_url: dict[bytes, _Seen] = {}
-        self._h1_of_zh: dict[bytes, _Seen] = {}
-        self._size_of_zh: dict[bytes, _Seen] = {}
+        self._zh_by_url: dict[bytes, _Seen] = {}
+        self._h1_by_zh: dict[bytes, _Seen] = {}
+        self._size_by_zh: dict[bytes, _Seen] = {}
 
-    def findings(self, path: str, metadata: ProviderMetadata) -> Iterator[MetadataFinding]:
+    def check(self, path: str, metadata: ProviderMetadata) -> Iterator[MetadataFinding]:
         """Yield conflicts between this file and those checked earlier."""
         file_index = len(self._files)
         self._files.append(path)
@@ -42,9 +42,11 @@ class AcrossFiles:
                 message=f"this path differs from {other} only in case, so only one of them is published",
                 hint="remove the file that is not being published",
             )
-        for version_index, version in enumerate(metadata.listed):
+        for version_index, version in enumerate(metadata.listed_versions):
             for target_index, target in enumerate(version.packages):
-                for description, earlier_index in self._differing(target, (file_index, version_index, target_index)):
+                for description, earlier_index in self._find_conflicts(
+                    target, (file_index, version_index, target_index)
+                ):
                     yield MetadataFinding(
                         code=ProblemCode.METADATA_CONTRADICTION,
                         severity=Severity.ERROR,
@@ -54,18 +56,18 @@ class AcrossFiles:
                         target=target_index,
                     )
 
-    def _differing(self, target: Target, where: tuple[int, int, int]) -> Iterator[tuple[str, int]]:
-        url, zh = _short(target.download_url), _short(target.shasum)
-        checks = [("the same URL has a different shasum", self._zh_of_url, url, zh)]
+    def _find_conflicts(self, target: Target, position: tuple[int, int, int]) -> Iterator[tuple[str, int]]:
+        url, zh = _hash_text(target.download_url), _hash_text(target.shasum)
+        checks = [("the same URL has a different shasum", self._zh_by_url, url, zh)]
         if target.h1:
-            checks.append(("the same shasum has a different h1", self._h1_of_zh, zh, _short(target.h1)))
+            checks.append(("the same shasum has a different h1", self._h1_by_zh, zh, _hash_text(target.h1)))
         if target.size:
-            checks.append(("the same shasum has a different size", self._size_of_zh, zh, _short(str(target.size))))
+            checks.append(("the same shasum has a different size", self._size_by_zh, zh, _hash_text(str(target.size))))
         for description, index, key, value in checks:
-            seen = index.setdefault(key, (value, *where))
+            seen = index.setdefault(key, (value, *position))
             if seen[0] != value:
                 yield description, seen[1]
 
 
-def _short(text: str) -> bytes:
-    return hashlib.sha256(text.encode("utf-8", "surrogatepass")).digest()[:_DIGEST]
+def _hash_text(text: str) -> bytes:
+    return hashlib.sha256(text.encode("utf-8", "surrogatepass")).digest()[:_DIGEST_BYTES]

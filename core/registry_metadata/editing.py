@@ -10,7 +10,7 @@ from msgspec import Struct
 
 from lockwarden.core.registry_metadata.canonical import is_canonical
 from lockwarden.core.registry_metadata.model import EMPTY_H1
-from lockwarden.core.registry_metadata.spans import Member, TargetSpans, spans_of
+from lockwarden.core.registry_metadata.spans import Member, TargetSpans, locate_metadata_spans
 from lockwarden.core.values.errors import MetadataEditError
 from lockwarden.core.values.hashes import Hash
 
@@ -35,7 +35,7 @@ class _Edit(Struct, frozen=True):
     text: bytes
 
 
-def filled(data: bytes, fills: Sequence[Fill], *, path: str, every_target: bool = False) -> bytes:
+def fill_metadata(data: bytes, fills: Sequence[Fill], *, path: str, every_target: bool = False) -> bytes:
     """Return the file with `fills` applied.
 
     `every_target` also adds empty `h1` and `size` keys to the other targets, as the registry's tools do.
@@ -51,19 +51,19 @@ def filled(data: bytes, fills: Sequence[Fill], *, path: str, every_target: bool 
         )
     pending = {(fill.version, fill.target): fill for fill in fills}
     edits: list[_Edit] = []
-    for version_index, version in enumerate(spans_of(data, path)):
+    for version_index, version in enumerate(locate_metadata_spans(data, path)):
         for target_index, target in enumerate(version.targets):
             fill = pending.pop((version_index, target_index), None)
             if fill is not None or every_target:
-                edits += _edits(data, target, fill, path)
+                edits += _plan_edits(data, target, fill, path)
     if pending:
         raise MetadataEditError(f"{path} has no matching target for {len(pending)} of the new values")
-    updated = _applied(data, edits)
-    _check(data, updated, fills, path, canonical=canonical)
+    updated = _apply_edits(data, edits)
+    _verify_edits(data, updated, fills, path, canonical=canonical)
     return updated
 
 
-def _edits(data: bytes, target: TargetSpans, fill: Fill | None, path: str) -> Iterator[_Edit]:
+def _plan_edits(data: bytes, target: TargetSpans, fill: Fill | None, path: str) -> Iterator[_Edit]:
     members = target.members
     if fill is not None and (fill.h1 == EMPTY_H1 or not Hash(fill.h1).usable or fill.size <= 0):
         raise MetadataEditError(f"{path}:{target.line}: refusing to write an invalid h1 hash or size")
@@ -77,33 +77,37 @@ def _edits(data: bytes, target: TargetSpans, fill: Fill | None, path: str) -> It
     if (member := members.get("h1")) is not None:
         after = member
         if fill is not None:
-            yield from _replaced(data, member, h1, _UNFILLED_H1, f"{path}:{target.line}: `h1`")
+            yield from _replace_placeholder(data, member, h1, _UNFILLED_H1, f"{path}:{target.line}: `h1`")
     else:
         missing.append((b'"h1"', h1))
     if (member := members.get("size")) is not None:
         if fill is not None:
-            yield from _replaced(data, member, size, _UNFILLED_SIZE, f"{path}:{target.line}: `size`")
+            yield from _replace_placeholder(data, member, size, _UNFILLED_SIZE, f"{path}:{target.line}: `size`")
     else:
         missing.append((b'"size"', size))
     if missing:
-        yield _Edit(after.end, after.end, b"".join(_inserted(data, shasum, name, value) for name, value in missing))
+        yield _Edit(
+            after.end, after.end, b"".join(_format_member(data, shasum, name, value) for name, value in missing)
+        )
 
 
-def _replaced(data: bytes, member: Member, value: bytes, unfilled: frozenset[bytes], what: str) -> Iterator[_Edit]:
+def _replace_placeholder(
+    data: bytes, member: Member, value: bytes, unfilled: frozenset[bytes], label: str
+) -> Iterator[_Edit]:
     existing = data[member.value : member.end]
     if existing == value:
         return
     if existing not in unfilled:
-        raise MetadataEditError(f"{what} already has a different value and was not overwritten")
+        raise MetadataEditError(f"{label} already has a different value and was not overwritten")
     yield _Edit(member.value, member.end, value)
 
 
-def _inserted(data: bytes, like: Member, name: bytes, value: bytes) -> bytes:
+def _format_member(data: bytes, template: Member, name: bytes, value: bytes) -> bytes:
     """Format a new member with the same whitespace as `template`."""
-    return b"," + data[like.before : like.start] + name + data[like.after_name : like.value] + value
+    return b"," + data[template.before : template.start] + name + data[template.after_name : template.value] + value
 
 
-def _applied(data: bytes, edits: Sequence[_Edit]) -> bytes:
+def _apply_edits(data: bytes, edits: Sequence[_Edit]) -> bytes:
     parts = []
     offset = 0
     for edit in sorted(edits, key=lambda edit: edit.start):
@@ -112,28 +116,28 @@ def _applied(data: bytes, edits: Sequence[_Edit]) -> bytes:
     return b"".join((*parts, data[offset:]))
 
 
-def _check(old: bytes, new: bytes, fills: Sequence[Fill], path: str, *, canonical: bool) -> None:
+def _verify_edits(old: bytes, new: bytes, fills: Sequence[Fill], path: str, *, canonical: bool) -> None:
     """Raise MetadataEditError unless `fills` are the only change."""
     before, after = msgspec.json.decode(old), msgspec.json.decode(new)
     expected = {(fill.version, fill.target): fill for fill in fills}
-    for position, target in _targets(after):
+    for position, target in _iter_targets(after):
         fill = expected.get(position)
         if fill is not None and (target.get("h1"), target.get("size")) != (fill.h1, fill.size):
             raise MetadataEditError(f"cannot edit {path}: the result would not contain the new values")
-    if _without(before, expected) != _without(after, expected) or (canonical and not is_canonical(new)):
+    if _strip_fills(before, expected) != _strip_fills(after, expected) or (canonical and not is_canonical(new)):
         raise MetadataEditError(f"cannot edit {path}: the result would contain unintended changes")
 
 
-def _targets(document: Any) -> Iterator[tuple[tuple[int, int], dict[str, Any]]]:
+def _iter_targets(document: Any) -> Iterator[tuple[tuple[int, int], dict[str, Any]]]:
     for version_index, version in enumerate(document.get("versions") or ()):
         for target_index, target in enumerate(version.get("targets") or ()):
             yield (version_index, target_index), target
 
 
-def _without(document: Any, wanted: Mapping[tuple[int, int], Fill]) -> Any:
+def _strip_fills(document: Any, fills: Mapping[tuple[int, int], Fill]) -> Any:
     """Remove newly filled and empty `h1` and `size` values in place."""
-    for position, target in _targets(document):
+    for position, target in _iter_targets(document):
         for name in ("h1", "size"):
-            if position in wanted or not target.get(name):
+            if position in fills or not target.get(name):
                 target.pop(name, None)
     return document

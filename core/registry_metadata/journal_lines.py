@@ -12,7 +12,7 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, Size, package_key
+from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, Size, compute_package_key
 from lockwarden.core.values.errors import MetadataError
 from lockwarden.core.values.hashes import H1, ZH, Hash
 
@@ -38,16 +38,16 @@ class State(StrEnum):
     """A possibly transient failure."""
 
     @property
-    def final(self) -> bool:
+    def is_final(self) -> bool:
         """Whether the package is retried only on request."""
         return self not in {State.THROTTLED, State.FAILED}
 
     @property
-    def objects(self) -> bool:
+    def needs_attention(self) -> bool:
         return self in {State.CONFLICT, State.CHANGED, State.CORRUPT}
 
 
-_PRECEDENCE: Final = (State.DONE, State.CONFLICT)
+_VERIFIED_STATES: Final = (State.DONE, State.CONFLICT)
 """These results are permanent. For other states, the latest line wins."""
 
 
@@ -100,7 +100,7 @@ class JournalLine(Struct, frozen=True, kw_only=True):
     @property
     def has_evidence(self) -> bool:
         """Whether a download matched the expected checksum and was hashed."""
-        return self.state in _PRECEDENCE
+        return self.state in _VERIFIED_STATES
 
     @property
     def evidence(self) -> tuple[str, int, str, str]:
@@ -108,9 +108,9 @@ class JournalLine(Struct, frozen=True, kw_only=True):
         return (self.zh, self.size, self.h1_archive, self.h1_dir)
 
     @property
-    def flaw(self) -> str:
+    def validation_error(self) -> str:
         """Why the line is invalid, or an empty string."""
-        if self.key != package_key(self.url, self.zh_expected):
+        if self.key != compute_package_key(self.url, self.zh_expected):
             return "the key does not match the URL and checksum"
         if not self.has_evidence:
             return ""
@@ -121,15 +121,15 @@ class JournalLine(Struct, frozen=True, kw_only=True):
         return "the package is empty" if self.h1_archive == EMPTY_H1 else ""
 
 
-def written(line: JournalLine) -> bytes:
+def encode_journal_line(line: JournalLine) -> bytes:
     return msgspec.json.encode(line) + b"\n"
 
 
-_READER: Final = msgspec.json.Decoder(JournalLine)
+_DECODER: Final = msgspec.json.Decoder(JournalLine)
 """Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 
 
-def whole_part(data: bytes) -> bytes:
+def strip_partial_line(data: bytes) -> bytes:
     """Drop the incomplete last line that a killed run may have left."""
     return data[: data.rfind(b"\n") + 1]
 
@@ -137,25 +137,25 @@ def whole_part(data: bytes) -> bytes:
 def read_journal(data: bytes, name: str) -> tuple[JournalLine, ...]:
     """Parse a journal, ignoring an incomplete last line. Raises MetadataError if any other line is corrupt."""
     lines = []
-    for number, text in enumerate(whole_part(data).split(b"\n")[:-1], 1):
+    for number, text in enumerate(strip_partial_line(data).split(b"\n")[:-1], 1):
         try:
-            line = _READER.decode(text)
+            line = _DECODER.decode(text)
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
-            raise _damaged(name, number, f"cannot parse the line: {error}") from error
-        if line.flaw:
-            raise _damaged(name, number, line.flaw)
+            raise _build_corruption_error(name, number, f"cannot parse the line: {error}") from error
+        if line.validation_error:
+            raise _build_corruption_error(name, number, line.validation_error)
         lines.append(line)
     return tuple(lines)
 
 
-def _damaged(name: str, number: int, why: str) -> MetadataError:
+def _build_corruption_error(name: str, number: int, reason: str) -> MetadataError:
     return MetadataError(
-        f"{name}:{number}: corrupt journal entry: {why}",
+        f"{name}:{number}: corrupt journal entry: {reason}",
         hint="delete the line if you know what wrote it, or start a new journal. Nothing was written",
     )
 
 
-def merged(journals: Mapping[str, Iterable[JournalLine]]) -> dict[str, JournalLine]:
+def merge_journals(journals: Mapping[str, Iterable[JournalLine]]) -> dict[str, JournalLine]:
     """Merge named journals into one line per package.
 
     Raises MetadataError if two lines have different results for the same checksum, since either could be wrong.
@@ -167,7 +167,7 @@ def merged(journals: Mapping[str, Iterable[JournalLine]]) -> dict[str, JournalLi
             if line.has_evidence:
                 name_seen, seen = by_checksum.setdefault(line.zh, (name, line))
                 if seen.evidence != line.evidence:
-                    raise _contradiction(name_seen, seen, name, line)
+                    raise _build_conflict_error(name_seen, seen, name, line)
             name_before, before = by_key.get(line.key, ("", None))
             if before is None:
                 by_key[line.key] = (name, line)
@@ -176,15 +176,16 @@ def merged(journals: Mapping[str, Iterable[JournalLine]]) -> dict[str, JournalLi
     return {key: line for key, (_, line) in by_key.items()}
 
 
-def _contradiction(name_before: str, before: JournalLine, name: str, line: JournalLine) -> MetadataError:
+def _build_conflict_error(name_before: str, before: JournalLine, name: str, line: JournalLine) -> MetadataError:
     subject = line.url if line.url == before.url else f"the identical packages at {before.url} and {line.url}"
     return MetadataError(
-        f"{name_before} and {name} have conflicting results for {subject}: {_told(before)}; {_told(line)}",
+        f"{name_before} and {name} have conflicting results for {subject}: "
+        f"{_describe_result(before)}; {_describe_result(line)}",
         hint="hash the package on a third machine, then redo all work from the machine that was wrong. Nothing "
         "was written",
     )
 
 
-def _told(line: JournalLine) -> str:
+def _describe_result(line: JournalLine) -> str:
     worker = f" by {line.worker}" if line.worker else ""
     return f"{line.h1_archive} and {line.size} bytes{worker}, {line.finished or 'time unknown'}"

@@ -39,11 +39,11 @@ class Target(Struct, frozen=True, kw_only=True):
     size: Size | None = None
 
     @property
-    def filled(self) -> bool:
+    def is_filled(self) -> bool:
         return bool(self.h1) and bool(self.size)
 
     @property
-    def half_filled(self) -> bool:
+    def is_half_filled(self) -> bool:
         return bool(self.h1) is not bool(self.size)
 
     @property
@@ -54,7 +54,7 @@ class Target(Struct, frozen=True, kw_only=True):
     @property
     def key(self) -> str:
         """The package key used in plans and journals."""
-        return package_key(self.download_url, self.shasum)
+        return compute_package_key(self.download_url, self.shasum)
 
     @property
     def zh(self) -> Hash | None:
@@ -78,7 +78,7 @@ class MetadataVersion(Struct, frozen=True, kw_only=True):
         return self.targets or ()
 
     @property
-    def parsed(self) -> Version | None:
+    def parsed_version(self) -> Version | None:
         """None if the version is invalid."""
         try:
             return Version.parse(self.version)
@@ -103,11 +103,11 @@ class ProviderMetadata(Struct, frozen=True, kw_only=True):
     warnings: tuple[str, ...] | None = None
 
     @property
-    def listed(self) -> tuple[MetadataVersion, ...]:
+    def listed_versions(self) -> tuple[MetadataVersion, ...]:
         return self.versions or ()
 
 
-_READER: Final = msgspec.json.Decoder(ProviderMetadata)
+_DECODER: Final = msgspec.json.Decoder(ProviderMetadata)
 """Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 
 
@@ -116,19 +116,19 @@ def read_metadata(data: bytes, path: str) -> ProviderMetadata:
     if len(data) > MAX_SIZE:
         raise MetadataError(f"{path} is too large: {len(data)} bytes (limit: {MAX_SIZE})")
     try:
-        return _READER.decode(data)
+        return _DECODER.decode(data)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
         raise MetadataError(
             f"{path} is not a metadata file: {error}", hint="compare it with the file in the registry's repository"
         ) from error
 
 
-def provider_of(path: str) -> tuple[str, str] | None:
+def parse_metadata_path(path: str) -> tuple[str, str] | None:
     """Return the provider's namespace and name as written, or None if this is not a metadata path."""
     match = _PATH.match(path)
     return None if match is None else (match[2], match[3])
 
 
-def package_key(url: str, shasum: str) -> str:
+def compute_package_key(url: str, shasum: str) -> str:
     """Return a unique key for a URL and SHA-256 pair."""
     return hashlib.sha256(f"{url}\n{shasum}".encode("utf-8", "surrogatepass")).hexdigest()

@@ -37,10 +37,10 @@ class PlannedPackage(Struct, frozen=True, kw_only=True):
     @property
     def host(self) -> str:
         """The lower-case download host."""
-        return host_of_url(self.url)
+        return extract_url_host(self.url)
 
 
-class Counts(Struct, kw_only=True):
+class FillCounts(Struct, kw_only=True):
     """Counts of filled and unfilled versions and targets."""
 
     files: int = 0
@@ -55,15 +55,15 @@ class Counts(Struct, kw_only=True):
 
     def add(self, metadata: ProviderMetadata) -> None:
         self.files += 1
-        for version in metadata.listed:
+        for version in metadata.listed_versions:
             targets = version.packages
-            full = sum(target.filled for target in targets)
+            full = sum(target.is_filled for target in targets)
             self.versions += 1
             self.targets += len(targets)
             self.filled += full
-            self.half_filled += sum(target.half_filled for target in targets)
-            self.unfilled += sum(not target.filled and not target.half_filled for target in targets)
-            match _coverage(version):
+            self.half_filled += sum(target.is_half_filled for target in targets)
+            self.unfilled += sum(not target.is_filled and not target.is_half_filled for target in targets)
+            match _classify_coverage(version):
                 case "filled":
                     self.filled_versions += 1
                 case "partial":
@@ -73,12 +73,12 @@ class Counts(Struct, kw_only=True):
 
 
 class Plan(Struct, frozen=True, kw_only=True):
-    counts: Counts
+    counts: FillCounts
     packages: tuple[PlannedPackage, ...]
     """In download order."""
     settled: Mapping[str, int]
     """Counts of packages that already have a final journal entry, by state."""
-    refused: Mapping[str, int]
+    skipped: Mapping[str, int]
     """Counts of targets that cannot be downloaded, by reason."""
     in_other_shards: int = 0
 
@@ -110,7 +110,7 @@ class _Draft:
 
     def add(self, subject: Subject, target: Target, position: tuple[object, ...], estimate: int) -> None:
         self.subjects.append(subject)
-        if target.half_filled:
+        if target.is_half_filled:
             self.claims.append((target.h1 or "", target.size or 0))
         self.estimate = target.size or self.estimate or estimate
         self.position = max(self.position, position)
@@ -134,43 +134,43 @@ class Planner:
         self._shard = shard or Shard()
         self._drafts: dict[str, _Draft] = {}
         self._settled: dict[str, State] = {}
-        self._refused: Counter[str] = Counter()
-        self._elsewhere: set[str] = set()
-        self.counts = Counts()
+        self._skipped: Counter[str] = Counter()
+        self._other_shard_keys: set[str] = set()
+        self.counts = FillCounts()
 
     def add(self, provider: str, metadata: ProviderMetadata) -> None:
         """Add the unfilled targets of `provider` (`namespace/name`)."""
         self.counts.add(metadata)
-        sizes = _Sizes(metadata)
-        for version in metadata.listed:
+        sizes = _SizeEstimator(metadata)
+        for version in metadata.listed_versions:
             for target in version.packages:
-                if not target.filled:
-                    self._target(Subject(provider, version.version, target.platform), version, target, sizes)
+                if not target.is_filled:
+                    self._add_target(Subject(provider, version.version, target.platform), version, target, sizes)
 
-    def _target(self, subject: Subject, version: MetadataVersion, target: Target, sizes: _Sizes) -> None:
+    def _add_target(self, subject: Subject, version: MetadataVersion, target: Target, sizes: _SizeEstimator) -> None:
         key = target.key
         line = self._journal.get(key)
-        if line is not None and line.state.final and line.state not in self._reopened:
+        if line is not None and line.state.is_final and line.state not in self._reopened:
             self._settled[key] = line.state
             return
-        if reason := self._refusal(target):
-            self._refused[reason] += 1
+        if reason := self._find_skip_reason(target):
+            self._skipped[reason] += 1
             return
-        if not self._shard.has(key):
-            self._elsewhere.add(key)
+        if not self._shard.contains(key):
+            self._other_shard_keys.add(key)
             return
-        parsed = version.parsed
+        parsed = version.parsed_version
         position = (0,) if parsed is None else (1, *parsed.order_key)
         draft = self._drafts.setdefault(key, _Draft(target, position))
         draft.add(subject, target, position, sizes.estimate(target))
 
-    def _refusal(self, target: Target) -> str:
+    def _find_skip_reason(self, target: Target) -> str:
         if target.zh is None:
             return "the shasum is invalid"
         parts = urlsplit_or_none(target.download_url)
         if parts is None or parts.scheme != "https" or not parts.hostname:
             return "the URL is not a valid HTTPS URL"
-        if self._hosts and host_of_url(target.download_url) not in self._hosts:
+        if self._hosts and extract_url_host(target.download_url) not in self._hosts:
             return "the host is not allowed"
         return ""
 
@@ -190,17 +190,17 @@ class Planner:
                 claims=tuple(dict.fromkeys(draft.claims)),
                 estimate=draft.estimate,
             )
-            by_repository[_repository(draft.url)].append((draft, package))
+            by_repository[_get_repository(draft.url)].append((draft, package))
         return Plan(
             counts=self.counts,
-            packages=tuple(_rounds(by_repository)),
+            packages=tuple(_interleave(by_repository)),
             settled=Counter(str(state) for state in self._settled.values()),
-            refused=self._refused,
-            in_other_shards=len(self._elsewhere),
+            skipped=self._skipped,
+            in_other_shards=len(self._other_shard_keys),
         )
 
 
-def _rounds(by_repository: Mapping[str, list[tuple[_Draft, PlannedPackage]]]) -> Iterator[PlannedPackage]:
+def _interleave(by_repository: Mapping[str, list[tuple[_Draft, PlannedPackage]]]) -> Iterator[PlannedPackage]:
     queues: list[list[PlannedPackage]] = []
     for name in sorted(by_repository):
         entries = sorted(by_repository[name], key=lambda entry: (-entry[1].estimate, entry[1].key))
@@ -211,34 +211,34 @@ def _rounds(by_repository: Mapping[str, list[tuple[_Draft, PlannedPackage]]]) ->
         yield from sorted(one_round, key=lambda package: (-package.estimate, package.key))
 
 
-class _Sizes:
+class _SizeEstimator:
     """Estimates package sizes from the provider's other targets."""
 
     def __init__(self, metadata: ProviderMetadata) -> None:
         self._by_platform: dict[str, int] = {}
-        for version in metadata.listed:
+        for version in metadata.listed_versions:
             for target in version.packages:
                 if target.size:
                     self._by_platform.setdefault(target.platform, target.size)
-        self._any = max(self._by_platform.values(), default=0)
+        self._fallback = max(self._by_platform.values(), default=0)
 
     def estimate(self, target: Target) -> int:
-        return self._by_platform.get(target.platform, self._any)
+        return self._by_platform.get(target.platform, self._fallback)
 
 
-def fill_of_versions(versions: Iterable[MetadataVersion]) -> tuple[str, ...]:
+def classify_version_coverage(versions: Iterable[MetadataVersion]) -> tuple[str, ...]:
     """Return `filled`, `partial` or `unfilled` for each version."""
-    return tuple(map(_coverage, versions))
+    return tuple(map(_classify_coverage, versions))
 
 
-def _coverage(version: MetadataVersion) -> str:
+def _classify_coverage(version: MetadataVersion) -> str:
     targets = version.packages
-    if all(target.filled for target in targets):
+    if all(target.is_filled for target in targets):
         return "filled"
-    return "partial" if any(target.filled or target.half_filled for target in targets) else "unfilled"
+    return "partial" if any(target.is_filled or target.is_half_filled for target in targets) else "unfilled"
 
 
-def _repository(url: str) -> str:
+def _get_repository(url: str) -> str:
     parts = urlsplit(url)
     return "/".join((parts.netloc.lower(), *parts.path.split("/")[1 : 1 + _REPOSITORY_PARTS]))
 
@@ -250,7 +250,7 @@ def urlsplit_or_none(url: str) -> SplitResult | None:
         return None
 
 
-def host_of_url(url: str) -> str:
+def extract_url_host(url: str) -> str:
     """Return the lower-case host and port, omitting 443, or an empty string for an invalid URL."""
     parts = urlsplit_or_none(url)
     return "" if parts is None else parts.netloc.rpartition("@")[2].lower().removesuffix(":443")

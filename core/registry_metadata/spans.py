@@ -44,79 +44,79 @@ class VersionSpans(Struct, frozen=True, kw_only=True):
     targets: tuple[TargetSpans, ...]
 
 
-def spans_of(data: bytes, path: str) -> tuple[VersionSpans, ...]:
+def locate_metadata_spans(data: bytes, path: str) -> tuple[VersionSpans, ...]:
     """Locate the targets of each version, in file order.
 
     Raises MetadataError for duplicate or wrongly capitalised keys, because Go matches keys case-insensitively and uses
     the last one.
     """
-    return _Scanner(data, path).versions()
+    return _Scanner(data, path).scan_versions()
 
 
 class _Scanner:
     def __init__(self, data: bytes, path: str) -> None:
         self._data = data
         self._path = path
-        self._at = 0
+        self._offset = 0
         self._start = 0
         """The offset of the last token read."""
         self._line, self._counted = 1, 0
 
-    def versions(self) -> tuple[VersionSpans, ...]:
+    def scan_versions(self) -> tuple[VersionSpans, ...]:
         spans: list[VersionSpans] = []
         self._next()
-        for name, member in self._members(FILE_KEYS):
+        for name, member in self._iter_members(FILE_KEYS):
             if name == "versions":
-                spans = [self._version() for _ in self._elements(member)]
+                spans = [self._scan_version() for _ in self._iter_elements(member)]
             else:
                 self._skip()
         return tuple(spans)
 
-    def _version(self) -> VersionSpans:
-        line = self._line_at(self._start)
+    def _scan_version(self) -> VersionSpans:
+        line = self._get_line(self._start)
         targets: list[TargetSpans] = []
-        for name, member in self._members(VERSION_KEYS):
+        for name, member in self._iter_members(VERSION_KEYS):
             if name == "targets":
-                targets = [self._target() for _ in self._elements(member)]
+                targets = [self._scan_target() for _ in self._iter_elements(member)]
             else:
                 self._skip()
         return VersionSpans(line=line, targets=tuple(targets))
 
-    def _target(self) -> TargetSpans:
-        line = self._line_at(self._start)
+    def _scan_target(self) -> TargetSpans:
+        line = self._get_line(self._start)
         members = {}
-        for name, member in self._members(TARGET_KEYS):
+        for name, member in self._iter_members(TARGET_KEYS):
             self._skip()
-            members[name] = msgspec.structs.replace(member, end=self._at)
+            members[name] = msgspec.structs.replace(member, end=self._offset)
         return TargetSpans(line=line, members=members)
 
-    def _members(self, known: Collection[str]) -> Iterator[tuple[str, Member]]:
+    def _iter_members(self, expected_keys: Collection[str]) -> Iterator[tuple[str, Member]]:
         """Yield the members of the current object, pausing after the first token of each value."""
         names: set[str] = set()
         while True:
-            before = self._at
+            before = self._offset
             token = self._next()
             if token == b"}":
                 return
             if token == b",":
                 continue
             name = str(msgspec.json.decode(token))
-            start, after = self._start, self._at
+            start, after = self._start, self._offset
             folded = name.casefold()  # matches Go, which folds U+017F to "s"
             ambiguity = "appears twice in one object" if folded in names else ""
-            if not ambiguity and folded in known and name not in known:
+            if not ambiguity and folded in expected_keys and name not in expected_keys:
                 ambiguity = f"is read as “{folded}” by the registry's case-insensitive tools"
             if ambiguity:
                 raise MetadataError(
-                    f"{self._path}:{self._line_at(start)}: ambiguous key: “{name[:80]}” {ambiguity}",
+                    f"{self._path}:{self._get_line(start)}: ambiguous key: “{name[:80]}” {ambiguity}",
                     hint="rename or remove the key. The file was not modified",
                 )
             names.add(folded)
             self._next()
             self._next()
-            yield name, Member(before=before, start=start, after_name=after, value=self._start, end=self._at)
+            yield name, Member(before=before, start=start, after_name=after, value=self._start, end=self._offset)
 
-    def _elements(self, member: Member) -> Iterator[None]:
+    def _iter_elements(self, member: Member) -> Iterator[None]:
         """Pause at the first token of each array element. `null` has no elements."""
         if self._data[member.value : member.end] != b"[":
             return
@@ -127,7 +127,7 @@ class _Scanner:
     def _skip(self) -> None:
         """Skip the rest of the current value."""
         depth = 0
-        token = self._data[self._start : self._at]
+        token = self._data[self._start : self._offset]
         while True:
             depth += (token in {b"{", b"["}) - (token in {b"}", b"]"})
             if depth == 0:
@@ -135,13 +135,13 @@ class _Scanner:
             token = self._next()
 
     def _next(self) -> bytes:
-        match = _TOKEN.match(self._data, self._at)
+        match = _TOKEN.match(self._data, self._offset)
         if match is None:
             raise MetadataError(f"{self._path}: unexpected end of file")
-        self._start, self._at = match.span(1)
+        self._start, self._offset = match.span(1)
         return match[1]
 
-    def _line_at(self, offset: int) -> int:
+    def _get_line(self, offset: int) -> int:
         """Return the line number at `offset`. Offsets must not decrease between calls."""
         self._line += self._data.count(b"\n", self._counted, offset)
         self._counted = offset

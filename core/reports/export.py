@@ -9,10 +9,10 @@ from lockwarden.core import __version__
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.values.errors import InputError
 
-ENDINGS: Final = (".md", ".json", ".html")
+EXPORT_SUFFIXES: Final = (".md", ".json", ".html")
 
 
-def exported(result: RunResult, path: PurePath) -> bytes:
+def export_review(result: RunResult, path: PurePath) -> bytes:
     """Render the review in the format that the file extension selects. Raises InputError if it is unsupported."""
     match path.suffix.lower():
         case ".md" | ".markdown":
@@ -20,16 +20,16 @@ def exported(result: RunResult, path: PurePath) -> bytes:
 
             text = markdown_report(result)
         case ".json":
-            from lockwarden.core.reports.json.report import json_report
+            from lockwarden.core.reports.json.report import render_json_report
 
-            text = json_report(result, version=__version__)
+            text = render_json_report(result, version=__version__)
         case ".html" | ".htm":
-            from lockwarden.core.reports.review_page import review_page
+            from lockwarden.core.reports.review_page import render_review_page
 
-            text = review_page(result, version=__version__)
+            text = render_review_page(result, version=__version__)
         case other:
             raise InputError(
                 f"unsupported export format “{other or path.name}”",
-                hint=f"use one of these file extensions: {', '.join(ENDINGS)}",
+                hint=f"use one of these file extensions: {', '.join(EXPORT_SUFFIXES)}",
             )
     return text.encode("utf-8", "backslashreplace")

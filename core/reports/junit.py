@@ -15,23 +15,23 @@ from msgspec import Struct
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.modules.rules.review import ModuleReview
 from lockwarden.core.reports.model.configuration_lines import describe_configuration
-from lockwarden.core.reports.model.failures import FindingsOnce, findings_once
-from lockwarden.core.reports.model.findings import Finding, findings_of_run
-from lockwarden.core.reports.model.headline import headline
-from lockwarden.core.reports.model.limits import first_of, shortened
+from lockwarden.core.reports.model.failures import GroupedFindings, group_findings
+from lockwarden.core.reports.model.findings import Finding, collect_run_findings
+from lockwarden.core.reports.model.headline import format_headline
+from lockwarden.core.reports.model.limits import truncate_lines, truncate_text
 from lockwarden.core.reports.model.module_findings import (
     LocatedModuleFinding,
-    findings_of_listing,
-    findings_of_lock,
-    listing_headline,
-    lock_line,
+    collect_listing_findings,
+    describe_module_lock,
+    format_listing_headline,
+    iter_module_lock_findings,
 )
-from lockwarden.core.reports.model.module_lines import call_name
-from lockwarden.core.reports.model.policy_lines import standards_line
+from lockwarden.core.reports.model.module_lines import format_call_name
+from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
-from lockwarden.core.review.status import Answer
+from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.printable import inert, reveal
+from lockwarden.core.values.printable import escape_ci_commands, escape_controls
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -46,95 +46,110 @@ _MAX_LINE: Final = 8_000
 _MAX_LINES: Final = 2_000
 _MAX_SIZE: Final = 6_000_000
 """The total number of characters. Each may take six bytes once escaped."""
-_FEWEST: Final = 500
+_MIN_CASE_LENGTH: Final = 500
 
 
 class _Case(Struct, frozen=True, kw_only=True):
     name: str
     findings: Sequence[Finding]
-    broken: bool = False
+    unreadable: bool = False
     """An unreadable lock file is a JUnit error rather than a failure."""
 
     @property
-    def loud(self) -> Sequence[Finding]:
+    def errors(self) -> Sequence[Finding]:
         return [finding for finding in self.findings if finding.severity is Severity.ERROR]
 
     @property
-    def open(self) -> Sequence[Finding]:
-        return [finding for finding in self.findings if finding.is_open]
+    def unchecked(self) -> Sequence[Finding]:
+        return [finding for finding in self.findings if finding.is_incomplete]
 
 
-def junit_report(result: RunResult) -> str:
+def render_junit(result: RunResult) -> str:
     """Render the report as ASCII XML. Other characters and CI log commands become character references."""
     root = ET.Element("testsuites", {"name": "lockwarden"})
     case_count = sum(1 + len(file.review.providers) for file in result.files if file.review is not None)
-    max_length = max(_FEWEST, _MAX_SIZE // max(1, case_count))
-    grouped = findings_once(findings_of_run(result), result.files)
+    max_length = max(_MIN_CASE_LENGTH, _MAX_SIZE // max(1, case_count))
+    grouped = group_findings(collect_run_findings(result), result.files)
     for file in result.files:
-        _suite(root, file, grouped, result.configuration, max_length)
+        _add_suite(root, file, grouped, result.configuration, max_length)
     if result.modules is not None:
-        _module_suites(root, result.modules)
+        _add_module_suites(root, result.modules)
     if result.left_out:
         properties = ET.SubElement(root, "properties")
         for skipped in result.left_out:
-            ET.SubElement(properties, "property", {"name": "left out", "value": reveal(skipped.message)})
-    _count(root, root.iter("testcase"))
+            ET.SubElement(properties, "property", {"name": "left out", "value": escape_controls(skipped.message)})
+    _set_counts(root, root.iter("testcase"))
     ET.indent(root)
     text = ET.tostring(root, encoding="us-ascii", xml_declaration=True).decode("ascii")
-    return f"{inert(text, spell=_reference)}\n"
+    return f"{escape_ci_commands(text, spell=_encode_character)}\n"
 
 
-def _reference(char: str) -> str:
+def _encode_character(char: str) -> str:
     return f"&#{ord(char)};"
 
 
-def _suite(root: ET.Element, file: FileResult, told: FindingsOnce, used: UsedConfiguration | None, room: int) -> None:
-    suite = ET.SubElement(root, "testsuite", {"name": reveal(file.path)})
-    if used is not None:
+def _add_suite(
+    root: ET.Element,
+    file: FileResult,
+    grouped: GroupedFindings,
+    configuration: UsedConfiguration | None,
+    max_length: int,
+) -> None:
+    suite = ET.SubElement(root, "testsuite", {"name": escape_controls(file.path)})
+    if configuration is not None:
         properties = ET.SubElement(suite, "properties")
-        value = reveal(describe_configuration(used))
+        value = escape_controls(describe_configuration(configuration))
         ET.SubElement(properties, "property", {"name": "configuration", "value": value})
-    for case in _cases(file, told):
-        _write(
-            ET.SubElement(suite, "testcase", {"classname": reveal(file.path), "name": reveal(case.name)}), case, room
+    for case in _build_cases(file, grouped):
+        _fill_case(
+            ET.SubElement(
+                suite, "testcase", {"classname": escape_controls(file.path), "name": escape_controls(case.name)}
+            ),
+            case,
+            max_length,
         )
-    _count(suite, suite.iter("testcase"))
+    _set_counts(suite, suite.iter("testcase"))
     if file.review is None and file.checked:
-        ET.SubElement(suite, "system-out").text = reveal(headline(file))
+        ET.SubElement(suite, "system-out").text = escape_controls(format_headline(file))
     if file.review is not None:
-        policy = f"checked with: {standards_line(file.review.standards)}"
-        ET.SubElement(suite, "system-out").text = f"{reveal(headline(file))}\n{reveal(policy)}"
+        policy = f"checked with: {describe_context(file.review.context)}"
+        ET.SubElement(suite, "system-out").text = f"{escape_controls(format_headline(file))}\n{escape_controls(policy)}"
 
 
-def _module_suites(root: ET.Element, review: ModuleReview) -> None:
+def _add_module_suites(root: ET.Element, review: ModuleReview) -> None:
     """Add a suite per module lock file and per configuration, with a case per module call."""
-    locks = [(lock.path, headed(findings_of_lock(lock))) for lock in review.locks]
+    locks = [(lock.path, _group_by_call(iter_module_lock_findings(lock))) for lock in review.locks]
     suites = [(f"module lock {path}", path, cases, "") for path, cases in locks if cases]
     for listing in review.listings:
-        passing: dict[str, list[Finding]] = {call_name(call): [] for call in listing.calls}
-        cases = passing | headed(findings_of_listing(listing))
-        suites.append((f"modules of {listing.path}", listing.path, cases, listing_headline(listing)))
-    max_length = max(_FEWEST, _MAX_SIZE // max(1, sum(len(cases) for _, _, cases, _ in suites)))
+        passing: dict[str, list[Finding]] = {format_call_name(call): [] for call in listing.calls}
+        cases = passing | _group_by_call(collect_listing_findings(listing))
+        suites.append((f"modules of {listing.path}", listing.path, cases, format_listing_headline(listing)))
+    max_length = max(_MIN_CASE_LENGTH, _MAX_SIZE // max(1, sum(len(cases) for _, _, cases, _ in suites)))
     for name, classname, cases, summary in suites:
-        suite = ET.SubElement(root, "testsuite", {"name": reveal(name)})
+        suite = ET.SubElement(root, "testsuite", {"name": escape_controls(name)})
         for case, findings in cases.items():
-            attributes = {"classname": reveal(classname), "name": reveal(f"module {case}" if case else MODULES_CASE)}
-            _write(ET.SubElement(suite, "testcase", attributes), _Case(name=case, findings=findings), max_length)
-        _count(suite, suite.iter("testcase"))
-        lock_lines = [f"checked with: module lock {lock_line(lock)}" for lock in review.locks]
-        ET.SubElement(suite, "system-out").text = "\n".join(map(reveal, [*([summary] if summary else []), *lock_lines]))
+            attributes = {
+                "classname": escape_controls(classname),
+                "name": escape_controls(f"module {case}" if case else MODULES_CASE),
+            }
+            _fill_case(ET.SubElement(suite, "testcase", attributes), _Case(name=case, findings=findings), max_length)
+        _set_counts(suite, suite.iter("testcase"))
+        lock_lines = [f"checked with: module lock {describe_module_lock(lock)}" for lock in review.locks]
+        ET.SubElement(suite, "system-out").text = "\n".join(
+            map(escape_controls, [*([summary] if summary else []), *lock_lines])
+        )
 
 
-def headed(told: Iterable[LocatedModuleFinding]) -> dict[str, list[Finding]]:
+def _group_by_call(findings: Iterable[LocatedModuleFinding]) -> dict[str, list[Finding]]:
     """Group findings by module call name. Findings without a call use the empty name."""
     groups: dict[str, list[Finding]] = {}
-    for located in told:
+    for located in findings:
         groups.setdefault(located.name, []).append(located.finding)
     return groups
 
 
-def _count(element: ET.Element, found: Iterable[ET.Element]) -> None:
-    cases = list(found)
+def _set_counts(element: ET.Element, test_cases: Iterable[ET.Element]) -> None:
+    cases = list(test_cases)
     element.set("tests", str(len(cases)))
     for attribute, tag in (("failures", "failure"), ("errors", "error"), ("skipped", "skipped")):
         element.set(attribute, str(sum(case.find(tag) is not None for case in cases)))
@@ -142,11 +157,13 @@ def _count(element: ET.Element, found: Iterable[ET.Element]) -> None:
     element.set("time", "0")
 
 
-def _cases(file: FileResult, told: FindingsOnce) -> Iterator[_Case]:
+def _build_cases(file: FileResult, grouped: GroupedFindings) -> Iterator[_Case]:
     """Yield a case per provider, most severe first, then one for any file-level findings."""
-    file_findings, by_provider = _grouped(file, told)
+    file_findings, by_provider = _split_findings(file, grouped)
     if file.review is None:
-        yield _Case(name=CHECKED_CASE if file.checked else FILE_CASE, findings=file_findings, broken=not file.checked)
+        yield _Case(
+            name=CHECKED_CASE if file.checked else FILE_CASE, findings=file_findings, unreadable=not file.checked
+        )
         return
     versions = {provider.address: provider.entry.version for provider in file.review.providers}
     passing: _ByProvider = {address: [] for address in versions if address not in by_provider}
@@ -156,66 +173,68 @@ def _cases(file: FileResult, told: FindingsOnce) -> Iterator[_Case]:
         yield _Case(name=FILE_CASE, findings=file_findings)
 
 
-def _grouped(file: FileResult, told: FindingsOnce) -> tuple[list[Finding], _ByProvider]:
+def _split_findings(file: FileResult, grouped: GroupedFindings) -> tuple[list[Finding], _ByProvider]:
     """Return the file-level findings and the findings of each provider."""
     file_findings: list[Finding] = []
     by_provider: _ByProvider = {}
-    for located in (candidate for candidate in told.told if candidate.file.path == file.path):
+    for located in (candidate for candidate in grouped.findings if candidate.file.path == file.path):
         group = file_findings if located.provider is None else by_provider.setdefault(located.provider.address, [])
         group.append(located.finding)
     for provider in () if file.review is None else file.review.providers:
-        for problem in told.waiting.get((file.path, str(provider.address)), ()):
-            by_provider.setdefault(provider.address, []).append(_pointer(problem))
+        for problem in grouped.blocked_by.get((file.path, str(provider.address)), ()):
+            by_provider.setdefault(provider.address, []).append(_refer_to_failure(problem))
     return file_findings, by_provider
 
 
-def _pointer(problem: Problem) -> Finding:
+def _refer_to_failure(problem: Problem) -> Finding:
     """Build a finding that points to a shared failure reported in another case."""
     source = f" from {problem.source}" if problem.source else ""
     message = f"no result{source}. See the test case “{FILE_CASE}” of the first affected file"
     return Finding(code=ProblemCode.INCOMPLETE, severity=Severity.WARNING, message=message)
 
 
-def _write(element: ET.Element, case: _Case, room: int) -> None:
+def _fill_case(element: ET.Element, case: _Case, max_length: int) -> None:
     element.set("time", "0")
-    errors, unchecked = case.loud, case.open
-    if case.broken:
-        _outcome(element, "error", case.findings, room, otherwise=Answer.UNREADABLE)
+    errors, unchecked = case.errors, case.unchecked
+    if case.unreadable:
+        _add_outcome(element, "error", case.findings, max_length, default_message=ReviewStatus.UNREADABLE)
     elif errors:
-        _outcome(element, "failure", errors, room)
+        _add_outcome(element, "failure", errors, max_length)
     elif unchecked:
-        _outcome(element, "skipped", unchecked, room, typed=False)
-    notices = (finding for finding in case.findings if finding.severity is not Severity.ERROR and not finding.is_open)
-    rest = [] if case.broken else [*notices, *(unchecked if errors else ())]
+        _add_outcome(element, "skipped", unchecked, max_length, typed=False)
+    notices = (
+        finding for finding in case.findings if finding.severity is not Severity.ERROR and not finding.is_incomplete
+    )
+    rest = [] if case.unreadable else [*notices, *(unchecked if errors else ())]
     if rest:
-        ET.SubElement(element, "system-out").text = _text(rest, room)
+        ET.SubElement(element, "system-out").text = _format_findings(rest, max_length)
 
 
-def _outcome(
+def _add_outcome(
     element: ET.Element,
     tag: str,
     findings: Sequence[Finding],
-    room: int,
+    max_length: int,
     *,
     typed: bool = True,
-    otherwise: str = "",
+    default_message: str = "",
 ) -> None:
     first = findings[0] if findings else None
     more = f" (and {len(findings) - 1} more)" if len(findings) > 1 else ""
-    message = otherwise if first is None else f"{first.name}: {first.message}"
-    child = ET.SubElement(element, tag, {"message": f"{shortened(reveal(message), _MAX_MESSAGE)}{more}"})
+    message = default_message if first is None else f"{first.name}: {first.message}"
+    child = ET.SubElement(element, tag, {"message": f"{truncate_text(escape_controls(message), _MAX_MESSAGE)}{more}"})
     if typed:
-        child.set("type", reveal(first.code) if first is not None else tag)
-    child.text = _text(findings, room)
+        child.set("type", escape_controls(first.code) if first is not None else tag)
+    child.text = _format_findings(findings, max_length)
 
 
-def _text(findings: Iterable[Finding], room: int) -> str:
-    lines = [line for finding in findings for line in _told(finding)]
-    text = "\n".join(shortened(reveal(line), _MAX_LINE) for line in first_of(lines, _MAX_LINES))
-    return shortened(text, room)
+def _format_findings(findings: Iterable[Finding], max_length: int) -> str:
+    lines = [line for finding in findings for line in _format_finding(finding)]
+    text = "\n".join(truncate_text(escape_controls(line), _MAX_LINE) for line in truncate_lines(lines, _MAX_LINES))
+    return truncate_text(text, max_length)
 
 
-def _told(finding: Finding) -> Iterator[str]:
+def _format_finding(finding: Finding) -> Iterator[str]:
     location = "" if finding.line is None else f" (line {finding.line})"
     yield f"{finding.severity}: {finding.name}: {finding.message}{location}"
     yield from (f"  {line}" for line in finding.lines)

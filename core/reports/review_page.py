@@ -11,11 +11,11 @@ from collections.abc import Iterable, Iterator
 from html import escape
 from typing import Final
 
-from lockwarden.core.reports.html_text import source_of
+from lockwarden.core.reports.html_text import compute_csp_hash
 from lockwarden.core.reports.model.report import SEVERITY_MARKS, Mark, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 
 MAX_ROWS: Final = 20_000
 """The maximum number of hashes listed."""
@@ -37,14 +37,14 @@ th, td { text-align: left; vertical-align: top; padding: .15rem .6rem .15rem 0; 
   .passed, td.confirmed { color: #7fd69b; }
 }
 """
-_POLICY: Final = f"default-src 'none'; style-src {source_of(_STYLE)}; base-uri 'none'; form-action 'none'"
+_POLICY: Final = f"default-src 'none'; style-src {compute_csp_hash(_STYLE)}; base-uri 'none'; form-action 'none'"
 _DISCLAIMER: Final = (
     "A confirmed hash belongs to a package that a source lists or serves. That does not prove the package is safe. "
     "Decisions are the reviewer's own and are not verified."
 )
 
 
-def review_page(result: RunResult, *, version: str) -> str:
+def render_review_page(result: RunResult, *, version: str) -> str:
     """Render the verbose report of a run."""
     report = build_report(result, verbose=True)
     conclusion = report.conclusion
@@ -115,4 +115,4 @@ def _render_message(text: str) -> str:
 
 
 def _escape(text: str) -> str:
-    return escape(reveal(text))
+    return escape(escape_controls(text))

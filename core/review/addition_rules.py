@@ -11,11 +11,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ReportedByTrustedMirror
-from lockwarden.core.evidence.source_answers import PackageFacts, Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import PackageFacts, Problem, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
 from lockwarden.core.review.lock_hints import correct_hint
-from lockwarden.core.review.requirements import ApprovalOf, covered_by, meets_signed_rule, place_problems
+from lockwarden.core.review.requirements import ApprovalLookup, check_allowed_address, is_signed_with, meets_signed_rule
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -32,7 +32,7 @@ def restrict_rows(
     entry: LockedProvider,
     evidence: Evidence,
     requirements: Sequence[PolicyRequirement],
-    approved: ApprovalOf,
+    approved: ApprovalLookup,
 ) -> Iterator[HashRow]:
     """Mark the restricted rows. A restricted `new` hash becomes `offered`, so that nothing suggests it."""
     unmatched = _find_unmatched_hashes(entry, evidence)
@@ -42,7 +42,7 @@ def restrict_rows(
         elif (
             row.hash in unmatched
             and approved(row.hash) is None
-            and not any(covered_by(scheme, row.hash, evidence) for scheme in SignatureScheme)
+            and not any(is_signed_with(scheme, row.hash, evidence) for scheme in SignatureScheme)
         ):
             reason = f"the package on {unmatched[row.hash]} matches no locked hash, and no trusted source confirms it"
             yield _restrict(row, Restriction(RestrictionKind.UNMATCHED_MIRROR, reason))
@@ -55,26 +55,26 @@ def _restrict(row: HashRow, restriction: Restriction) -> HashRow:
         return replace(row, restriction=restriction)
     reasons = (Reason(kind=ReasonKind.RESTRICTED, tone=Tone.AGAINST, text=restriction.reason), *row.reasons[1:])
     return replace(
-        row, restriction=restriction, withheld=True, verdict=Verdict.OFFERED, reasons=reasons, beyond_the_client=False
+        row, restriction=restriction, withheld=True, verdict=Verdict.OFFERED, reasons=reasons, policy_signer_only=False
     )
 
 
 def _find_violations(
-    hash_: Hash, evidence: Evidence, requirements: Sequence[PolicyRequirement], approved: ApprovalOf
+    hash_: Hash, evidence: Evidence, requirements: Sequence[PolicyRequirement], approved: ApprovalLookup
 ) -> Iterator[str]:
-    yield from (problem.message for problem in place_problems(evidence.audit.address, requirements))
+    yield from (problem.message for problem in check_allowed_address(evidence.audit.address, requirements))
     if evidence.trusted_keys and not evidence.confirms(hash_) and approved(hash_) is None:
         yield f"{min(evidence.trusted_keys.values())} requires a signature by a pinned key"
     for requirement in requirements:
         if requirement.signed and not meets_signed_rule(hash_, evidence) and approved(hash_) is None:
             yield f"{requirement.rule} requires a signature, and none was verified"
         for scheme in sorted(requirement.signatures):
-            if not covered_by(scheme, hash_, evidence, approved):
+            if not is_signed_with(scheme, hash_, evidence, approved):
                 yield f"{requirement.rule} requires a {scheme} signature, and none was verified"
 
 
-def _find_matching_packages(entry: LockedProvider, answers: Iterable[SourceAnswer]) -> list[PackageFacts]:
-    return [package for result in answers for package in result.packages if package.hashes & entry.hash_set]
+def _find_matching_packages(entry: LockedProvider, results: Iterable[SourceResult]) -> list[PackageFacts]:
+    return [package for result in results for package in result.packages if package.hashes & entry.hash_set]
 
 
 def _find_unmatched_hashes(entry: LockedProvider, evidence: Evidence) -> dict[Hash, str]:
@@ -83,7 +83,7 @@ def _find_unmatched_hashes(entry: LockedProvider, evidence: Evidence) -> dict[Ha
     A package that matches no locked hash is either a new platform or a replacement. It is a new platform only if the
     mirror serves a locked package, and no locked hash is left over that could belong to the replaced package.
     """
-    if evidence.decided or not any(hash_.usable for hash_ in entry.hash_set):
+    if evidence.has_authority or not any(hash_.usable for hash_ in entry.hash_set):
         return {}
     results = evidence.audit.source_answers
     locked_platforms = {package.platform for package in _find_matching_packages(entry, results)}
@@ -137,5 +137,5 @@ def report_withheld(
 def _lists_locked_hashes_elsewhere(entry: LockedProvider, evidence: Evidence) -> bool:
     """Return whether the unconfirmed locked hashes are all listed for platforms that this run did not check."""
     checked = {package.platform for result in evidence.audit.source_answers for package in result.packages}
-    listed = [evidence.platforms_of(hash_) for hash_ in entry.hash_set if not evidence.confirms(hash_)]
+    listed = [evidence.get_platforms(hash_) for hash_ in entry.hash_set if not evidence.confirms(hash_)]
     return bool(listed) and all(platforms and checked.isdisjoint(platforms) for platforms in listed)

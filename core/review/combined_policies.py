@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.review.rows import HashRow, in_order
+from lockwarden.core.review.rows import HashRow, sort_hash_rows
 from lockwarden.core.review.verdicts.rules import Verdict
 
 if TYPE_CHECKING:
@@ -25,31 +25,31 @@ _STRICTEST_FIRST: Final = (
 )
 
 
-def strictest(judged: tuple[ProviderReview, ...]) -> ProviderReview:
+def merge_strictest(reviews: tuple[ProviderReview, ...]) -> ProviderReview:
     """Merge reviews of the same entry and audit. The result fails or is incomplete if any input is."""
-    return reduce(_stricter, judged)
+    return reduce(_merge_pair, reviews)
 
 
-def _stricter(one: ProviderReview, other: ProviderReview) -> ProviderReview:
-    second_rows = {row.hash: row for row in other.rows}
-    rows = tuple(min(row, second_rows[row.hash], key=_leniency) for row in one.rows)
-    if rows != one.rows:
-        rows = in_order(rows)
-    changes = dict.fromkeys((*one.changes, *other.changes))
+def _merge_pair(first: ProviderReview, second: ProviderReview) -> ProviderReview:
+    second_rows = {row.hash: row for row in second.rows}
+    rows = tuple(min(row, second_rows[row.hash], key=_rank_leniency) for row in first.rows)
+    if rows != first.rows:
+        rows = sort_hash_rows(rows)
+    changes = dict.fromkeys((*first.changes, *second.changes))
     return replace(
-        one,
+        first,
         rows=rows,
-        problems=tuple(dict.fromkeys((*one.problems, *other.problems))),
+        problems=tuple(dict.fromkeys((*first.problems, *second.problems))),
         counts=MappingProxyType(dict(Counter(row.verdict for row in rows))),
-        changes=tuple(sorted(changes, key=lambda change: change.order)),
-        alarmed=one.alarmed or other.alarmed,
+        changes=tuple(sorted(changes, key=lambda change: change.sort_key)),
+        key_changed=first.key_changed or second.key_changed,
     )
 
 
-def _leniency(row: HashRow) -> tuple[int, ...]:
+def _rank_leniency(row: HashRow) -> tuple[int, ...]:
     """Sort key, strictest first. An unchecked hash is stricter than an approved finding."""
     return (
-        not row.objects,
+        not row.is_blocking,
         row.verdict is not Verdict.UNCHECKED,
         _STRICTEST_FIRST.index(row.verdict),
         not row.violates_policy,

@@ -24,21 +24,21 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.applied_policy import NO_TIME, AppliedPolicy, apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.changes.kinds import Change, ChangeContext
-from lockwarden.core.review.changes.model import BaseSide, EntryChange, changes_of, comparable
-from lockwarden.core.review.changes.other_versions import LockedElsewhere, of_another_version
-from lockwarden.core.review.changes.rules import kinds_of
+from lockwarden.core.review.changes.model import BaseSide, EntryChange, diff_entry, filter_comparable_sides
+from lockwarden.core.review.changes.other_versions import VersionHashes, find_other_version_hashes
+from lockwarden.core.review.changes.rules import classify_change
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.recorded_evidence import limited
+from lockwarden.core.review.verdicts.recorded_evidence import restrict_untrusted_bundle
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
-Elsewhere = Mapping[ProviderAddress, tuple[LockedElsewhere, ...]]
-NOWHERE: Final[Elsewhere] = MappingProxyType({})
-_LONG_AGO = NO_TIME.date()
+VersionIndex = Mapping[ProviderAddress, tuple[VersionHashes, ...]]
+EMPTY_VERSION_INDEX: Final[VersionIndex] = MappingProxyType({})
+_EPOCH_DATE = NO_TIME.date()
 
 
-class StandardFile(Struct, frozen=True, kw_only=True):
+class ContextFile(Struct, frozen=True, kw_only=True):
     """Identifies a policy or approvals file in reports."""
 
     path: str
@@ -57,34 +57,34 @@ class StandardFile(Struct, frozen=True, kw_only=True):
     """For an approvals file, the result of verifying its signature, if it has one."""
 
 
-class Standards(Struct, frozen=True, kw_only=True, dict=True):
+class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """The policy, approvals and base revisions used to evaluate one lock file. Empty by default."""
 
     policy: Policy = NO_POLICY
     """The policy in force. With a base, it is read from the base."""
     approvals: Approvals = NO_APPROVALS
-    today: date = _LONG_AGO
+    today: date = _EPOCH_DATE
     """UTC date for checking approval expiry."""
     now: datetime = NO_TIME
     """Time for checking key expiry."""
     sides: tuple[BaseSide, ...] = ()
     """Base revisions: usually one, two during a merge, none without a base."""
-    in_run: Elsewhere = msgspec.field(default_factory=lambda: NOWHERE)
+    in_run: VersionIndex = msgspec.field(default_factory=lambda: EMPTY_VERSION_INDEX)
     """Providers that this run's lock files lock at different versions."""
-    before: Elsewhere = msgspec.field(default_factory=lambda: NOWHERE)
+    history: VersionIndex = msgspec.field(default_factory=lambda: EMPTY_VERSION_INDEX)
     """Entries from the base's history, for providers that gained hashes."""
-    seen: Elsewhere = msgspec.field(default_factory=lambda: NOWHERE)
+    cached_releases: VersionIndex = msgspec.field(default_factory=lambda: EMPTY_VERSION_INDEX)
     """Origin releases from earlier runs that contain a locked hash."""
     problems: tuple[Problem, ...] = ()
     """Problems found while loading the policy, approvals and base."""
-    policy_files: tuple[StandardFile, ...] = ()
+    policy_files: tuple[ContextFile, ...] = ()
     """The files in force, followed by the proposed ones."""
-    approval_files: tuple[StandardFile, ...] = ()
+    approval_files: tuple[ContextFile, ...] = ()
     policy_on_disk: Policy | None = None
     """The working tree's policy, if it is not the one in force."""
     approvals_on_disk: Approvals | None = None
     """The working tree's approvals, if they are not the ones in force."""
-    proposed: Standards | None = None
+    proposed: ReviewContext | None = None
     """The context after the change is merged, or None if it edits neither policy nor approvals."""
 
     @cached_property
@@ -92,42 +92,42 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
         return bool(self.sides)
 
     @cached_property
-    def compares(self) -> bool:
+    def can_compare(self) -> bool:
         """Whether the lock file is readable or absent on at least one side."""
-        return bool(comparable(self.sides))
+        return bool(filter_comparable_sides(self.sides))
 
-    def kept(self, entry: LockedProvider) -> bool:
+    def is_unchanged(self, entry: LockedProvider) -> bool:
         """Return whether the entry is identical on every side, with no relevant history or proposed context.
 
         The review then depends only on the sides' names.
         """
         return (
             self.proposed is None
-            and not self.before.get(entry.address)
-            and all(_kept_since(side, entry) for side in self.sides)
+            and not self.history.get(entry.address)
+            and all(_is_unchanged_since(side, entry) for side in self.sides)
         )
 
-    def applied_policy(self, audit: Audit) -> AppliedPolicy:
+    def apply_policy_to(self, audit: Audit) -> AppliedPolicy:
         """Apply the policy to an audit. If there are several policies, only the first is used."""
-        policy = self.policy.each[0]
-        return apply_policy(policy, limited(audit, policy, self.now), self.now)
+        policy = self.policy.layers[0]
+        return apply_policy(policy, restrict_untrusted_bundle(audit, policy, self.now), self.now)
 
     @cached_property
-    def each(self) -> tuple[Standards, ...]:
+    def per_policy(self) -> tuple[ReviewContext, ...]:
         """One context for each applicable policy."""
-        return tuple(replace(self, policy=policy) for policy in self.policy.each) if self.policy.also else (self,)
+        return tuple(replace(self, policy=policy) for policy in self.policy.layers) if self.policy.also else (self,)
 
     @property
-    def own_policy(self) -> Policy:
+    def editable_policy(self) -> Policy:
         """The policy in the working tree."""
         return self.policy if self.policy_on_disk is None else self.policy_on_disk
 
     @property
-    def own_approvals(self) -> Approvals:
+    def editable_approvals(self) -> Approvals:
         """The approvals in the working tree."""
         return self.approvals if self.approvals_on_disk is None else self.approvals_on_disk
 
-    def changes(self, entry: LockedProvider, evidence: Evidence | None) -> tuple[Change, ...]:
+    def classify_changes(self, entry: LockedProvider, evidence: Evidence | None) -> tuple[Change, ...]:
         """Return the entry's distinct changes against all sides, most significant first.
 
         An entry that OpenTofu derives has none. They are reported on the original entry.
@@ -137,50 +137,50 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
         pinned = frozenset(key.fingerprint for key in self.policy.keys_for(entry.address))
         classified = [
             change
-            for side_change in changes_of(entry.address, entry, comparable(self.sides))
-            for change in kinds_of(
+            for side_change in diff_entry(entry.address, entry, filter_comparable_sides(self.sides))
+            for change in classify_change(
                 side_change.change,
                 ChangeContext(
                     side=side_change.side,
                     evidence=evidence,
                     pinned=pinned,
-                    before=self._locked_before(entry),
-                    others=self._gone_of_others(side_change.change, entry),
+                    previously_locked=self._find_previously_locked(entry),
+                    other_versions=self._find_removed_foreign_hashes(side_change.change, entry),
                 ),
             )
         ]
-        return tuple(dict.fromkeys(sorted(classified, key=lambda change: change.order)))
+        return tuple(dict.fromkeys(sorted(classified, key=lambda change: change.sort_key)))
 
-    def of_another_version(self, entry: LockedProvider) -> dict[Hash, LockedElsewhere]:
+    def find_foreign_hashes(self, entry: LockedProvider) -> dict[Hash, VersionHashes]:
         """Return the entry's hashes that are known to belong to another version."""
-        base_entries = ((side.before(entry.address), side.name) for side in self.sides)
+        base_entries = ((side.get_previous_entry(entry.address), side.name) for side in self.sides)
         at_base = (
-            LockedElsewhere.at_base(provider, name, entry.address)
+            VersionHashes.from_base(provider, name, entry.address)
             for provider, name in base_entries
             if provider is not None
         )
-        records = (index.get(entry.address, ()) for index in (self.before, self.seen, self.in_run))
-        return of_another_version(entry, (*at_base, *chain.from_iterable(records)))
+        records = (index.get(entry.address, ()) for index in (self.history, self.cached_releases, self.in_run))
+        return find_other_version_hashes(entry, (*at_base, *chain.from_iterable(records)))
 
-    def _gone_of_others(self, change: EntryChange, entry: LockedProvider) -> dict[Hash, LockedElsewhere]:
+    def _find_removed_foreign_hashes(self, change: EntryChange, entry: LockedProvider) -> dict[Hash, VersionHashes]:
         """Return hashes removed without a version change that the base's history locked for another version."""
         if not change.same_version:
             return {}
-        others = [record for record in self.before.get(entry.address, ()) if record.version != entry.version]
+        others = [record for record in self.history.get(entry.address, ()) if record.version != entry.version]
         return {hash_: record for record in others for hash_ in change.removed & record.hashes}
 
-    def _locked_before(self, entry: LockedProvider) -> frozenset[Hash]:
+    def _find_previously_locked(self, entry: LockedProvider) -> frozenset[Hash]:
         """Return the hashes that the base's history locked for the entry's version."""
-        hash_sets = (record.hashes for record in self.before.get(entry.address, ()) if record.version == entry.version)
+        hash_sets = (record.hashes for record in self.history.get(entry.address, ()) if record.version == entry.version)
         return frozenset[Hash]().union(*hash_sets)
 
-    def added(self, entry: LockedProvider) -> frozenset[Hash]:
+    def find_added_hashes(self, entry: LockedProvider) -> frozenset[Hash]:
         """Return the entry's hashes that no side has."""
-        return entry.hash_set - self._before(entry.address) if self.compares else frozenset()
+        return entry.hash_set - self._collect_base_hashes(entry.address) if self.can_compare else frozenset()
 
-    def removed(self, entry: LockedProvider) -> frozenset[Hash]:
+    def find_removed_hashes(self, entry: LockedProvider) -> frozenset[Hash]:
         """Return the hashes that every side locks for the same version and the entry lacks."""
-        base_entries = [side.entry(entry.address) for side in comparable(self.sides)]
+        base_entries = [side.get_entry(entry.address) for side in filter_comparable_sides(self.sides)]
         hash_sets = [
             provider.hash_set for provider in base_entries if provider is not None and provider.version == entry.version
         ]
@@ -190,7 +190,7 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
             else frozenset()
         )
 
-    def with_audits(self, audits: Iterable[Audit]) -> Standards:
+    def with_audits(self, audits: Iterable[Audit]) -> ReviewContext:
         """Return a copy with each audit attached to the sides that lock its version."""
         all_audits = tuple(audits)
         by_release = {(audit.address, audit.version): audit for audit in all_audits}
@@ -208,37 +208,41 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
         proposed = None if self.proposed is None else self.proposed.with_audits(all_audits)
         return replace(self, sides=tuple(sides), proposed=proposed)
 
-    def with_run(self, in_run: Elsewhere) -> Standards:
+    def with_run(self, in_run: VersionIndex) -> ReviewContext:
         """Return a copy with `in_run` set, including in the proposed context."""
         proposed = None if self.proposed is None else self.proposed.with_run(in_run)
         return replace(self, in_run=in_run, proposed=proposed)
 
-    def with_audits_of(self, other: Standards) -> Standards:
+    def with_audits_from(self, other: ReviewContext) -> ReviewContext:
         """Return a copy with the base audits of `other`."""
         return self.with_audits(audit for side in other.sides for audit in side.audits)
 
-    def _before(self, address: ProviderAddress) -> frozenset[Hash]:
-        entries = (side.entry(address) for side in self.sides)
+    def _collect_base_hashes(self, address: ProviderAddress) -> frozenset[Hash]:
+        entries = (side.get_entry(address) for side in self.sides)
         return frozenset(hash_ for entry in entries if entry is not None for hash_ in entry.hash_set)
 
-    def approval(self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]) -> Approval | None:
+    def find_approval(self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]) -> Approval | None:
         """Return the currently valid approval of a hash that belongs to `platforms`, if any."""
-        return self.approvals.of(entry.address, entry.version, hash_, today=self.today, platforms=platforms)
+        return self.approvals.find_valid(entry.address, entry.version, hash_, today=self.today, platforms=platforms)
 
-    def proposed_approval(self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]) -> Approval | None:
+    def find_proposed_approval(
+        self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]
+    ) -> Approval | None:
         """Return the approval that would apply once the change is merged, if any."""
-        return None if self.proposed is None else self.proposed.approval(entry, hash_, platforms)
+        return None if self.proposed is None else self.proposed.find_approval(entry, hash_, platforms)
 
-    def expired_approval(self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]) -> Approval | None:
+    def find_expired_approval(
+        self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]
+    ) -> Approval | None:
         """Return an expired or future-dated approval of the hash, if any."""
-        return self.approvals.expired(entry.address, entry.version, hash_, today=self.today, platforms=platforms)
+        return self.approvals.find_expired(entry.address, entry.version, hash_, today=self.today, platforms=platforms)
 
 
-NO_STANDARDS = Standards()
+EMPTY_CONTEXT = ReviewContext()
 
 
-def _kept_since(side: BaseSide, entry: LockedProvider) -> bool:
-    earlier = None if side.unreadable or entry.address in side.moved else side.entry(entry.address)
+def _is_unchanged_since(side: BaseSide, entry: LockedProvider) -> bool:
+    earlier = None if side.unreadable or entry.address in side.moved else side.get_entry(entry.address)
     return (
         earlier is not None
         and (earlier.version, earlier.constraints) == (entry.version, entry.constraints)
@@ -246,12 +250,12 @@ def _kept_since(side: BaseSide, entry: LockedProvider) -> bool:
     )
 
 
-def evidence_under(applied_policy: AppliedPolicy, platforms: frozenset[Platform]) -> Evidence:
+def build_evidence(applied_policy: AppliedPolicy, platforms: frozenset[Platform]) -> Evidence:
     return Evidence(
         applied_policy.audit,
         platforms,
-        unruled=applied_policy.before_policy,
+        raw_audit=applied_policy.before_policy,
         trusted_mirrors={source: str(rule) for source, rule in applied_policy.trusted_mirrors.items()},
-        unasked_mirrors=applied_policy.unasked_mirrors,
+        unqueried_mirrors=applied_policy.unasked_mirrors,
         trusted_keys={fingerprint: str(rule) for fingerprint, rule in applied_policy.trusted_keys.items()},
     )

@@ -31,50 +31,50 @@ class HashKey(Struct, frozen=True, order=True):
     hash: str
 
     @classmethod
-    def of(cls, address: ProviderAddress, hash_: Hash) -> HashKey:
+    def from_hash(cls, address: ProviderAddress, hash_: Hash) -> HashKey:
         return cls(str(address), hash_.text)
 
 
-_Made = Mapping[HashKey, Decision]
-_NONE: _Made = MappingProxyType({})
+_DecisionMap = Mapping[HashKey, Decision]
+_NO_DECISIONS: _DecisionMap = MappingProxyType({})
 
 
 class Decisions(Struct, frozen=True):
     """The current decisions with their undo and redo stacks."""
 
-    made: _Made = msgspec.field(default_factory=lambda: _NONE)
-    past: tuple[_Made, ...] = ()
-    future: tuple[_Made, ...] = ()
+    current: _DecisionMap = msgspec.field(default_factory=lambda: _NO_DECISIONS)
+    past: tuple[_DecisionMap, ...] = ()
+    future: tuple[_DecisionMap, ...] = ()
 
-    def of(self, key: HashKey) -> Decision | None:
-        return self.made.get(key)
+    def get(self, key: HashKey) -> Decision | None:
+        return self.current.get(key)
 
     def decide(self, choices: Iterable[tuple[HashKey, Decision]]) -> Decisions:
         """Apply `choices` as one undo step. Adds no step if nothing changes."""
-        after = {**self.made, **dict(choices)}
-        if after == self.made:
+        after = {**self.current, **dict(choices)}
+        if after == self.current:
             return self
-        return Decisions(MappingProxyType(after), (*self.past, self.made), ())
+        return Decisions(MappingProxyType(after), (*self.past, self.current), ())
 
     def undo(self) -> Decisions:
         """Revert the last step, if any."""
         if not self.past:
             return self
-        return Decisions(self.past[-1], self.past[:-1], (self.made, *self.future))
+        return Decisions(self.past[-1], self.past[:-1], (self.current, *self.future))
 
     def redo(self) -> Decisions:
         """Reapply the last undone step, if any."""
         if not self.future:
             return self
-        return Decisions(self.future[0], (*self.past, self.made), self.future[1:])
+        return Decisions(self.future[0], (*self.past, self.current), self.future[1:])
 
 
-def default_decision(verdict: Verdict) -> Decision:
+def get_default_decision(verdict: Verdict) -> Decision:
     """Keep confirmed and unchecked hashes, and leave the rest to the user."""
     return Decision.KEEP if verdict in {Verdict.CONFIRMED, Verdict.UNCHECKED} else Decision.UNDECIDED
 
 
-def choices(verdict: Verdict, *, usable: bool) -> tuple[Decision, ...]:
+def list_allowed_decisions(verdict: Verdict, *, usable: bool) -> tuple[Decision, ...]:
     """Return the allowed decisions in cycling order, most likely first."""
     match verdict:
         case Verdict.DISOWNED | Verdict.UNEXPLAINED:
@@ -87,7 +87,7 @@ def choices(verdict: Verdict, *, usable: bool) -> tuple[Decision, ...]:
             assert_never(verdict)
 
 
-def next_choice(current: Decision, allowed: tuple[Decision, ...]) -> Decision:
+def cycle_decision(current: Decision, allowed: tuple[Decision, ...]) -> Decision:
     """Return the decision after `current`, or the first if `current` is not allowed."""
     if current not in allowed:
         return allowed[0]

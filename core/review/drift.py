@@ -11,7 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.changes.registry_moves import twins
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.versions import Version
@@ -29,10 +29,10 @@ class DriftKind(StrEnum):
     """Only the `h1` hashes differ. Normal for files used on different platforms."""
 
 
-LOUD: Final = frozenset({DriftKind.CHECKSUMS, DriftKind.VERSION})
+NOTABLE_DRIFT: Final = frozenset({DriftKind.CHECKSUMS, DriftKind.VERSION})
 
 
-class DriftForm(Struct, frozen=True, kw_only=True):
+class DriftVariant(Struct, frozen=True, kw_only=True):
     """A version and hash set, and the files that lock it."""
 
     version: Version
@@ -43,8 +43,8 @@ class DriftForm(Struct, frozen=True, kw_only=True):
     """Differences from the most common variant, most severe first."""
 
     @property
-    def stands_out(self) -> bool:
-        return not LOUD.isdisjoint(self.kinds)
+    def is_notable(self) -> bool:
+        return not NOTABLE_DRIFT.isdisjoint(self.kinds)
 
     @property
     def checksums(self) -> frozenset[Hash]:
@@ -56,32 +56,32 @@ class Drift(Struct, frozen=True, kw_only=True):
     """A provider that is locked differently across files. No variant is necessarily wrong."""
 
     address: ProviderAddress
-    forms: tuple[DriftForm, ...]
+    variants: tuple[DriftVariant, ...]
     """At least two, ordered by newest version and then by number of files."""
 
     @property
     def kinds(self) -> tuple[DriftKind, ...]:
         """All kinds of difference, most severe first."""
-        present = {kind for variant in self.forms for kind in variant.kinds}
+        present = {kind for variant in self.variants for kind in variant.kinds}
         return tuple(kind for kind in DriftKind if kind in present)
 
-    def lacking(self, form: DriftForm) -> frozenset[Hash]:
+    def find_missing_hashes(self, variant: DriftVariant) -> frozenset[Hash]:
         """Return the hashes that only other variants of the same version have."""
-        others = (other.hashes for other in self.forms if other.version == form.version)
-        return frozenset().union(*others) - form.hashes
+        others = (other.hashes for other in self.variants if other.version == variant.version)
+        return frozenset().union(*others) - variant.hashes
 
-    def form_in(self, path: str) -> DriftForm | None:
-        return next((variant for variant in self.forms if path in variant.paths), None)
+    def find_variant(self, path: str) -> DriftVariant | None:
+        return next((variant for variant in self.variants if path in variant.paths), None)
 
 
 class BothRegistries(Struct, frozen=True, kw_only=True):
     """A provider locked under both default registries, which have separate packages and keys."""
 
-    places: tuple[tuple[ProviderAddress, tuple[str, ...]], ...]
+    locations: tuple[tuple[ProviderAddress, tuple[str, ...]], ...]
     """Pairs of address and lock file paths, sorted by address."""
 
 
-def drift_of(lock_files: Iterable[LockFile]) -> tuple[Drift, ...]:
+def find_drift(lock_files: Iterable[LockFile]) -> tuple[Drift, ...]:
     """Return the providers locked with different versions or hashes, sorted by address.
 
     Hash order and duplicates are ignored, as clients ignore them. Constraints are specific to each configuration.
@@ -92,18 +92,18 @@ def drift_of(lock_files: Iterable[LockFile]) -> tuple[Drift, ...]:
         for entry in lock_file.providers:
             index[entry.address][entry.version, entry.hash_set].append(lock_file.path)
     return tuple(
-        Drift(address=address, forms=tuple(_told_apart(_ordered(variants))))
+        Drift(address=address, variants=tuple(_classify_variants(_build_variants(variants))))
         for address, variants in sorted(index.items(), key=lambda item: item[0].sort_key)
         if len(variants) > 1
     )
 
 
-def loudest_drift_first(drifts: Iterable[Drift]) -> tuple[Drift, ...]:
+def sort_drift_by_severity(drifts: Iterable[Drift]) -> tuple[Drift, ...]:
     order = list(DriftKind)
     return tuple(sorted(drifts, key=lambda drift: order.index(drift.kinds[0])))
 
 
-def under_both_registries(lock_files: Iterable[LockFile]) -> tuple[BothRegistries, ...]:
+def find_dual_registry_providers(lock_files: Iterable[LockFile]) -> tuple[BothRegistries, ...]:
     """Return the providers locked under both default registries, sorted by address."""
     paths: defaultdict[ProviderAddress, list[str]] = defaultdict(list)
     for lock_file in lock_files:
@@ -112,23 +112,24 @@ def under_both_registries(lock_files: Iterable[LockFile]) -> tuple[BothRegistrie
     groups: dict[tuple[ProviderAddress, ...], BothRegistries] = {}
     for address in sorted(paths, key=lambda other: other.sort_key):
         addresses = sorted(
-            (address, *(other for other in twins(address) if other in paths)), key=lambda other: other.sort_key
+            (address, *(other for other in iter_equivalent_addresses(address) if other in paths)),
+            key=lambda other: other.sort_key,
         )
         if len(addresses) > 1:
             locations = tuple((other, tuple(paths[other])) for other in addresses)
-            groups.setdefault(tuple(addresses), BothRegistries(places=locations))
+            groups.setdefault(tuple(addresses), BothRegistries(locations=locations))
     return tuple(groups.values())
 
 
-def _ordered(ways: dict[tuple[Version, frozenset[Hash]], list[str]]) -> tuple[DriftForm, ...]:
+def _build_variants(groups: dict[tuple[Version, frozenset[Hash]], list[str]]) -> tuple[DriftVariant, ...]:
     variants = [
-        DriftForm(version=version, hashes=hashes, paths=tuple(paths)) for (version, hashes), paths in ways.items()
+        DriftVariant(version=version, hashes=hashes, paths=tuple(paths)) for (version, hashes), paths in groups.items()
     ]
     variants.sort(key=lambda variant: (-len(variant.paths), variant.paths))
     return tuple(sorted(variants, key=lambda variant: variant.version, reverse=True))
 
 
-def _told_apart(forms: Sequence[DriftForm]) -> Iterator[DriftForm]:
+def _classify_variants(variants: Sequence[DriftVariant]) -> Iterator[DriftVariant]:
     """Label each variant with its differences from the majority.
 
     A tie between versions goes to the newest. A tie between checksum sets flags all of them. A file without checksums
@@ -136,13 +137,13 @@ def _told_apart(forms: Sequence[DriftForm]) -> Iterator[DriftForm]:
     """
     versions = Counter[Version]()
     checksums: defaultdict[Version, Counter[frozenset[Hash]]] = defaultdict(Counter)
-    for variant in forms:
+    for variant in variants:
         versions[variant.version] += len(variant.paths)
         if variant.checksums:
             checksums[variant.version][variant.checksums] += len(variant.paths)
     usual_version = max(versions, key=lambda version: (versions[version], version))
     seen: set[tuple[Version, frozenset[Hash]]] = set()
-    for variant in forms:
+    for variant in variants:
         most_common = checksums[variant.version].most_common(2)
         no_majority = len(most_common) > 1 and most_common[0][1] == most_common[1][1]
         key = (variant.version, variant.checksums)

@@ -10,20 +10,24 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval
-from lockwarden.core.evidence.selection import recorded
+from lockwarden.core.evidence.selection import predict_recorded_hashes
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
-from lockwarden.core.review.changes.other_versions import LockedElsewhere, another_versions, settled
-from lockwarden.core.review.changes.registry_moves import moved_problems
-from lockwarden.core.review.changes.similar_names import foreign_letters
-from lockwarden.core.review.combined_policies import strictest
-from lockwarden.core.review.context import NO_STANDARDS, Standards, evidence_under
+from lockwarden.core.review.changes.other_versions import (
+    VersionHashes,
+    report_other_version_hashes,
+    resolve_ambiguous_hashes,
+)
+from lockwarden.core.review.changes.registry_moves import check_implicit_migration
+from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
+from lockwarden.core.review.combined_policies import merge_strictest
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.requirements import entry_problems, place_problems
-from lockwarden.core.review.rows import first_lines, held_against, rows_of, waiting_rows
-from lockwarden.core.review.verdicts.contradictions import contradictions
+from lockwarden.core.review.requirements import check_allowed_address, check_entry_requirements
+from lockwarden.core.review.rows import annotate_rows, build_hash_rows, build_pending_rows, index_hash_lines
+from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, Hint
@@ -31,7 +35,7 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-_LETTERS: Final = "check the spelling. Letters from other alphabets can look like ASCII letters"
+_HOMOGLYPH_HINT: Final = "check the spelling. Letters from other alphabets can look like ASCII letters"
 
 
 def review_provider(
@@ -40,87 +44,87 @@ def review_provider(
     *,
     settings: ClientSettings,
     platforms: frozenset[Platform],
-    standards: Standards = NO_STANDARDS,
+    context: ReviewContext = EMPTY_CONTEXT,
 ) -> ProviderReview:
     """Evaluate an entry. If several policies apply, the strictest result wins.
 
     Without an audit, the locked hashes are listed as pending.
     """
-    review = strictest(
+    review = merge_strictest(
         tuple(
-            _judged(entry, audit, settings=settings, platforms=platforms, standards=policy_context)
-            for policy_context in standards.each
+            _evaluate_with_policy(entry, audit, settings=settings, platforms=platforms, context=policy_context)
+            for policy_context in context.per_policy
         )
     )
-    if standards.proposed is None:
+    if context.proposed is None:
         return review
-    proposed = review_provider(entry, audit, settings=settings, platforms=platforms, standards=standards.proposed)
+    proposed = review_provider(entry, audit, settings=settings, platforms=platforms, context=context.proposed)
     return replace(review, proposed=proposed)
 
 
-def _judged(
+def _evaluate_with_policy(
     entry: LockedProvider,
     audit: Audit | None,
     *,
     settings: ClientSettings,
     platforms: frozenset[Platform],
-    standards: Standards,
+    context: ReviewContext,
 ) -> ProviderReview:
-    locked = first_lines(entry)
-    requirements = standards.policy.requirements_for(entry.address)
+    locked = index_hash_lines(entry)
+    requirements = context.policy.requirements_for(entry.address)
     static_problems = (
-        *_about_the_entry(entry),
-        *place_problems(entry.address, requirements),
-        *find_default_host_misses(standards.policy, entry.address),
+        *_check_entry(entry),
+        *check_allowed_address(entry.address, requirements),
+        *find_default_host_misses(context.policy, entry.address),
     )
-    foreign = standards.of_another_version(entry)
+    foreign = context.find_foreign_hashes(entry)
     if audit is None:
-        changes = standards.changes(entry, None)
-        rows = waiting_rows(locked)
-        problems = (*_other_versions(entry, foreign), *(change.problem for change in changes), *static_problems)
+        changes = context.classify_changes(entry, None)
+        rows = build_pending_rows(locked)
+        problems = (*_check_other_versions(entry, foreign), *(change.problem for change in changes), *static_problems)
         key_changed = False
     else:
-        applied_policy = standards.applied_policy(audit)
+        applied_policy = context.apply_policy_to(audit)
         audit = applied_policy.before_policy
-        evidence = evidence_under(applied_policy, platforms)
+        evidence = build_evidence(applied_policy, platforms)
         foreign = {hash_: record for hash_, record in foreign.items() if not evidence.confirms(hash_)}
-        changes = standards.changes(entry, evidence)
-        recordable = recorded(applied_policy.audit, settings=settings, platforms=platforms)
-        rows = rows_of(locked, evidence, recordable, standards.removed(entry))
-        foreign = settled(foreign, {row.hash for row in rows if row.verdict.is_finding})
+        changes = context.classify_changes(entry, evidence)
+        recordable = predict_recorded_hashes(applied_policy.audit, settings=settings, platforms=platforms)
+        rows = build_hash_rows(locked, evidence, recordable, context.find_removed_hashes(entry))
+        foreign = resolve_ambiguous_hashes(foreign, {row.hash for row in rows if row.verdict.is_finding})
 
         def find_approval(hash_: Hash) -> Approval | None:
-            return standards.approval(entry, hash_, evidence.platforms_of(hash_))
+            return context.find_approval(entry, hash_, evidence.get_platforms(hash_))
 
         rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval))
-        violations = entry_problems(entry, evidence, requirements, approved=find_approval)
+        violations = check_entry_requirements(entry, evidence, requirements, approved=find_approval)
         source_problems = (problem for result in applied_policy.audit.source_answers for problem in result.problems)
         problems = (
             *applied_policy.problems,
-            *_other_versions(entry, foreign),
+            *_check_other_versions(entry, foreign),
             *(change.problem for change in changes),
             *static_problems,
             *violations,
             *audit.problems,
-            *contradictions(evidence),
+            *find_contradictions(evidence),
             *source_problems,
         )
         problems = report_withheld(problems, rows, entry, evidence)
         key_changed = applied_policy.alarmed
-    rows = held_against(rows, entry, standards, foreign)
+    rows = annotate_rows(rows, entry, context, foreign)
     counts = MappingProxyType(dict(Counter(row.verdict for row in rows)))
     return ProviderReview(
-        entry=entry, audit=audit, rows=rows, problems=problems, counts=counts, changes=changes, alarmed=key_changed
+        entry=entry, audit=audit, rows=rows, problems=problems, counts=counts, changes=changes, key_changed=key_changed
     )
 
 
-def _other_versions(entry: LockedProvider, foreign: Mapping[Hash, LockedElsewhere]) -> Iterator[Problem]:
-    problem = another_versions(entry, foreign)
+def _check_other_versions(entry: LockedProvider, foreign: Mapping[Hash, VersionHashes]) -> Iterator[Problem]:
+    problem = report_other_version_hashes(entry, foreign)
     if problem is not None:
         yield problem
 
 
-def _about_the_entry(entry: LockedProvider) -> Iterator[Problem]:
+def _check_entry(entry: LockedProvider) -> Iterator[Problem]:
     """Yield the problems that can be detected without querying a source."""
     host = entry.address.hostname
     if host.international:
@@ -128,18 +132,18 @@ def _about_the_entry(entry: LockedProvider) -> Iterator[Problem]:
             code=ProblemCode.INTERNATIONAL_HOST,
             severity=Severity.NOTE,
             message=f"the hostname {host.display} ({host.ascii}) contains non-ASCII letters: "
-            f"{'; '.join(foreign_letters(host.display))}",
-            hint=_LETTERS,
+            f"{'; '.join(describe_non_ascii_letters(host.display))}",
+            hint=_HOMOGLYPH_HINT,
         )
     name = f"{entry.address.namespace}/{entry.address.type}"
-    if foreign := foreign_letters(name):
+    if foreign := describe_non_ascii_letters(name):
         yield Problem(
             code=ProblemCode.INTERNATIONAL_NAME,
             severity=Severity.NOTE,
             message=f"the name {name} contains non-ASCII letters: {'; '.join(foreign)}",
-            hint=_LETTERS,
+            hint=_HOMOGLYPH_HINT,
         )
-    yield from moved_problems(entry)
+    yield from check_implicit_migration(entry)
     if entry.moved_from is not None:
         return
     if not entry.protects:

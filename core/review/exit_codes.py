@@ -13,53 +13,53 @@ from lockwarden.core.values.severity import Severity
 class ExitCode(IntEnum):
     """The process exit code."""
 
-    NOTHING_TO_OBJECT = 0
+    OK = 0
     FINDINGS = 1
     UNUSABLE_INPUT = 2
     INCOMPLETE = 3
 
 
-WORST_FIRST: Final = (ExitCode.UNUSABLE_INPUT, ExitCode.FINDINGS, ExitCode.INCOMPLETE, ExitCode.NOTHING_TO_OBJECT)
+WORST_FIRST: Final = (ExitCode.UNUSABLE_INPUT, ExitCode.FINDINGS, ExitCode.INCOMPLETE, ExitCode.OK)
 
-BY_SIGNAL: Final = 128
+SIGNAL_EXIT_BASE: Final = 128
 """A process terminated by a signal exits with this value plus the signal number."""
 
 
-def worst(codes: Iterable[ExitCode]) -> ExitCode:
+def combine_exit_codes(codes: Iterable[ExitCode]) -> ExitCode:
     """Return the most severe code: unusable input, then findings, then incomplete."""
-    return min(codes, key=WORST_FIRST.index, default=ExitCode.NOTHING_TO_OBJECT)
+    return min(codes, key=WORST_FIRST.index, default=ExitCode.OK)
 
 
-def code_for(*, unusable: bool = False, objected: bool = False, incomplete: bool = False) -> ExitCode:
+def select_exit_code(*, unusable: bool = False, failed: bool = False, incomplete: bool = False) -> ExitCode:
     """Return the code for the most severe condition that is set."""
     if unusable:
         return ExitCode.UNUSABLE_INPUT
-    if objected:
+    if failed:
         return ExitCode.FINDINGS
-    return ExitCode.INCOMPLETE if incomplete else ExitCode.NOTHING_TO_OBJECT
+    return ExitCode.INCOMPLETE if incomplete else ExitCode.OK
 
 
-def code_of_finding(severity: Severity) -> ExitCode:
+def get_severity_exit_code(severity: Severity) -> ExitCode:
     """Map an error to FINDINGS, a warning to INCOMPLETE and a note to OK."""
-    return code_for(objected=severity is Severity.ERROR, incomplete=severity is Severity.WARNING)
+    return select_exit_code(failed=severity is Severity.ERROR, incomplete=severity is Severity.WARNING)
 
 
-def code_after_locking(code: ExitCode, *, lacking: bool) -> ExitCode:
+def get_lock_exit_code(code: ExitCode, *, missing_platforms: bool) -> ExitCode:
     """Return the exit code of `lock`, given the `code` of the updated files.
 
     A platform that could not be locked turns OK into FINDINGS. INCOMPLETE is preserved, since it may be the cause.
     """
-    return code_for(objected=lacking) if code is ExitCode.NOTHING_TO_OBJECT else code
+    return select_exit_code(failed=missing_platforms) if code is ExitCode.OK else code
 
 
-def code_of_failure(error: SourceError | ArchiveError) -> ExitCode:
+def get_error_exit_code(error: SourceError | ArchiveError) -> ExitCode:
     """Return INCOMPLETE if the source did not respond, and FINDINGS for any other failure."""
-    return code_for(incomplete=True) if isinstance(error, NoAnswerError) else code_for(objected=True)
+    return select_exit_code(incomplete=True) if isinstance(error, NoAnswerError) else select_exit_code(failed=True)
 
 
-def in_words(code: ExitCode) -> str:
+def describe_exit_code(code: ExitCode) -> str:
     match code:
-        case ExitCode.NOTHING_TO_OBJECT:
+        case ExitCode.OK:
             return "passed"
         case ExitCode.FINDINGS:
             return "failed: the lock file has findings"

@@ -11,7 +11,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 
-def name_problems(name: str) -> Iterator[Problem]:
+def check_lock_file_name(name: str) -> Iterator[Problem]:
     """Report a name that other file systems treat as the lock file's name."""
     if name != LOCK_FILE_NAME and is_lock_file_name(name):
         yield Problem(

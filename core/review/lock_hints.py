@@ -38,6 +38,6 @@ def correct_hint(hint: str, rows: Sequence[HashRow]) -> str:
     return hint
 
 
-def correct_remedies(cells: Iterable[_Cell], rows: Sequence[HashRow]) -> tuple[_Cell, ...]:
+def correct_cell_hints(cells: Iterable[_Cell], rows: Sequence[HashRow]) -> tuple[_Cell, ...]:
     """Apply `correct_hint` to each coverage result."""
-    return tuple(replace(cell, remedy=correct_hint(cell.remedy, rows)) for cell in cells)
+    return tuple(replace(cell, hint=correct_hint(cell.hint, rows)) for cell in cells)

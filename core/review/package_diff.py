@@ -15,23 +15,23 @@ from msgspec import Struct
 
 from lockwarden.core.values.labels import LabelledEnum
 
-MAX_TEXT: Final = 256 * 1024
+MAX_TEXT_BYTES: Final = 256 * 1024
 """Larger files are compared by digest only."""
-_MAX_LINE: Final = 400
-_MAX_LINES: Final = 500
-MAX_ALL_LINES: Final = 5_000
+_MAX_LINE_LENGTH: Final = 400
+_MAX_LINES_PER_FILE: Final = 500
+MAX_TOTAL_LINES: Final = 5_000
 MAX_FILES: Final = 1_000
 _CONTEXT: Final = 3
-_MOST_PAIRS: Final = 1_000_000
+_MAX_PAIRS_PER_FILE: Final = 1_000_000
 """Limit on old lines times new lines. Above it, the file is shown as fully replaced."""
-_ALL_PAIRS: Final = 10_000_000
+_MAX_TOTAL_PAIRS: Final = 10_000_000
 """Limits the whole diff to a few seconds."""
 
 
 @dataclass(slots=True)
-class _Room:
-    lines: int = MAX_ALL_LINES
-    pairs: int = _ALL_PAIRS
+class _DiffBudget:
+    lines: int = MAX_TOTAL_LINES
+    pairs: int = _MAX_TOTAL_PAIRS
 
 
 class PackageFile(Struct, frozen=True, kw_only=True):
@@ -49,8 +49,8 @@ class PackageFile(Struct, frozen=True, kw_only=True):
     """Format of the provider executable, such as `ELF x86-64`. Empty for other files."""
 
     @classmethod
-    def of(cls, content: bytes) -> PackageFile:
-        retained = content if len(content) <= MAX_TEXT else None
+    def from_content(cls, content: bytes) -> PackageFile:
+        retained = content if len(content) <= MAX_TEXT_BYTES else None
         return cls(digest=hashlib.sha256(content).hexdigest(), size=len(content), content=retained)
 
 
@@ -82,7 +82,7 @@ class FileDiff(Struct, frozen=True, kw_only=True):
     after: PackageFile | None
     lines: tuple[str, ...] = ()
     """Unified diff without file headers. Long lines are truncated. Control characters are not escaped."""
-    not_shown: str = ""
+    omission: str = ""
     """Why some or all lines are omitted. Empty if the diff is complete."""
 
 
@@ -94,64 +94,66 @@ class PackageDiff(Struct, frozen=True, kw_only=True):
     after: str
     files: tuple[FileDiff, ...]
     """Sorted by path."""
-    alike: int
+    unchanged: int
     """Number of identical files."""
-    left_out: int = 0
+    omitted: int = 0
     """Number of differing files beyond `MAX_FILES`."""
 
 
-def package_diff(before: PackageTree, after: PackageTree) -> PackageDiff:
+def diff_packages(before: PackageTree, after: PackageTree) -> PackageDiff:
     """Compare files by digest, and differing text files line by line."""
     paths = sorted(before.files.keys() | after.files.keys())
-    differing = [path for path in paths if not _same(before.files.get(path), after.files.get(path))]
-    budget = _Room()
-    files = [_of_file(path, before.files.get(path), after.files.get(path), budget) for path in differing[:MAX_FILES]]
+    differing = [path for path in paths if not _is_identical(before.files.get(path), after.files.get(path))]
+    budget = _DiffBudget()
+    files = [_diff_file(path, before.files.get(path), after.files.get(path), budget) for path in differing[:MAX_FILES]]
     return PackageDiff(
         before=before.name,
         after=after.name,
         files=tuple(files),
-        alike=len(paths) - len(differing),
-        left_out=len(differing) - len(files),
+        unchanged=len(paths) - len(differing),
+        omitted=len(differing) - len(files),
     )
 
 
-def _same(before: PackageFile | None, after: PackageFile | None) -> bool:
+def _is_identical(before: PackageFile | None, after: PackageFile | None) -> bool:
     if before is None or after is None:
         return False
     return (before.digest, before.mode) == (after.digest, after.mode)
 
 
-def _of_file(path: str, before: PackageFile | None, after: PackageFile | None, room: _Room) -> FileDiff:
+def _diff_file(path: str, before: PackageFile | None, after: PackageFile | None, budget: _DiffBudget) -> FileDiff:
     change = FileChange.CHANGED
     if before is None or after is None:
         change = FileChange.ADDED if before is None else FileChange.REMOVED
     elif before.digest == after.digest:
         return FileDiff(path=path, change=FileChange.MODE_CHANGED, before=before, after=after)
-    lines, omission = _lines(before, after, room)
-    return FileDiff(path=path, change=change, before=before, after=after, lines=lines, not_shown=omission)
+    lines, omission = _diff_lines(before, after, budget)
+    return FileDiff(path=path, change=change, before=before, after=after, lines=lines, omission=omission)
 
 
-def _lines(before: PackageFile | None, after: PackageFile | None, room: _Room) -> tuple[tuple[str, ...], str]:
+def _diff_lines(
+    before: PackageFile | None, after: PackageFile | None, budget: _DiffBudget
+) -> tuple[tuple[str, ...], str]:
     """Return the diff lines and the reason for any omission."""
     texts: list[list[str]] = []
     for file in (before, after):
         if file is not None and file.content is None:
             return (), "content no longer available" if file.size is None else "file too large"
-        text = [] if file is None or file.content is None else _text(file.content)
+        text = [] if file is None or file.content is None else _decode_lines(file.content)
         if text is None:
             return (), "binary file"
         texts.append(text)
-    if room.lines <= 0:
+    if budget.lines <= 0:
         return (), "diff size limit reached"
     old, new = texts
-    lines = [_shown(line) for line in _unified(old, new, room)]
-    included = tuple(lines[: min(_MAX_LINES, room.lines)])
-    room.lines -= len(included)
+    lines = [_format_line(line) for line in _compute_unified_diff(old, new, budget)]
+    included = tuple(lines[: min(_MAX_LINES_PER_FILE, budget.lines)])
+    budget.lines -= len(included)
     omitted = len(lines) - len(included)
     return included, f"{omitted} more lines are not shown" if omitted else ""
 
 
-def _text(content: bytes) -> list[str] | None:
+def _decode_lines(content: bytes) -> list[str] | None:
     """Split text into lines, or return None for binary data. A trailing newline marks an unterminated last line."""
     if b"\0" in content:
         return None
@@ -163,16 +165,20 @@ def _text(content: bytes) -> list[str] | None:
     return [*lines, f"{end}\n"] if end else lines
 
 
-def _unified(before: list[str], after: list[str], room: _Room) -> list[str]:
+def _compute_unified_diff(before: list[str], after: list[str], budget: _DiffBudget) -> list[str]:
     import difflib  # few commands need it
 
     pairs = len(before) * len(after)
-    if pairs > min(_MOST_PAIRS, room.pairs):
+    if pairs > min(_MAX_PAIRS_PER_FILE, budget.pairs):
         return [*(f"-{line}" for line in before), *(f"+{line}" for line in after)]
-    room.pairs -= pairs
+    budget.pairs -= pairs
     return list(difflib.unified_diff(before, after, n=_CONTEXT, lineterm=""))[2:]
 
 
-def _shown(line: str) -> str:
+def _format_line(line: str) -> str:
     line = line.replace("\n", " (no newline at end of file)")
-    return line if len(line) <= _MAX_LINE else f"{line[:_MAX_LINE]}… ({len(line) - _MAX_LINE} more characters)"
+    return (
+        line
+        if len(line) <= _MAX_LINE_LENGTH
+        else f"{line[:_MAX_LINE_LENGTH]}… ({len(line) - _MAX_LINE_LENGTH} more characters)"
+    )

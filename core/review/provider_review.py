@@ -9,10 +9,10 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.bulk_exclusions import suggestion
+from lockwarden.core.review.bulk_exclusions import suggest_decision
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.decisions import Decision
-from lockwarden.core.review.exit_codes import ExitCode, code_for
+from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
@@ -35,7 +35,7 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
     """Changes since the base, most significant first."""
     proposed: ProviderReview | None = None
     """The review under the proposed policy and approvals, if any. Does not affect the result."""
-    alarmed: bool = False
+    key_changed: bool = False
     """Whether the signer is not a pinned key. Disables bulk approval for the provider."""
 
     @property
@@ -43,26 +43,27 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
         return self.entry.address
 
     @property
-    def waiting(self) -> bool:
+    def is_pending(self) -> bool:
         return self.audit is None
 
     @cached_property
-    def objected(self) -> bool:
+    def has_failed(self) -> bool:
         """Whether there is a blocking hash or an error."""
-        return any(row.objects for row in self.rows) or any(
+        return any(row.is_blocking for row in self.rows) or any(
             problem.severity is Severity.ERROR for problem in self.problems
         )
 
     @cached_property
-    def approved(self) -> int:
+    def approved_count(self) -> int:
         """Number of findings covered by an approval."""
-        return sum(row.verdict.is_finding and not row.objects for row in self.rows)
+        return sum(row.verdict.is_finding and not row.is_blocking for row in self.rows)
 
     @cached_property
     def suggested(self) -> tuple[tuple[HashRow, Decision], ...]:
         """The decisions that a bulk approval would make, ignoring existing decisions."""
         suggestions = (
-            (row, suggestion(row.verdict, usable=row.hash.usable, alarmed=self.alarmed)) for row in self.rows
+            (row, suggest_decision(row.verdict, usable=row.hash.usable, key_changed=self.key_changed))
+            for row in self.rows
         )
         return tuple((row, decision) for row, decision in suggestions if decision is not None)
 
@@ -82,30 +83,30 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
     @property
     def exit_code(self) -> ExitCode:
         """The exit code for a lock file with only this provider."""
-        return code_for(objected=self.objected, incomplete=self.incomplete)
+        return select_exit_code(failed=self.has_failed, incomplete=self.incomplete)
 
     @cached_property
-    def weight(self) -> tuple[int, int]:
+    def sort_key(self) -> tuple[int, int]:
         """Order: changed key, blocking changes, findings, incomplete, new, pending, the rest.
 
         Ties go to the more significant change.
         """
-        change = min((item.kind.weight for item in self.changes), default=len(ChangeKind))
+        change = min((item.kind.rank for item in self.changes), default=len(ChangeKind))
         return (self._rank, change)
 
     @property
     def _rank(self) -> int:
         has_blocking_change = any(change.severity is Severity.ERROR for change in self.changes)
         ranks = (
-            self.alarmed,
+            self.key_changed,
             has_blocking_change,
-            any(row.objects and row.verdict is Verdict.DISOWNED for row in self.rows),
-            any(row.objects for row in self.rows),
-            self.objected,
-            not self.waiting and any(change.severity is Severity.WARNING for change in self.changes),
-            not self.waiting and self.incomplete,
-            not self.waiting and bool(self.counts.get(Verdict.NEW)),
-            not self.waiting and bool(self.changes),
-            self.waiting,
+            any(row.is_blocking and row.verdict is Verdict.DISOWNED for row in self.rows),
+            any(row.is_blocking for row in self.rows),
+            self.has_failed,
+            not self.is_pending and any(change.severity is Severity.WARNING for change in self.changes),
+            not self.is_pending and self.incomplete,
+            not self.is_pending and bool(self.counts.get(Verdict.NEW)),
+            not self.is_pending and bool(self.changes),
+            self.is_pending,
         )
         return ranks.index(True) if True in ranks else len(ranks)

@@ -7,14 +7,14 @@ from collections.abc import Iterable
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.selection import recorded
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.selection import predict_recorded_hashes
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
 
-class BeyondFirst(Struct, frozen=True, kw_only=True):
+class ExtraHashes(Struct, frozen=True, kw_only=True):
     """Hashes that the client's own `init` would not have recorded."""
 
     method: str
@@ -22,24 +22,30 @@ class BeyondFirst(Struct, frozen=True, kw_only=True):
     hashes: tuple[Hash, ...]
 
 
-def beyond_first(
+def find_extra_hashes(
     audit: Audit, added: Iterable[Hash], *, settings: ClientSettings, platforms: frozenset[Platform]
-) -> BeyondFirst | None:
+) -> ExtraHashes | None:
     """Return the added hashes that `init` would not record from the first method, or None.
 
     `lockwarden lock` records hashes from every method so that the file works with all of them. Also returns None if the
     first method failed or lacks a platform, since `init` may then abort or use another.
     """
     first = next((result for result in audit.source_answers if result.source.id in audit.chain[:1]), None)
-    if first is None or first.outcome is not Outcome.ANSWERED or any(_lacks(first, platform) for platform in platforms):
+    if (
+        first is None
+        or first.outcome is not Outcome.ANSWERED
+        or any(_lacks_platform(first, platform) for platform in platforms)
+    ):
         return None
-    recordable = recorded(replace(audit, source_answers=(first,)), settings=settings, platforms=platforms)
+    recordable = predict_recorded_hashes(
+        replace(audit, source_answers=(first,)), settings=settings, platforms=platforms
+    )
     extra = tuple(hash_ for hash_ in added if hash_ not in recordable)
-    return BeyondFirst(method=first.source.id, hashes=extra) if extra else None
+    return ExtraHashes(method=first.source.id, hashes=extra) if extra else None
 
 
-def _lacks(first: SourceAnswer, platform: Platform) -> bool:
-    package = first.package(platform)
+def _lacks_platform(result: SourceResult, platform: Platform) -> bool:
+    package = result.package(platform)
     if package is not None:
         return package.outcome is Outcome.NOT_THERE
-    return first.platforms is not None and platform not in first.platforms
+    return result.platforms is not None and platform not in result.platforms

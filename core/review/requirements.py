@@ -16,7 +16,7 @@ from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.pending_checks import open_questions
+from lockwarden.core.review.verdicts.pending_checks import find_pending_checks
 from lockwarden.core.values.addresses import Hostname, ProviderAddress
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES, Hash
 from lockwarden.core.values.hints import Action, Hint
@@ -25,35 +25,35 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES, SignatureScheme
 
-ApprovalOf = Callable[[Hash], Approval | None]
+ApprovalLookup = Callable[[Hash], Approval | None]
 """Returns the currently valid approval of a hash, if any."""
 
 
-def place_problems(address: ProviderAddress, requirements: Sequence[PolicyRequirement]) -> Iterator[Problem]:
+def check_allowed_address(address: ProviderAddress, requirements: Sequence[PolicyRequirement]) -> Iterator[Problem]:
     """Check the provider's host and namespace. Needs no audit."""
     for requirement in requirements:
         if requirement.hosts is not None and address.hostname.ascii not in requirement.hosts:
             yield Problem(
                 code=ProblemCode.HOST_NOT_ALLOWED,
                 severity=Severity.ERROR,
-                message=f"{requirement.rule} does not allow providers from {_spelt(address.hostname)}",
-                hint=f"use an allowed host: {_names(requirement.hosts)}",
+                message=f"{requirement.rule} does not allow providers from {_format_host(address.hostname)}",
+                hint=f"use an allowed host: {_format_names(requirement.hosts)}",
             )
         if requirement.namespaces is not None and address.namespace not in requirement.namespaces:
             yield Problem(
                 code=ProblemCode.NAMESPACE_NOT_ALLOWED,
                 severity=Severity.ERROR,
                 message=f"{requirement.rule} does not allow providers from the namespace {address.namespace}",
-                hint=f"use an allowed namespace: {_names(requirement.namespaces)}",
+                hint=f"use an allowed namespace: {_format_names(requirement.namespaces)}",
             )
 
 
-def entry_problems(
+def check_entry_requirements(
     entry: LockedProvider,
     evidence: Evidence,
     requirements: Sequence[PolicyRequirement],
     *,
-    approved: ApprovalOf,
+    approved: ApprovalLookup,
 ) -> Iterator[Problem]:
     """Check the required signatures, schemes and platforms.
 
@@ -61,14 +61,14 @@ def entry_problems(
     """
     for requirement in requirements:
         if requirement.signed:
-            yield from _unsigned(entry, evidence, requirement, approved)
+            yield from _check_signed(entry, evidence, requirement, approved)
         for scheme in sorted(requirement.signatures):
-            yield from _without_signature(entry, evidence, requirement, scheme, approved)
-        yield from _schemes(entry, requirement)
-        yield from _platforms(entry, evidence, requirement)
+            yield from _check_signature_scheme(entry, evidence, requirement, scheme, approved)
+        yield from _check_schemes(entry, requirement)
+        yield from _check_platforms(entry, evidence, requirement)
 
 
-def unsigned_hashes(entry: LockedProvider, evidence: Evidence) -> tuple[Hash, ...]:
+def find_unsigned_hashes(entry: LockedProvider, evidence: Evidence) -> tuple[Hash, ...]:
     """Return confirmed hashes with no accepted signature on the hash or its archive.
 
     Hashes from a mirror that the policy trusts are exempt.
@@ -80,13 +80,15 @@ def unsigned_hashes(entry: LockedProvider, evidence: Evidence) -> tuple[Hash, ..
 
 def meets_signed_rule(hash_: Hash, evidence: Evidence) -> bool:
     """Return whether the hash satisfies `require { signed = true }`."""
-    for observation in evidence.observations(hash_):
-        if not evidence.counts(hash_, observation):
+    for observation in evidence.get_observations(hash_):
+        if not evidence.is_sufficient(hash_, observation):
             continue
         match observation:
             case SignedBy():
                 return True
-            case ComputedLocally() if observation.package_zh is not None and _signed(observation.package_zh, evidence):
+            case ComputedLocally() if observation.package_zh is not None and _is_signed(
+                observation.package_zh, evidence
+            ):
                 return True
             case ComputedLocally() | ReportedByTrustedMirror() if observation.source in evidence.trusted_mirrors:
                 return True
@@ -95,14 +97,16 @@ def meets_signed_rule(hash_: Hash, evidence: Evidence) -> bool:
     return False
 
 
-def _signed(zh: Hash, evidence: Evidence) -> bool:
-    return any(isinstance(observation, SignedBy) and observation.vouches for observation in evidence.observations(zh))
+def _is_signed(zh: Hash, evidence: Evidence) -> bool:
+    return any(
+        isinstance(observation, SignedBy) and observation.vouches for observation in evidence.get_observations(zh)
+    )
 
 
-def _unsigned(
-    entry: LockedProvider, evidence: Evidence, requirement: PolicyRequirement, approved: ApprovalOf
+def _check_signed(
+    entry: LockedProvider, evidence: Evidence, requirement: PolicyRequirement, approved: ApprovalLookup
 ) -> Iterator[Problem]:
-    unsigned = [hash_ for hash_ in unsigned_hashes(entry, evidence) if approved(hash_) is None]
+    unsigned = [hash_ for hash_ in find_unsigned_hashes(entry, evidence) if approved(hash_) is None]
     if unsigned:
         subject = "hash is" if len(unsigned) == 1 else "hashes are"
         yield Problem(
@@ -110,76 +114,80 @@ def _unsigned(
             severity=Severity.ERROR,
             message=f"{requirement.rule} requires a signature, but {len(unsigned)} locked {subject} not covered by an "
             f"accepted one (such as {unsigned[0]})",
-            hint=f"{_to_be_signed(evidence)}, or record an approval of the hashes",
+            hint=f"{_suggest_signature_fix(evidence)}, or record an approval of the hashes",
         )
 
 
-def _to_be_signed(evidence: Evidence) -> str:
+def _suggest_signature_fix(evidence: Evidence) -> str:
     if evidence.origin is None:
         return f"add the `direct` source to get signatures from {evidence.origin_name}"
     return "ask the provider's maintainers to publish their signing key"
 
 
-def no_record(_: Hash) -> Approval | None:
+def get_no_approval(_: Hash) -> Approval | None:
     return None
 
 
-def covered_by(scheme: SignatureScheme, hash_: Hash, evidence: Evidence, approved: ApprovalOf = no_record) -> bool:
+def is_signed_with(
+    scheme: SignatureScheme, hash_: Hash, evidence: Evidence, approved: ApprovalLookup = get_no_approval
+) -> bool:
     """Return whether an accepted `scheme` signature covers the hash or its archive.
 
     The signature on an approvals file covers the hashes that it approves.
     """
-    if _approved_by(scheme, hash_, approved):
+    if _has_signed_approval(scheme, hash_, approved):
         return True
-    for candidate in evidence.observations(hash_):
+    for candidate in evidence.get_observations(hash_):
         match candidate:
-            case SignedBy() | OtherSignature() if _of_scheme(candidate, scheme):
+            case SignedBy() | OtherSignature() if _is_accepted_signature(candidate, scheme):
                 return True
-            case ComputedLocally(package_zh=Hash() as archive) if evidence.counts(hash_, candidate):
-                if _approved_by(scheme, archive, approved):
+            case ComputedLocally(package_zh=Hash() as archive) if evidence.is_sufficient(hash_, candidate):
+                if _has_signed_approval(scheme, archive, approved):
                     return True
-                if any(_of_scheme(observation, scheme) for observation in evidence.observations(archive)):
+                if any(
+                    _is_accepted_signature(observation, scheme) for observation in evidence.get_observations(archive)
+                ):
                     return True
             case _:
                 pass
     return False
 
 
-def _approved_by(scheme: SignatureScheme, hash_: Hash, approved: ApprovalOf) -> bool:
+def _has_signed_approval(scheme: SignatureScheme, hash_: Hash, approved: ApprovalLookup) -> bool:
     record = approved(hash_)
     return record is not None and record.signature is not None and record.signature.scheme == scheme
 
 
-def without_signature(
-    entry: LockedProvider, evidence: Evidence, scheme: SignatureScheme, approved: ApprovalOf
+def find_hashes_without_signature(
+    entry: LockedProvider, evidence: Evidence, scheme: SignatureScheme, approved: ApprovalLookup
 ) -> tuple[tuple[Hash, ...], bool]:
     """Return the confirmed or approved hashes that lack a `scheme` signature.
 
     The second value is whether the entry has any confirmed or approved hash. An unsigned approval is not a signature.
     """
     accepted = [hash_ for hash_ in sorted(entry.hash_set) if evidence.confirms(hash_) or approved(hash_) is not None]
-    return tuple(hash_ for hash_ in accepted if not covered_by(scheme, hash_, evidence, approved)), bool(accepted)
+    return tuple(hash_ for hash_ in accepted if not is_signed_with(scheme, hash_, evidence, approved)), bool(accepted)
 
 
-def _of_scheme(seen: Observation, scheme: SignatureScheme) -> bool:
-    match seen:
+def _is_accepted_signature(observation: Observation, scheme: SignatureScheme) -> bool:
+    match observation:
         case SignedBy():
-            return scheme is SignatureScheme.GPG and seen.vouches
+            return scheme is SignatureScheme.GPG and observation.vouches
         case OtherSignature():
-            return scheme is seen.signature.scheme and seen.vouches
+            return scheme is observation.signature.scheme and observation.vouches
         case _:
             return False
 
 
-def _without_signature(
+def _check_signature_scheme(
     entry: LockedProvider,
     evidence: Evidence,
     requirement: PolicyRequirement,
     scheme: SignatureScheme,
-    approved: ApprovalOf,
+    approved: ApprovalLookup,
 ) -> Iterator[Problem]:
     """Report a missing required signature, even if no hash was confirmed at all."""
-    unsigned, any_accepted = without_signature(entry, evidence, scheme, approved)
+    unsigned, any_accepted = find_hashes_without_signature(entry, evidence, scheme, approved)
     if any_accepted and not unsigned:
         return
     subject = f"{len(unsigned)} of the locked hashes, such as {unsigned[0]}" if unsigned else "any locked hash"
@@ -196,7 +204,7 @@ def _without_signature(
     )
 
 
-def _schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Iterator[Problem]:
+def _check_schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Iterator[Problem]:
     for scheme in sorted(requirement.schemes):
         if not any(hash_.scheme == scheme and hash_.usable for hash_ in entry.hash_set):
             yield Problem(
@@ -208,7 +216,7 @@ def _schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Iterator[
             )
 
 
-def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyRequirement) -> Iterator[Problem]:
+def _check_platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyRequirement) -> Iterator[Problem]:
     for platform in sorted(requirement.platforms, key=by_popularity):
         package = None if evidence.origin is None else evidence.origin.package(platform)
         absent = package is not None and package.outcome is Outcome.NOT_THERE
@@ -217,7 +225,7 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
             confirmed = {
                 hash_
                 for hash_ in evidence.audit.observations
-                if platform in evidence.platforms_of(hash_) and hash_.scheme in schemes and evidence.confirms(hash_)
+                if platform in evidence.get_platforms(hash_) and hash_.scheme in schemes and evidence.confirms(hash_)
             }
             if confirmed & entry.hash_set:
                 continue
@@ -240,17 +248,17 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
                     f"{requirement.rule})",
                     hint="use a version that supports this platform, or remove the platform from the rule",
                 )
-            elif not any(hash_.scheme in schemes and _unchecked(hash_, evidence) for hash_ in entry.hash_set):
+            elif not any(hash_.scheme in schemes and _is_unchecked(hash_, evidence) for hash_ in entry.hash_set):
                 yield Problem(
                     code=ProblemCode.PLATFORM_UNCHECKED,
                     subject=subject,
                     severity=Severity.WARNING,
                     message=f"could not check whether the {description} is locked (required by {requirement.rule})",
-                    hint=_to_know(platform, evidence),
+                    hint=_suggest_platform_check(platform, evidence),
                 )
 
 
-def _to_know(platform: Platform, evidence: Evidence) -> str:
+def _suggest_platform_check(platform: Platform, evidence: Evidence) -> str:
     origin = evidence.origin
     package = None if origin is None else origin.package(platform)
     if package is not None and package.outcome is not Outcome.NOT_ASKED:
@@ -260,15 +268,15 @@ def _to_know(platform: Platform, evidence: Evidence) -> str:
     return Hint(f"check again with `--platform {platform}`", Action.CHECK_REQUIRED_PLATFORM, platform=platform)
 
 
-def _unchecked(hash_: Hash, evidence: Evidence) -> bool:
+def _is_unchecked(hash_: Hash, evidence: Evidence) -> bool:
     """Return whether the hash could belong to any platform. Its own verdict already reports this."""
-    return hash_.usable and not evidence.confirms(hash_) and bool(open_questions(hash_, evidence))
+    return hash_.usable and not evidence.confirms(hash_) and bool(find_pending_checks(hash_, evidence))
 
 
-def _spelt(host: Hostname) -> str:
+def _format_host(host: Hostname) -> str:
     """Append the Punycode form of an international host, which exposes homoglyphs."""
     return f"{host.display} ({host.ascii})" if host.international else host.display
 
 
-def _names(names: frozenset[str]) -> str:
+def _format_names(names: frozenset[str]) -> str:
     return ", ".join(sorted(names)) or "none"

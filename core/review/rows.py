@@ -13,16 +13,16 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval
-from lockwarden.core.evidence.dispositions import NOTHING, HashDisposition
+from lockwarden.core.evidence.dispositions import EMPTY_DISPOSITION, HashDisposition
 from lockwarden.core.evidence.observations import ComputedLocally, Observation, ReportedByRegistry, SignedBy
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.changes.model import comparable
-from lockwarden.core.review.changes.other_versions import ONE_IS_RIGHT, LockedElsewhere, alarming
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.changes.model import filter_comparable_sides
+from lockwarden.core.review.changes.other_versions import ONE_IS_RIGHT, VersionHashes, select_reportable_hashes
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
-from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.signature_schemes import Signer
@@ -57,7 +57,7 @@ class HashRow(Struct, frozen=True, kw_only=True):
     """Rows with the same non-empty value are hashes of one package."""
     computed: bool
     """Whether the hash was computed from a package, trusted or not."""
-    beyond_the_client: bool = False
+    policy_signer_only: bool = False
     """Whether the hash is `new` only because of a trusted signature that Terraform and OpenTofu do not read."""
     moved: Moved | None = None
     """None if unchanged or there is no base."""
@@ -79,12 +79,12 @@ class HashRow(Struct, frozen=True, kw_only=True):
         return self.withheld and not self.violates_policy
 
     @property
-    def objects(self) -> bool:
+    def is_blocking(self) -> bool:
         """Whether the hash is disowned, or is unexplained and has no approval."""
         return self.verdict is Verdict.DISOWNED or (self.verdict is Verdict.UNEXPLAINED and self.approval is None)
 
 
-def first_lines(entry: LockedProvider) -> dict[Hash, int]:
+def index_hash_lines(entry: LockedProvider) -> dict[Hash, int]:
     """Map each locked hash to the line of its first occurrence, in file order."""
     locked: dict[Hash, int] = {}
     for hash_ in entry.hashes:
@@ -92,7 +92,7 @@ def first_lines(entry: LockedProvider) -> dict[Hash, int]:
     return locked
 
 
-def rows_of(
+def build_hash_rows(
     locked: Mapping[Hash, int],
     evidence: Evidence,
     recorded: Mapping[Hash, str],
@@ -104,16 +104,16 @@ def rows_of(
     were locked at the base and also get rows.
     """
     hashes = dict.fromkeys((*locked, *sorted(removed), *evidence.audit.observations))
-    return in_order(_row(hash_, locked.get(hash_), evidence, recorded.get(hash_, "")) for hash_ in hashes)
+    return sort_hash_rows(_build_row(hash_, locked.get(hash_), evidence, recorded.get(hash_, "")) for hash_ in hashes)
 
 
-def in_order(rows: Iterable[HashRow]) -> tuple[HashRow, ...]:
+def sort_hash_rows(rows: Iterable[HashRow]) -> tuple[HashRow, ...]:
     all_rows = list(rows)
     locked_packages = frozenset(row.package for row in all_rows if row.locked)
-    return tuple(sorted(all_rows, key=lambda row: _order(row, locked_packages)))
+    return tuple(sorted(all_rows, key=lambda row: _get_sort_key(row, locked_packages)))
 
 
-def waiting_rows(locked: Mapping[Hash, int]) -> tuple[HashRow, ...]:
+def build_pending_rows(locked: Mapping[Hash, int]) -> tuple[HashRow, ...]:
     """Build unchecked rows for a provider whose audit has not finished."""
     return tuple(
         HashRow(
@@ -122,7 +122,7 @@ def waiting_rows(locked: Mapping[Hash, int]) -> tuple[HashRow, ...]:
             line=line,
             verdict=Verdict.UNCHECKED,
             reasons=(_WAITING,),
-            disposition=NOTHING,
+            disposition=EMPTY_DISPOSITION,
             observations=(),
             platforms=frozenset(),
             label="",
@@ -133,40 +133,40 @@ def waiting_rows(locked: Mapping[Hash, int]) -> tuple[HashRow, ...]:
     )
 
 
-def held_against(
+def annotate_rows(
     rows: Iterable[HashRow],
     entry: LockedProvider,
-    standards: Standards = NO_STANDARDS,
-    foreign: Mapping[Hash, LockedElsewhere] = MappingProxyType({}),
+    context: ReviewContext = EMPTY_CONTEXT,
+    foreign: Mapping[Hash, VersionHashes] = MappingProxyType({}),
 ) -> tuple[HashRow, ...]:
     """Add changes since the base, approvals and other-version matches to the rows."""
-    added, removed = standards.added(entry), standards.removed(entry)
-    annotated = (_of_another_version(row, foreign) if row.hash in foreign else row for row in rows)
-    return tuple(_held_against(row, entry, standards, added, removed) for row in annotated)
+    added, removed = context.find_added_hashes(entry), context.find_removed_hashes(entry)
+    annotated = (_annotate_other_version(row, foreign) if row.hash in foreign else row for row in rows)
+    return tuple(_annotate_row(row, entry, context, added, removed) for row in annotated)
 
 
-def _of_another_version(row: HashRow, foreign: Mapping[Hash, LockedElsewhere]) -> HashRow:
+def _annotate_other_version(row: HashRow, foreign: Mapping[Hash, VersionHashes]) -> HashRow:
     """Note that the hash is known for another version. If that is an error, replace the row's hint."""
     record = foreign[row.hash]
-    reportable = alarming(foreign)
-    if not reportable or (row.hash not in reportable and not record.undecided):
-        text = f"also recorded for {record.version}, {record.how}. It may be a file that both releases share"
+    reportable = select_reportable_hashes(foreign)
+    if not reportable or (row.hash not in reportable and not record.ambiguous):
+        text = f"also recorded for {record.version}, {record.provenance}. It may be a file that both releases share"
         return replace(row, reasons=(*row.reasons, Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.NOTE, text=text)))
-    owner = f"{record.version}, {record.how}"
-    text = f"also recorded for {owner} ({ONE_IS_RIGHT})" if record.undecided else f"belongs to {owner}"
+    owner = f"{record.version}, {record.provenance}"
+    text = f"also recorded for {owner} ({ONE_IS_RIGHT})" if record.ambiguous else f"belongs to {owner}"
     finding = Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.AGAINST, text=text)
-    hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=record.remedy)
+    hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=record.hint)
     reasons = tuple(reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
     return replace(row, reasons=(finding, *reasons, hint))
 
 
-def _held_against(
-    row: HashRow, entry: LockedProvider, standards: Standards, added: frozenset[Hash], removed: frozenset[Hash]
+def _annotate_row(
+    row: HashRow, entry: LockedProvider, context: ReviewContext, added: frozenset[Hash], removed: frozenset[Hash]
 ) -> HashRow:
     reasons = row.reasons
     moved = Moved.ADDED if row.hash in added else Moved.REMOVED if row.hash in removed else None
-    approval = standards.approval(entry, row.hash, row.platforms) if row.locked else None
-    expired = standards.expired_approval(entry, row.hash, row.platforms) if row.locked else None
+    approval = context.find_approval(entry, row.hash, row.platforms) if row.locked else None
+    expired = context.find_expired_approval(entry, row.hash, row.platforms) if row.locked else None
     if approval is not None and row.verdict is Verdict.DISOWNED:
         text = f"the approval by {approval.by} is ignored: a disowned hash cannot be approved"
         reasons = (
@@ -174,46 +174,48 @@ def _held_against(
             Reason(kind=ReasonKind.APPROVAL_OVERRULED, tone=Tone.NOTE, text=text, evidence=(str(approval),)),
         )
     elif approval is not None:
-        text = f"approved by {approval.by} on {approval.at:%Y-%m-%d}, valid until {approval.ends}: {approval.reason}"
+        text = (
+            f"approved by {approval.by} on {approval.at:%Y-%m-%d}, valid until {approval.expires_on}: {approval.reason}"
+        )
         without_hints = (reason for reason in reasons if reason.tone is not Tone.ADVICE)
         reasons = (
             Reason(kind=ReasonKind.APPROVED, tone=Tone.FOR, text=text, evidence=(str(approval),)),
-            *_signed(approval),
+            *_describe_approval_signature(approval),
             *without_hints,
         )
     elif expired is not None:
-        state = f"expired after {expired.ends}"
-        if expired.is_to_come(standards.today):
+        state = f"expired after {expired.expires_on}"
+        if expired.is_future_dated(context.today):
             state = f"is ignored because it is dated in the future ({expired.at:%Y-%m-%d})"
         text = f"the approval by {expired.by} {state}"
         reasons = (
             *reasons,
             Reason(kind=ReasonKind.APPROVAL_NOT_CURRENT, tone=Tone.NOTE, text=text, evidence=(str(expired),)),
         )
-    elif (proposed := standards.proposed_approval(entry, row.hash, row.platforms)) is not None and row.locked:
+    elif (proposed := context.find_proposed_approval(entry, row.hash, row.platforms)) is not None and row.locked:
         text = f"the approval by {proposed.by} is part of this change and applies only after it is merged"
         reasons = (
             *reasons,
             Reason(kind=ReasonKind.APPROVAL_PROPOSED, tone=Tone.NOTE, text=text, evidence=(str(proposed),)),
         )
     if moved is not None:
-        text = f"{moved} in this change: {_where_it_was(row.hash, entry, standards, moved)}"
+        text = f"{moved} in this change: {_describe_base_state(row.hash, entry, context, moved)}"
         reasons = (*reasons, Reason(kind=ReasonKind.CHANGED, tone=Tone.NOTE, text=text))
-    disposition = _with_signer(row.disposition, approval)
+    disposition = _add_approval_signer(row.disposition, approval)
     return replace(row, reasons=reasons, moved=moved, approval=approval, disposition=disposition)
 
 
-def _where_it_was(hash_: Hash, entry: LockedProvider, standards: Standards, moved: Moved) -> str:
+def _describe_base_state(hash_: Hash, entry: LockedProvider, context: ReviewContext, moved: Moved) -> str:
     """Describe an added or removed hash at the base, following a registry move."""
-    moves = ((side.name, side.moved.get(entry.address)) for side in standards.sides)
+    moves = ((side.name, side.moved.get(entry.address)) for side in context.sides)
     locations = [f"at {name} it was locked for {old.address}" for name, old in moves if old and hash_ in old.hash_set]
     if moved is Moved.ADDED and locations:
         return " and ".join(dict.fromkeys(locations))
-    sides = " and ".join(dict.fromkeys(side.name for side in comparable(standards.sides)))
+    sides = " and ".join(dict.fromkeys(side.name for side in filter_comparable_sides(context.sides)))
     return f"it {'is not locked' if moved is Moved.ADDED else 'was locked'} at {sides}"
 
 
-def _with_signer(disposition: HashDisposition, approval: Approval | None) -> HashDisposition:
+def _add_approval_signer(disposition: HashDisposition, approval: Approval | None) -> HashDisposition:
     """List the approval's signer among the hash's signers. This does not confirm the hash."""
     signature = None if approval is None else approval.signature
     if signature is None:
@@ -222,38 +224,42 @@ def _with_signer(disposition: HashDisposition, approval: Approval | None) -> Has
     return replace(disposition, signed_otherwise_by=disposition.signed_otherwise_by | {signer})
 
 
-def _signed(approval: Approval) -> Iterator[Reason]:
+def _describe_approval_signature(approval: Approval) -> Iterator[Reason]:
     """Report the key that signed the approval, which may not belong to its claimed author."""
     signature = approval.signature
     if signature is not None:
-        text = f"the approval is signed by {signature.who} with {signature.scheme} (serial {signature.serial})"
+        text = f"the approval is signed by {signature.signer_label} with {signature.scheme} (serial {signature.serial})"
         yield Reason(kind=ReasonKind.APPROVAL_SIGNED, tone=Tone.FOR, text=text, evidence=signature.rules)
 
 
-def _row(hash_: Hash, line: int | None, evidence: Evidence, recorded: str) -> HashRow:
+def _build_row(hash_: Hash, line: int | None, evidence: Evidence, recorded: str) -> HashRow:
     locked = line is not None
-    evaluation = judge_locked(hash_, evidence) if locked else judge_unlocked(hash_, evidence, recorded=recorded)
-    observations = evidence.observations(hash_)
-    platforms = evidence.platforms_of(hash_)
+    evaluation = (
+        evaluate_locked_hash(hash_, evidence) if locked else evaluate_unlocked_hash(hash_, evidence, recorded=recorded)
+    )
+    observations = evidence.get_observations(hash_)
+    platforms = evidence.get_platforms(hash_)
     return HashRow(
         hash=hash_,
         locked=locked,
         line=line,
         verdict=evaluation.verdict,
         reasons=evaluation.reasons,
-        disposition=_disposition(hash_, evidence),
+        disposition=_build_disposition(hash_, evidence),
         observations=observations,
         platforms=platforms,
-        label=_label(platforms, observations),
-        package=_package(hash_, observations),
+        label=_build_label(platforms, observations),
+        package=_find_archive(hash_, observations),
         computed=any(isinstance(observation, ComputedLocally) for observation in observations),
-        beyond_the_client=evaluation.beyond_the_client,
+        policy_signer_only=evaluation.policy_signer_only,
     )
 
 
-def _disposition(hash_: Hash, evidence: Evidence) -> HashDisposition:
+def _build_disposition(hash_: Hash, evidence: Evidence) -> HashDisposition:
     """Return the raw disposition, with mirror trust and non-GPG signers taken from the policy."""
-    before, after = (audit.dispositions.get(hash_, NOTHING) for audit in (evidence.before_policy, evidence.audit))
+    before, after = (
+        audit.dispositions.get(hash_, EMPTY_DISPOSITION) for audit in (evidence.before_policy, evidence.audit)
+    )
     return replace(
         before,
         reported_by_trusted_mirror=after.reported_by_trusted_mirror,
@@ -261,7 +267,7 @@ def _disposition(hash_: Hash, evidence: Evidence) -> HashDisposition:
     )
 
 
-def _label(platforms: frozenset[Platform], observations: Iterable[Observation]) -> str:
+def _build_label(platforms: frozenset[Platform], observations: Iterable[Observation]) -> str:
     if platforms:
         return ", ".join(str(platform) for platform in sorted(platforms, key=by_popularity))
     if any(
@@ -271,7 +277,7 @@ def _label(platforms: frozenset[Platform], observations: Iterable[Observation]) 
     return UNKNOWN_PLATFORM
 
 
-def _package(hash_: Hash, observations: Iterable[Observation]) -> str:
+def _find_archive(hash_: Hash, observations: Iterable[Observation]) -> str:
     """The archive that a hash belongs to: itself for a `zh`, the one it was computed from for an `h1`."""
     if hash_.scheme == ZH:
         return hash_.text
@@ -279,12 +285,14 @@ def _package(hash_: Hash, observations: Iterable[Observation]) -> str:
     return min(archives, default="")
 
 
-def _order(row: HashRow, held: frozenset[str]) -> tuple[int, tuple[int, str], bool, str, bool, bool, str]:
+def _get_sort_key(
+    row: HashRow, locked_packages: frozenset[str]
+) -> tuple[int, tuple[int, str], bool, str, bool, bool, str]:
     """Return the display position. Within a platform, locked packages come first."""
     tiebreak = (row.hash.scheme != H1, not row.locked, row.hash.text)
     if row.verdict.is_finding:
         return (0 if row.verdict is Verdict.DISOWNED else 1, (0, ""), False, "", *tiebreak)
     if row.platforms:
         first = min(by_popularity(platform) for platform in row.platforms)
-        return (3, first, row.package not in held, row.package, *tiebreak)
+        return (3, first, row.package not in locked_packages, row.package, *tiebreak)
     return (4 if row.label == NOT_A_PACKAGE else 2, (0, ""), False, "", *tiebreak)

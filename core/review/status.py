@@ -8,7 +8,7 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.labels import LabelledEnum
 
 
-class Answer(LabelledEnum):
+class ReviewStatus(LabelledEnum):
     """The status of a lock file, worst first."""
 
     UNREADABLE = "Cannot be read", "Unreadable"
@@ -22,18 +22,18 @@ class Answer(LabelledEnum):
     GOOD = "Nothing to object to", "Passed"
 
     @property
-    def objects(self) -> bool:
-        return self in {Answer.UNREADABLE, Answer.UNWRITTEN, Answer.FINDINGS}
+    def is_blocking(self) -> bool:
+        return self in {ReviewStatus.UNREADABLE, ReviewStatus.UNWRITTEN, ReviewStatus.FINDINGS}
 
 
-_ANSWERS: Final = {
-    ExitCode.NOTHING_TO_OBJECT: Answer.GOOD,
-    ExitCode.FINDINGS: Answer.FINDINGS,
-    ExitCode.INCOMPLETE: Answer.INCOMPLETE,
-    ExitCode.UNUSABLE_INPUT: Answer.UNREADABLE,
+_STATUS_BY_EXIT_CODE: Final = {
+    ExitCode.OK: ReviewStatus.GOOD,
+    ExitCode.FINDINGS: ReviewStatus.FINDINGS,
+    ExitCode.INCOMPLETE: ReviewStatus.INCOMPLETE,
+    ExitCode.UNUSABLE_INPUT: ReviewStatus.UNREADABLE,
 }
 
 
-def answer_for(code: ExitCode) -> Answer:
+def get_status_for_exit_code(code: ExitCode) -> ReviewStatus:
     """Return the status for a check that has no lock file review, such as a module check."""
-    return _ANSWERS[code]
+    return _STATUS_BY_EXIT_CODE[code]

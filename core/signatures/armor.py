@@ -15,7 +15,7 @@ from msgspec import Struct
 _START: Final = b"-----BEGIN "
 _END: Final = b"-----END "
 _DASHES: Final = b"-----"
-_LONGEST_LINE: Final = 96
+_MAX_LINE_LENGTH: Final = 96
 _CRC_START: Final = 0xB704CE
 """The CRC-24 initial value (RFC 9580, section 6.1)."""
 _CRC_POLYNOMIAL: Final = 0x1864CFB
@@ -42,7 +42,7 @@ def armor_kind(text: bytes) -> str:
     """Return the type on the first BEGIN line, or an empty string. Does not validate the block."""
     for line in text.splitlines():
         if _is_start(line.strip()):
-            return _kind(line.strip())
+            return _parse_kind(line.strip())
     return ""
 
 
@@ -54,21 +54,21 @@ def decode_armor(text: bytes, *, lax: bool = False) -> ArmorBlock:
     """
     lines = [line.removesuffix(b"\r") for line in text.split(b"\n")]
     position = 0
-    while (block := _next_body(lines, position)) is not None:
+    while (block := _find_next_block(lines, position)) is not None:
         kind, start, headers_valid = block
         if headers_valid:
-            return ArmorBlock(kind=kind, data=_lax_body(lines[start:]) if lax else _body(lines, start))
+            return ArmorBlock(kind=kind, data=_decode_lax_body(lines[start:]) if lax else _decode_body(lines, start))
         position = start
     raise ArmorError("no ASCII-armoured block found")
 
 
-def _next_body(lines: list[bytes], position: int) -> tuple[str, int, bool] | None:
+def _find_next_block(lines: list[bytes], position: int) -> tuple[str, int, bool] | None:
     """Return the next block's type, the index of its first body line, and whether its headers are valid."""
     while position < len(lines) and not _is_start(_trim(lines[position])):
         position += 1
     if position == len(lines):
         return None
-    kind = _kind(_trim(lines[position]))
+    kind = _parse_kind(_trim(lines[position]))
     for index in range(position + 1, len(lines)):
         header = lines[index].strip()
         if not header:
@@ -87,37 +87,37 @@ def _is_start(line: bytes) -> bool:
     return line.startswith(_START) and len(line) > len(_START) + len(_DASHES)
 
 
-def _kind(line: bytes) -> str:
+def _parse_kind(line: bytes) -> str:
     return line[len(_START) : -len(_DASHES)].decode("ascii", "backslashreplace")
 
 
-def _lax_body(lines: list[bytes]) -> bytes:
+def _decode_lax_body(lines: list[bytes]) -> bytes:
     encoded: list[bytes] = []
     for line in (raw_line.strip() for raw_line in lines):
         if line.startswith(_END) or _is_checksum(line):
             break
         encoded.append(line)
-    return _decoded(encoded)
+    return _decode_base64(encoded)
 
 
-def _decoded(encoded: list[bytes]) -> bytes:
-    if any(len(line) > _LONGEST_LINE for line in encoded):
-        raise ArmorError(f"the ASCII armour has a line longer than {_LONGEST_LINE} characters")
+def _decode_base64(encoded: list[bytes]) -> bytes:
+    if any(len(line) > _MAX_LINE_LENGTH for line in encoded):
+        raise ArmorError(f"the ASCII armour has a line longer than {_MAX_LINE_LENGTH} characters")
     try:
         return base64.b64decode(b"".join(encoded), validate=True)
     except binascii.Error:
         raise ArmorError("the ASCII armour is not valid base64") from None
 
 
-def _body(lines: list[bytes], start: int) -> bytes:
+def _decode_body(lines: list[bytes], start: int) -> bytes:
     end = next((index for index in range(start, len(lines)) if lines[index].startswith(_END)), None)
     if end is None:
         raise ArmorError("the ASCII armour has no END line")
     encoded = lines[start:end]
     checksum = encoded.pop()[1:] if encoded and _is_checksum(encoded[-1]) else b""
-    data = _decoded(encoded)
-    expected = _decoded([checksum])
-    if expected and expected != _crc24(data).to_bytes(3, "big"):
+    data = _decode_base64(encoded)
+    expected = _decode_base64([checksum])
+    if expected and expected != _compute_crc24(data).to_bytes(3, "big"):
         raise ArmorError("ASCII armour checksum mismatch")
     return data
 
@@ -126,7 +126,7 @@ def _is_checksum(line: bytes) -> bool:
     return len(line) == 5 and line.startswith(b"=")
 
 
-def _crc24_table() -> tuple[int, ...]:
+def _build_crc24_table() -> tuple[int, ...]:
     table: list[int] = []
     for byte in range(256):
         crc = byte << 16
@@ -136,10 +136,10 @@ def _crc24_table() -> tuple[int, ...]:
     return tuple(table)
 
 
-_CRC_TABLE: Final = _crc24_table()
+_CRC_TABLE: Final = _build_crc24_table()
 
 
-def _crc24(data: bytes) -> int:
+def _compute_crc24(data: bytes) -> int:
     crc = _CRC_START
     for byte in data:
         crc = ((crc << 8) & 0xFFFFFF) ^ _CRC_TABLE[(crc >> 16) ^ byte]

@@ -21,14 +21,14 @@ from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.packets import MalformedPacketError
 from lockwarden.core.signatures.signature_packets import SignaturePacket
 from lockwarden.core.signatures.status import StatusLog
-from lockwarden.core.system.processes import temporary_folder
+from lockwarden.core.system.processes import get_temp_dir
 from lockwarden.core.values.errors import ToolError
 
 _KEYRINGS: Final = ("pubring.kbx", "pubring.gpg")
-_NUMBER_BYTES: Final = 16
+_SIGNATURE_SUFFIX_BYTES: Final = 16
 """The number of trailing bytes used to find a signature in gpg's keyring."""
 _NO_USER_ID: Final = "gpg found no user ID with a valid self-signature"
-_PRIVATE: Final = "the key block contains private keys, which must be considered compromised"
+_CONTAINS_PRIVATE_KEYS: Final = "the key block contains private keys, which must be considered compromised"
 
 _CANCELLATION_SECONDS: Final = 0.02
 """How often a waiting thread checks for cancellation."""
@@ -51,7 +51,7 @@ class KeyBlock(Struct, frozen=True, kw_only=True):
     """The content of gpg's keyring file, reused for verification."""
     keyring_name: str = ""
 
-    def holder(self, key_id: str) -> tuple[Certificate, KeyFacts] | None:
+    def find_key(self, key_id: str) -> tuple[Certificate, KeyFacts] | None:
         """Find the key or subkey with a 16-digit ID and its certificate, even if it cannot sign."""
         for certificate in self.certificates:
             for key in (certificate.primary, *certificate.subkeys):
@@ -64,7 +64,7 @@ class KeyBlock(Struct, frozen=True, kw_only=True):
         shape = self.shape.keys.get(key.fingerprint) if self.shape else None
         return key.may_sign and shape is not None and shape.may_sign
 
-    def own_signature(self, fingerprint: str) -> SignaturePacket | None:
+    def get_self_signature(self, fingerprint: str) -> SignaturePacket | None:
         """Return the self-signature that `init` uses for a key or subkey."""
         shape = self.shape.keys.get(fingerprint) if self.shape else None
         return shape.own if shape else None
@@ -74,8 +74,12 @@ class KeyBlock(Struct, frozen=True, kw_only=True):
         shape = self.shape.keys.get(fingerprint) if self.shape else None
         return shape.revocation if shape else ""
 
+    # Aliases for backward compatibility.
+    holder = find_key
+    own_signature = get_self_signature
 
-class _Entry(Struct, eq=False):
+
+class _CacheEntry(Struct, eq=False):
     """A cache slot. Its lock lets one thread import the block while others wait."""
 
     lock: threading.Lock = msgspec.field(default_factory=threading.Lock)
@@ -93,8 +97,8 @@ class KeyBlockReader:
     def __init__(self, *, limits: SignatureLimits, folder: Path | None, lax_armor: bool) -> None:
         self._limits = limits
         self._lax_armor = lax_armor
-        self._folder = folder
-        self._entries: dict[bytes, _Entry] = {}
+        self._directory = folder
+        self._entries: dict[bytes, _CacheEntry] = {}
         self._lock = threading.Lock()
 
     def read(self, armor: str, gpg_at: GpgAt, cancellation: Cancellation) -> KeyBlock:
@@ -107,33 +111,33 @@ class KeyBlockReader:
         text = armor.encode("utf-8", "surrogatepass")
         if len(text) > self._limits.armor_bytes:
             return KeyBlock(armor="", defect=f"the key block is larger than {self._limits.armor_bytes} bytes")
-        entry = self._entry(hashlib.sha256(text).digest())
+        entry = self._get_entry(hashlib.sha256(text).digest())
         while not entry.lock.acquire(timeout=_CANCELLATION_SECONDS):
             if cancellation.cancelled:
                 raise VerificationCancelledError
         try:
             if entry.block is None:
                 entry.block = self._read(armor, text, gpg_at)
-                self._forget(beyond=self._limits.cached_bytes, but=entry)
+                self._evict(max_bytes=self._limits.cached_bytes, keep=entry)
             return entry.block
         finally:
             entry.lock.release()
 
-    def _entry(self, digest: bytes) -> _Entry:
+    def _get_entry(self, digest: bytes) -> _CacheEntry:
         with self._lock:
             if digest not in self._entries and len(self._entries) >= self._limits.cached_blocks:
                 del self._entries[next(iter(self._entries))]
-            return self._entries.setdefault(digest, _Entry())
+            return self._entries.setdefault(digest, _CacheEntry())
 
-    def _forget(self, *, beyond: int, but: _Entry) -> None:
+    def _evict(self, *, max_bytes: int, keep: _CacheEntry) -> None:
         """Evict the oldest entries other than `keep` until the cache fits in `max_bytes`."""
         with self._lock:
             sizes = {digest: entry.size for digest, entry in self._entries.items() if entry.block is not None}
             total = sum(sizes.values())
             for digest, size in sizes.items():
-                if total <= beyond:
+                if total <= max_bytes:
                     return
-                if self._entries[digest] is not but:
+                if self._entries[digest] is not keep:
                     del self._entries[digest]
                     total -= size
 
@@ -148,18 +152,18 @@ class KeyBlockReader:
         if len(shape.keys) > self._limits.keys:
             return KeyBlock(armor=armor, defect=f"the key block contains more than {self._limits.keys} keys")
         if block.kind == PRIVATE_KEY_BLOCK or shape.holds_secret_keys:
-            return KeyBlock(armor="", defect=_PRIVATE)
-        return self._accepted(armor, block.data, shape, gpg_at)
+            return KeyBlock(armor="", defect=_CONTAINS_PRIVATE_KEYS)
+        return self._import_block(armor, block.data, shape, gpg_at)
 
-    def _accepted(self, armor: str, data: bytes, shape: BlockShape, gpg_at: GpgAt) -> KeyBlock:
-        with throwaway_home(self._folder) as name:
+    def _import_block(self, armor: str, data: bytes, shape: BlockShape, gpg_at: GpgAt) -> KeyBlock:
+        with create_gpg_home(self._directory) as name:
             home = Path(name)
             log = gpg_at(home).read_keys(data)
             if log.stopped:
                 return KeyBlock(armor=armor, defect=log.stopped)
             accepted = {fields[1] for fields in log.values("IMPORT_OK") if len(fields) > 1}
             if not accepted:
-                return KeyBlock(armor=armor, defect=self._refusal(log, gpg_at))
+                return KeyBlock(armor=armor, defect=self._explain_failed_import(log, gpg_at))
             keyring = next((home / name for name in _KEYRINGS if (home / name).exists()), None)
             if keyring is None:
                 raise ToolError("gpg stored the keys outside its temporary home directory", hint=_KEYBOXD_HINT)
@@ -171,11 +175,11 @@ class KeyBlockReader:
             ]
             errors = tuple(
                 dict.fromkeys(
-                    error for certificate in imported if (error := client_fault(certificate, shape, keyring_data))
+                    error for certificate in imported if (error := find_key_rejection(certificate, shape, keyring_data))
                 )
             )
             usable = tuple(
-                certificate for certificate in imported if not client_fault(certificate, shape, keyring_data)
+                certificate for certificate in imported if not find_key_rejection(certificate, shape, keyring_data)
             )
             if not usable:
                 return KeyBlock(armor=armor, defect="; ".join(errors))
@@ -188,13 +192,13 @@ class KeyBlockReader:
                 keyring_name=keyring.name,
             )
 
-    def _refusal(self, log: StatusLog, gpg_at: GpgAt) -> str:
+    def _explain_failed_import(self, log: StatusLog, gpg_at: GpgAt) -> str:
         """Explain why gpg imported nothing. The second IMPORT_RES field counts keys without a user ID."""
         counts = next(log.values("IMPORT_RES"), [])
         if counts[1:2] not in ([], ["0"]):
             return _NO_USER_ID
         if not log.lines:
-            with throwaway_home(self._folder) as name:
+            with create_gpg_home(self._directory) as name:
                 from lockwarden.core.signatures.selftest import require_working_gpg
 
                 require_working_gpg(gpg_at(Path(name)), Path(name))
@@ -204,14 +208,14 @@ class KeyBlockReader:
 _KEYBOXD_HINT: Final = "remove `use-keyboxd` from GnuPG's system-wide `common.conf` if it is set there"
 
 
-def throwaway_home(folder: Path | None) -> AbstractContextManager[str]:
+def create_gpg_home(folder: Path | None) -> AbstractContextManager[str]:
     """Create a private temporary directory that is deleted when the context exits."""
     return tempfile.TemporaryDirectory(
-        prefix="lockwarden-gpg-", dir=folder or temporary_folder(), ignore_cleanup_errors=True
+        prefix="lockwarden-gpg-", dir=folder or get_temp_dir(), ignore_cleanup_errors=True
     )
 
 
-def client_fault(certificate: Certificate, shape: BlockShape, kept: bytes) -> str:
+def find_key_rejection(certificate: Certificate, shape: BlockShape, kept: bytes) -> str:
     """Explain why `init` would reject a key that gpg accepts, or return an empty string.
 
     gpg drops invalidly signed components and stores the rest in the keyring `kept`. `init` rejects the whole key.
@@ -228,11 +232,16 @@ def client_fault(certificate: Certificate, shape: BlockShape, kept: bytes) -> st
     if shape.keys[fingerprint].main_revoked and certificate.valid_user_ids:
         return "the key's user ID has a revocation that gpg does not accept"
     accepted = {subkey.fingerprint for subkey in certificate.subkeys}
-    unbound = next((subkey for subkey in shape.subkeys_of(fingerprint) if subkey not in accepted), "")
+    unbound = next((subkey for subkey in shape.iter_subkeys(fingerprint) if subkey not in accepted), "")
     if unbound:
         return f"subkey {unbound} has no valid binding signature"
     primary = shape.keys[fingerprint]
     has_bad_signature = (certificate.wrong_signature and not primary.passed_over) or any(
-        packet.rest[-_NUMBER_BYTES:] not in kept for packet in primary.certificates
+        packet.rest[-_SIGNATURE_SUFFIX_BYTES:] not in kept for packet in primary.certificates
     )
     return "the key has a bad self-signature" if has_bad_signature else ""
+
+
+# Aliases for backward compatibility.
+throwaway_home = create_gpg_home
+client_fault = find_key_rejection

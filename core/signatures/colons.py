@@ -10,19 +10,19 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
-_ESCAPE: Final = LatePattern(rb"\\(?:x([0-9a-fA-F]{2})|([nrfvb0]))")
+_ESCAPE: Final = LazyPattern(rb"\\(?:x([0-9a-fA-F]{2})|([nrfvb0]))")
 _SHORT_ESCAPES: Final = {b"n": b"\n", b"r": b"\r", b"f": b"\f", b"v": b"\v", b"b": b"\b", b"0": b"\0"}
 _UID_FIELD: Final = 9
 """User ID or fingerprint."""
 _CAPABILITIES_FIELD: Final = 11
 _CLASS_FIELD: Final = 10
 """The signature class. Records with fewer fields are ignored."""
-_DIRECT: Final = b"1f"
+_DIRECT_KEY_CLASS: Final = b"1f"
 """Terraform and OpenTofu ignore direct-key signatures."""
 _CURVE_FIELD: Final = 16
-_NAMES: Final = {"1": "rsa", "2": "rsa", "3": "rsa", "16": "elg", "17": "dsa", "20": "elg"}
+_ALGORITHM_NAMES: Final = {"1": "rsa", "2": "rsa", "3": "rsa", "16": "elg", "17": "dsa", "20": "elg"}
 
 
 class KeyFacts(Struct, frozen=True, kw_only=True):
@@ -56,7 +56,7 @@ class Certificate(Struct, frozen=True, kw_only=True):
     """Whether gpg retained a self-signature that fails verification."""
 
 
-class _Draft(Struct):
+class _CertificateBuilder(Struct):
     """Accumulates the records that follow a `pub` record."""
 
     keys: list[KeyFacts]
@@ -79,11 +79,11 @@ class _Draft(Struct):
 
 def read_certificates(listing: bytes) -> tuple[Certificate, ...]:
     """Parse the certificates in a listing in order, skipping other record types."""
-    return tuple(builder.finish() for builder in _drafts(listing))
+    return tuple(builder.finish() for builder in _group_records(listing))
 
 
-def _drafts(listing: bytes) -> Iterator[_Draft]:
-    builder: _Draft | None = None
+def _group_records(listing: bytes) -> Iterator[_CertificateBuilder]:
+    builder: _CertificateBuilder | None = None
     for line in listing.split(b"\n"):
         fields = line.split(b":")
         if len(fields) <= _CLASS_FIELD:
@@ -92,40 +92,40 @@ def _drafts(listing: bytes) -> Iterator[_Draft]:
         if kind == b"pub":
             if builder is not None:
                 yield builder
-            builder = _Draft(keys=[_key(fields)], user_ids=[])
+            builder = _CertificateBuilder(keys=[_parse_key(fields)], user_ids=[])
         elif builder is not None:
-            _add(builder, kind, fields)
+            _add_record(builder, kind, fields)
     if builder is not None:
         yield builder
 
 
-def _add(draft: _Draft, kind: bytes, fields: list[bytes]) -> None:
+def _add_record(builder: _CertificateBuilder, kind: bytes, fields: list[bytes]) -> None:
     match kind:
         case b"sub":
-            draft.keys.append(_key(fields))
+            builder.keys.append(_parse_key(fields))
         case b"fpr":
-            draft.keys[-1] = replace(draft.keys[-1], fingerprint=fields[_UID_FIELD].decode("ascii", "replace"))
+            builder.keys[-1] = replace(builder.keys[-1], fingerprint=fields[_UID_FIELD].decode("ascii", "replace"))
         case b"uid":
-            draft.user_ids.append(_unescape(fields[_UID_FIELD]))
-            draft.valid_user_ids += not fields[1].startswith(b"r")
+            builder.user_ids.append(_unescape(fields[_UID_FIELD]))
+            builder.valid_user_ids += not fields[1].startswith(b"r")
         case b"uat":
-            draft.user_attributes += 1
+            builder.user_attributes += 1
         case b"sig" if fields[1] == b"!":
-            times = (draft.keys[-1].self_signed_at, read_time(fields[5].decode("ascii", "replace")))
-            draft.keys[-1] = replace(draft.keys[-1], self_signed_at=max(filter(None, times), default=None))
+            times = (builder.keys[-1].self_signed_at, read_time(fields[5].decode("ascii", "replace")))
+            builder.keys[-1] = replace(builder.keys[-1], self_signed_at=max(filter(None, times), default=None))
         case b"sig" | b"rev" if fields[1] == b"-":
-            draft.wrong_signature |= not fields[_CLASS_FIELD].startswith(_DIRECT)
+            builder.wrong_signature |= not fields[_CLASS_FIELD].startswith(_DIRECT_KEY_CLASS)
         case _:
             pass
 
 
-def _key(fields: list[bytes]) -> KeyFacts:
+def _parse_key(fields: list[bytes]) -> KeyFacts:
     text = [field.decode("ascii", "replace") for field in fields]
     text += [""] * (_CURVE_FIELD + 1 - len(text))
     curve = text[_CURVE_FIELD]
     return KeyFacts(
         fingerprint="",
-        algorithm=curve or f"{_NAMES.get(text[3], f'algorithm {text[3]} ')}{text[2]}",
+        algorithm=curve or f"{_ALGORITHM_NAMES.get(text[3], f'algorithm {text[3]} ')}{text[2]}",
         created=read_time(text[5]),
         expires=read_time(text[6]),
         revoked=text[1].startswith("r"),

@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from lockwarden.core.signatures.armor import SIGNED_MESSAGE, ArmorError, armor_kind, decode_armor
 from lockwarden.core.signatures.packets import MalformedPacketError, Packet, Tag, read_packets
-from lockwarden.core.signatures.signature_packets import SignaturePacket, read_signature, why_unread
+from lockwarden.core.signatures.signature_packets import SignaturePacket, get_skip_reason, read_signature
 
 _FIRST_IGNORABLE_TAG: Final = 40
 """Unknown packets with this tag or higher are skipped (RFC 9580, section 4.3)."""
@@ -37,7 +37,7 @@ def read_detached(data: bytes) -> DetachedSignatures:
     if kind == SIGNED_MESSAGE:
         return DetachedSignatures(defect="expected a detached signature, found a clear-signed document")
     if kind:
-        signatures = _read(_armored(data))
+        signatures = _read(_dearmor(data))
         return DetachedSignatures(
             defect="the signature is ASCII-armoured, but Terraform and OpenTofu accept only binary signatures",
             issuers=signatures.issuers,
@@ -46,7 +46,7 @@ def read_detached(data: bytes) -> DetachedSignatures:
     return _read(data)
 
 
-def _armored(data: bytes) -> bytes:
+def _dearmor(data: bytes) -> bytes:
     try:
         return decode_armor(data).data
     except ArmorError:
@@ -57,11 +57,11 @@ def _read(data: bytes) -> DetachedSignatures:
     signatures: list[SignaturePacket] = []
     defect = ""
     try:
-        for signature in _signatures(data):
+        for signature in _iter_signatures(data):
             signatures.append(signature)  # noqa: PERF402 - keep the signatures that precede a malformed packet
     except MalformedPacketError as error:
         defect = str(error)
-    reasons = [why_unread(signature) for signature in signatures]
+    reasons = [get_skip_reason(signature) for signature in signatures]
     return DetachedSignatures(
         readable=tuple(signature for signature, reason in zip(signatures, reasons, strict=True) if not reason),
         defect=defect,
@@ -71,7 +71,7 @@ def _read(data: bytes) -> DetachedSignatures:
     )
 
 
-def _signatures(data: bytes) -> Iterator[SignaturePacket]:
+def _iter_signatures(data: bytes) -> Iterator[SignaturePacket]:
     for packet in read_packets(data):
         if packet.tag == Tag.SIGNATURE:
             signature = read_signature(packet)

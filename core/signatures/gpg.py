@@ -21,8 +21,8 @@ import gnupg
 
 from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.status import StatusLog
-from lockwarden.core.system.budget import Allowance, AuditLimits
-from lockwarden.core.system.processes import Stop, Stream, drained
+from lockwarden.core.system.budget import AuditLimits, Budget
+from lockwarden.core.system.processes import StopReason, Stream, drain_streams
 from lockwarden.core.values.errors import ToolError
 
 OLDEST_VERSION: Final = (2, 2)
@@ -85,7 +85,7 @@ def kill_group(process: subprocess.Popen[bytes]) -> None:
             os.killpg(process.pid, signal.SIGKILL)
 
 
-def _new_log(gpg: BoundedGpg) -> StatusLog:
+def _create_log(gpg: BoundedGpg) -> StatusLog:
     """Create the result object that python-gnupg uses for the next run."""
     gpg.log = StatusLog()
     return gpg.log
@@ -98,31 +98,31 @@ class VerificationCancelledError(Exception):
 class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
     """gpg bound to a temporary home directory. Use `at` to make copies without repeating the version check."""
 
-    result_map: ClassVar = {**gnupg.GPG.result_map, "import": _new_log, "verify": _new_log}
+    result_map: ClassVar = {**gnupg.GPG.result_map, "import": _create_log, "verify": _create_log}
 
     def __init__(self, *, program: Path, home: Path, limits: SignatureLimits) -> None:
         """Raises `ToolError` when gpg is missing, does not run or is too old."""
         self._limits = limits
         self._cancellation = Cancellation()
-        self._allowance = Allowance(AuditLimits())
+        self._budget = Budget(AuditLimits())
         self.log = StatusLog()
         try:
             super().__init__(
-                gpgbinary=str(program), gnupghome=str(home), options=list(_OPTIONS), env=_environment(home)
+                gpgbinary=str(program), gnupghome=str(home), options=list(_OPTIONS), env=_build_environment(home)
             )
         except (OSError, ValueError) as error:
             raise ToolError(f"cannot run {program} as gpg", hint=INSTALL_HINT) from error
         if self.version is None or self.version < OLDEST_VERSION:
             raise ToolError(f"{program} is not GnuPG 2.2 or newer", hint=INSTALL_HINT)
 
-    def at(self, home: Path, *, now: int, cancellation: Cancellation, allowance: Allowance) -> BoundedGpg:
+    def at(self, home: Path, *, now: int, cancellation: Cancellation, allowance: Budget) -> BoundedGpg:
         """Return a copy that runs in `home` at Unix time `now`, charging its run time to `allowance`."""
         clone = copy.copy(self)
         clone.gnupghome = str(home)
-        clone.env = _environment(home)
+        clone.env = _build_environment(home)
         clone.options = [*_OPTIONS, f"--faked-system-time={now}!"]
         clone._cancellation = cancellation
-        clone._allowance = allowance
+        clone._budget = allowance
         return clone
 
     def read_keys(self, keys: bytes) -> StatusLog:
@@ -141,8 +141,8 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
     def _run(self, run: Callable[[], object]) -> StatusLog:
         """Run gpg. Raises NoAnswerError if the time budget is exhausted before or during the run."""
         self.log = StatusLog()
-        if self._allowance.gpg_seconds_left <= 0:
-            raise self._allowance.gpg_spent()
+        if self._budget.gpg_seconds_left <= 0:
+            raise self._budget.build_gpg_timeout_error()
         started = time.monotonic()
         try:
             run()
@@ -151,11 +151,11 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
             if self.log.returncode is None:
                 raise ToolError(f"{self.gpgbinary} cannot be started", hint=INSTALL_HINT) from error
         finally:
-            self._allowance.charge_gpg(time.monotonic() - started)
+            self._budget.charge_gpg(time.monotonic() - started)
         if self._cancellation.cancelled:
             raise VerificationCancelledError
-        if self.log.stopped and self._allowance.gpg_seconds_left <= 0:
-            raise self._allowance.gpg_spent()
+        if self.log.stopped and self._budget.gpg_seconds_left <= 0:
+            raise self._budget.build_gpg_timeout_error()
         return self.log
 
     def _open_subprocess(self, args: list[str], passphrase: bool = False) -> subprocess.Popen[bytes]:
@@ -180,7 +180,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
     ) -> int:
         pipes = [pipe for pipe in (process.stdout, process.stderr) if pipe is not None]
         # Overshoot slightly, so that a run stopped by the budget always exhausts it.
-        seconds = min(self._limits.seconds, max(self._allowance.gpg_seconds_left, 0) + _SLACK)
+        seconds = min(self._limits.seconds, max(self._budget.gpg_seconds_left, 0) + _SLACK)
         deadline = time.monotonic() + seconds
         try:
             result.data, messages = self._drain(*pipes, result=result, deadline=deadline)
@@ -209,14 +209,16 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
     ) -> tuple[bytes, bytes]:
         """Read both streams until EOF or a limit, which is then described in `result.stopped`."""
         max_bytes = self._limits.output_bytes
-        (data, messages), stop = drained((Stream(stdout, max_bytes), Stream(stderr, max_bytes)), deadline=deadline)
-        if stop is Stop.TIME:
+        (data, messages), stop = drain_streams(
+            (Stream(stdout, max_bytes), Stream(stderr, max_bytes)), deadline=deadline
+        )
+        if stop is StopReason.TIME:
             result.stopped = f"gpg timed out after {self._limits.seconds:g} seconds"
-        elif stop is Stop.SIZE:
+        elif stop is StopReason.SIZE:
             result.stopped = f"gpg printed more than {max_bytes} bytes"
         return data, messages
 
 
-def _environment(home: Path) -> dict[str, str]:
+def _build_environment(home: Path) -> dict[str, str]:
     """Build a minimal environment that inherits nothing from the user, especially not GNUPGHOME."""
     return {"HOME": str(home), "GNUPGHOME": str(home), "LC_ALL": "C", "TZ": "UTC"}

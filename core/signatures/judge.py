@@ -15,10 +15,14 @@ from lockwarden.core.signatures.blocks import KeyBlock
 from lockwarden.core.signatures.colons import Certificate, KeyFacts, read_time
 from lockwarden.core.signatures.detached import DetachedSignatures
 from lockwarden.core.signatures.limits import SignatureLimits
-from lockwarden.core.signatures.seen import key_seen
-from lockwarden.core.signatures.signature_packets import SignaturePacket, embedded, unknown_to_gpg
+from lockwarden.core.signatures.seen import describe_key
+from lockwarden.core.signatures.signature_packets import (
+    SignaturePacket,
+    find_unsupported_subpacket,
+    read_embedded_signature,
+)
 from lockwarden.core.signatures.status import StatusLog
-from lockwarden.core.values.signing_keys import DOES_NOT_FIT, KeyJudgement, SignatureState
+from lockwarden.core.values.signing_keys import DOCUMENT_MISMATCH, KeyEvaluation, SignatureState
 
 _DOCUMENT_KINDS: Final = (0, 1)
 _CHECKED_VERSION: Final = 4
@@ -39,13 +43,13 @@ class Undecided(Struct, frozen=True, kw_only=True):
     detail: str
 
 
-def choose(signatures: DetachedSignatures, block: KeyBlock) -> DecidingSignature | Undecided:
+def select_signature(signatures: DetachedSignatures, block: KeyBlock) -> DecidingSignature | Undecided:
     """Select the first signature issued by a signing key in the block. Like `init`, ignore the others."""
     reasons = list(signatures.skipped)
     for signature in signatures.readable:
         if not signature.key_id:
             return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail="the signature has no issuer key ID")
-        issuer = block.holder(signature.key_id)
+        issuer = block.find_key(signature.key_id)
         if issuer is None:
             if signature.version != _CHECKED_VERSION:
                 reasons.append(f"version {signature.version} signatures are not supported")
@@ -68,7 +72,7 @@ def choose(signatures: DetachedSignatures, block: KeyBlock) -> DecidingSignature
     return Undecided(state=SignatureState.UNKNOWN_ISSUER, detail="; ".join(reasons))
 
 
-def judge(
+def evaluate_signature(
     candidate: DecidingSignature,
     log: StatusLog,
     block: KeyBlock,
@@ -76,19 +80,19 @@ def judge(
     position: int,
     now: datetime,
     limits: SignatureLimits,
-) -> KeyJudgement:
+) -> KeyEvaluation:
     """Interpret gpg's verification of the selected signature as of `now`."""
-    valid = _valid_signature(log, candidate)
+    valid = _find_valid_signature(log, candidate)
     signed_at = candidate.signature.created or (valid.signed_at if valid else None)
-    state, detail = _state(candidate, log, valid, block, now)
+    state, detail = _determine_state(candidate, log, valid, block, now)
     primary, key = candidate.certificate.primary, candidate.key
     issuer = candidate.certificate
     others = (certificate for certificate in block.certificates if certificate is not issuer)
     expiry = candidate.signature.expires
-    return KeyJudgement(
+    return KeyEvaluation(
         position=position,
         state=state,
-        keys=tuple(key_seen(certificate, block, now=now, limits=limits) for certificate in (issuer, *others)),
+        keys=tuple(describe_key(certificate, block, now=now, limits=limits) for certificate in (issuer, *others)),
         fingerprint=primary.fingerprint,
         signing_fingerprint=key.fingerprint,
         signed_at=signed_at,
@@ -117,7 +121,7 @@ class _ValidSignature(Struct, frozen=True, kw_only=True):
     expires: datetime | None
 
 
-def _valid_signature(log: StatusLog, candidate: DecidingSignature) -> _ValidSignature | None:
+def _find_valid_signature(log: StatusLog, candidate: DecidingSignature) -> _ValidSignature | None:
     """Parse the VALIDSIG line for the selected key, if there is one."""
     for fields in log.values("VALIDSIG"):
         if (
@@ -129,22 +133,22 @@ def _valid_signature(log: StatusLog, candidate: DecidingSignature) -> _ValidSign
     return None
 
 
-def _state(
+def _determine_state(
     candidate: DecidingSignature, log: StatusLog, valid: _ValidSignature | None, block: KeyBlock, now: datetime
 ) -> tuple[SignatureState, str]:
     if candidate.signature.critical_notation:
         return SignatureState.BAD, "the signature has an unknown critical notation"
     if valid is None:
-        return _refused(log, candidate.signature)
-    if revoked := _revocation(candidate, block):
+        return _explain_failure(log, candidate.signature)
+    if revoked := _check_revocation(candidate, block):
         return SignatureState.REVOKED, revoked
     if log.has("REVKEYSIG"):
         return SignatureState.REVOKED, "no reason given"
-    if expired := _expiry(candidate, now):
+    if expired := _check_key_expiry(candidate, now):
         return SignatureState.EXPIRED_KEY, expired
     if log.has("EXPKEYSIG"):
         return SignatureState.EXPIRED_KEY, ""
-    if stale := _stale(candidate, block, now):
+    if stale := _check_self_signature_expiry(candidate, block, now):
         return SignatureState.EXPIRED_SIGNATURE, stale
     packet = candidate.signature
     if any(timestamp is not None and timestamp > now for timestamp in (valid.signed_at, packet.created)):
@@ -154,18 +158,18 @@ def _state(
         return SignatureState.EXPIRED_SIGNATURE, f"the signature expired on {expires:%Y-%m-%d}" if expires else ""
     if not log.has("GOODSIG"):
         return SignatureState.BAD, "gpg did not report a good signature"
-    return SignatureState.GOOD, _oddity(candidate, valid)
+    return SignatureState.GOOD, _check_creation_order(candidate, valid)
 
 
-def _refused(log: StatusLog, signature: SignaturePacket) -> tuple[SignatureState, str]:
+def _explain_failure(log: StatusLog, signature: SignaturePacket) -> tuple[SignatureState, str]:
     """Classify a signature that gpg rejected or could not check."""
     if log.has("BADSIG"):
-        if (unknown := unknown_to_gpg(signature)) is not None:
+        if (unknown := find_unsupported_subpacket(signature)) is not None:
             return (
                 SignatureState.UNDECODABLE_SIGNATURE,
                 f"gpg does not support the signature's critical subpacket {unknown}",
             )
-        return SignatureState.BAD, DOES_NOT_FIT
+        return SignatureState.BAD, DOCUMENT_MISMATCH
     if log.has("NO_PUBKEY"):
         return SignatureState.BAD, "the signature identifies conflicting issuer keys"
     if log.has("NODATA", "UNEXPECTED"):
@@ -177,7 +181,7 @@ def _refused(log: StatusLog, signature: SignaturePacket) -> tuple[SignatureState
     )
 
 
-def _revocation(candidate: DecidingSignature, block: KeyBlock) -> str:
+def _check_revocation(candidate: DecidingSignature, block: KeyBlock) -> str:
     primary, key = candidate.certificate.primary, candidate.key
     if primary.revoked:
         return block.revocation(primary.fingerprint) or "no reason given"
@@ -188,8 +192,8 @@ def _revocation(candidate: DecidingSignature, block: KeyBlock) -> str:
     return ""
 
 
-def _expiry(candidate: DecidingSignature, now: datetime) -> str:
-    for name, key in _named_keys(candidate):
+def _check_key_expiry(candidate: DecidingSignature, now: datetime) -> str:
+    for name, key in _label_keys(candidate):
         if key.expires is not None and key.expires <= now:
             return f"{name} expired on {key.expires:%Y-%m-%d}"
         if key.created is not None and key.created > now:
@@ -197,11 +201,11 @@ def _expiry(candidate: DecidingSignature, now: datetime) -> str:
     return ""
 
 
-def _stale(candidate: DecidingSignature, block: KeyBlock, now: datetime) -> str:
+def _check_self_signature_expiry(candidate: DecidingSignature, block: KeyBlock, now: datetime) -> str:
     """Check the dates of self-signatures as `init` does. gpg falls back to an older self-signature instead."""
-    for name, key in _named_keys(candidate):
-        self_signature = block.own_signature(key.fingerprint)
-        for packet in () if self_signature is None else (self_signature, embedded(self_signature)):
+    for name, key in _label_keys(candidate):
+        self_signature = block.get_self_signature(key.fingerprint)
+        for packet in () if self_signature is None else (self_signature, read_embedded_signature(self_signature)):
             if packet is not None and packet.expires is not None and packet.expires <= now:
                 return f"the self-signature of {name} expired on {packet.expires:%Y-%m-%d}"
             if packet is not None and packet.created is not None and packet.created > now:
@@ -209,14 +213,19 @@ def _stale(candidate: DecidingSignature, block: KeyBlock, now: datetime) -> str:
     return ""
 
 
-def _oddity(candidate: DecidingSignature, valid: _ValidSignature) -> str:
-    for name, key in _named_keys(candidate):
+def _check_creation_order(candidate: DecidingSignature, valid: _ValidSignature) -> str:
+    for name, key in _label_keys(candidate):
         if valid.signed_at is not None and key.created is not None and valid.signed_at < key.created:
             return f"the signature is dated before {name} was created"
     return ""
 
 
-def _named_keys(candidate: DecidingSignature) -> Iterator[tuple[str, KeyFacts]]:
+def _label_keys(candidate: DecidingSignature) -> Iterator[tuple[str, KeyFacts]]:
     yield "the key", candidate.certificate.primary
     if candidate.key is not candidate.certificate.primary:
         yield f"subkey {candidate.key.fingerprint}", candidate.key
+
+
+# Aliases for backward compatibility.
+choose = select_signature
+judge = evaluate_signature

@@ -15,11 +15,16 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.signatures.packets import MalformedPacketError, Packet, Tag, read_packets
-from lockwarden.core.signatures.signature_packets import SignaturePacket, embedded, read_signature, why_unread
+from lockwarden.core.signatures.signature_packets import (
+    SignaturePacket,
+    get_skip_reason,
+    read_embedded_signature,
+    read_signature,
+)
 from lockwarden.core.signatures.signature_subpackets import SubpacketType
 
 _MAY_SIGN: Final = 0x02
-_READ_IN_PARTS: Final = frozenset({8, 9, 11, 18, 20})
+_STREAMED_DATA_TAGS: Final = frozenset({8, 9, 11, 18, 20})
 """Compressed, encrypted and literal data packets, of which Go's OpenPGP library reads only the header."""
 _UNKNOWN_AND_CRITICAL: Final = frozenset({0, 15, 16, 19, *range(22, 40)})
 """Critical packet tags that OpenTofu does not recognise and must not skip (RFC 9580, section 4.3)."""
@@ -57,7 +62,7 @@ class KeyShape(Struct, frozen=True, kw_only=True):
     @property
     def may_sign(self) -> bool:
         """Whether the effective self-signature sets the signing flag, as `init` requires."""
-        return self.own is not None and bool(_flags(self.own) & _MAY_SIGN)
+        return self.own is not None and bool(_get_key_flags(self.own) & _MAY_SIGN)
 
 
 class BlockShape(Struct, frozen=True, kw_only=True):
@@ -72,16 +77,19 @@ class BlockShape(Struct, frozen=True, kw_only=True):
         shape = self.keys.get(fingerprint)
         return shape.fault if shape else ""
 
-    def subkeys_of(self, fingerprint: str) -> Iterator[str]:
+    def iter_subkeys(self, fingerprint: str) -> Iterator[str]:
         """Yield the fingerprints of the subkeys that follow a primary key, including unbound ones."""
         return (name for name, shape in self.keys.items() if shape.primary == fingerprint and name != fingerprint)
+
+    # Aliases for backward compatibility.
+    subkeys_of = iter_subkeys
 
 
 def inspect_key_block(data: bytes) -> BlockShape:
     """Parse a decoded key block. Raises MalformedPacketError if it is truncated or contains no keys."""
-    parser = _Reader()
+    parser = _KeyBlockParser()
     for packet in read_packets(data):
-        parser.take(packet)
+        parser.feed(packet)
     if not parser.saw_key:
         raise MalformedPacketError("the key block contains no key")
     return BlockShape(
@@ -93,63 +101,71 @@ def inspect_key_block(data: bytes) -> BlockShape:
 class _Identity(Struct):
     """The signatures collected for one user ID."""
 
-    own: SignaturePacket | None = None
+    self_signature: SignaturePacket | None = None
     revocations: int = 0
 
     @property
-    def order(self) -> tuple[int, bool, float]:
+    def sort_key(self) -> tuple[int, bool, float]:
         """Sorts the primary user ID first, as in Go: fewest revocations, then flagged as primary, then newest."""
-        created = self.own.created if self.own is not None else None
-        return self.revocations, not _is_primary(self.own), -created.timestamp() if created is not None else 0.0
+        created = self.self_signature.created if self.self_signature is not None else None
+        return (
+            self.revocations,
+            not _is_primary(self.self_signature),
+            -created.timestamp() if created is not None else 0.0,
+        )
 
 
-class _Draft(Struct):
+class _KeyBuilder(Struct):
     """A mutable `KeyShape`."""
 
     primary: str
     identities: dict[bytes, _Identity] = msgspec.field(default_factory=dict)
-    own: SignaturePacket | None = None
+    self_signature: SignaturePacket | None = None
     certificates: list[SignaturePacket] = msgspec.field(default_factory=list)
     newest: dict[tuple[str, int], SignaturePacket] = msgspec.field(default_factory=dict)
     """The newest signature for each (subkey, signature type) pair."""
     revocation: str = ""
-    fault: str = ""
+    error: str = ""
     user_ids: int = 0
     certified_user_ids: set[bytes] = msgspec.field(default_factory=set)
     user_attributes: int = 0
-    passed_over: bool = False
+    has_skipped_signature: bool = False
 
     def freeze(self) -> KeyShape:
-        main = min(self.identities.values(), key=lambda identity: identity.order, default=_Identity(own=self.own))
+        main = min(
+            self.identities.values(),
+            key=lambda identity: identity.sort_key,
+            default=_Identity(self_signature=self.self_signature),
+        )
         return KeyShape(
             primary=self.primary,
-            own=main.own,
+            own=main.self_signature,
             main_revoked=main.revocations > 0,
             certificates=(*self.certificates, *self.newest.values()),
             revocation=self.revocation,
-            fault=self.fault,
+            fault=self.error,
             user_ids=self.user_ids,
             certified_user_ids=frozenset(self.certified_user_ids),
             user_attributes=self.user_attributes,
-            passed_over=self.passed_over,
+            passed_over=self.has_skipped_signature,
         )
 
 
-class _Reader:
+class _KeyBlockParser:
     """Attaches each signature to the key, user ID or subkey before it."""
 
     def __init__(self) -> None:
-        self.keys: dict[str, _Draft] = {}
+        self.keys: dict[str, _KeyBuilder] = {}
         self.holds_secret_keys = False
         self.saw_key = False
-        self._primary: _Draft | None = None
-        self._subkey: _Draft | None = None
+        self._primary: _KeyBuilder | None = None
+        self._subkey: _KeyBuilder | None = None
         self._user_id = b""
         self._identity = _Identity()
-        self._subkey_name = ""
-        self._after: int = 0
+        self._subkey_fingerprint = ""
+        self._previous_tag: int = 0
 
-    def take(self, packet: Packet) -> None:
+    def feed(self, packet: Packet) -> None:
         match packet.tag:
             case Tag.SECRET_KEY | Tag.SECRET_SUBKEY:
                 self.holds_secret_keys = self.saw_key = True
@@ -164,83 +180,86 @@ class _Reader:
                 self._primary.user_attributes += 1
             case Tag.SIGNATURE if self._primary is not None:
                 try:
-                    self._signature(packet, self._primary)
+                    self._on_signature(packet, self._primary)
                 except MalformedPacketError as error:
-                    self._primary.fault = self._primary.fault or str(error)
-            case tag if tag in _READ_IN_PARTS | _UNKNOWN_AND_CRITICAL:
+                    self._primary.error = self._primary.error or str(error)
+            case tag if tag in _STREAMED_DATA_TAGS | _UNKNOWN_AND_CRITICAL:
                 raise MalformedPacketError("the key block contains a packet that does not belong in a key")
             case _:
                 pass
         if packet.tag not in (Tag.SIGNATURE, Tag.TRUST, Tag.MARKER):
-            self._after = packet.tag
+            self._previous_tag = packet.tag
 
     def _start_primary(self, packet: Packet) -> None:
         self.saw_key = True
-        fingerprint = _fingerprint(packet.body)
+        fingerprint = _compute_fingerprint(packet.body)
         self._subkey = None
-        self._primary = _Draft(primary=fingerprint)
+        self._primary = _KeyBuilder(primary=fingerprint)
         if fingerprint:
             self.keys.setdefault(fingerprint, self._primary)
 
-    def _start_subkey(self, packet: Packet, primary: _Draft) -> None:
-        fingerprint = _fingerprint(packet.body)
-        self._subkey, self._subkey_name = _Draft(primary=primary.primary), fingerprint
+    def _start_subkey(self, packet: Packet, primary: _KeyBuilder) -> None:
+        fingerprint = _compute_fingerprint(packet.body)
+        self._subkey, self._subkey_fingerprint = _KeyBuilder(primary=primary.primary), fingerprint
         if fingerprint:
             self.keys.setdefault(fingerprint, self._subkey)
 
-    def _signature(self, packet: Packet, primary: _Draft) -> None:
+    def _on_signature(self, packet: Packet, primary: _KeyBuilder) -> None:
         signature = read_signature(packet)
-        if signature.version != 4 or why_unread(signature):
-            primary.passed_over = True
+        if signature.version != 4 or get_skip_reason(signature):
+            primary.has_skipped_signature = True
             return
-        is_self_signature = _names(signature, primary.primary)
-        match self._after:
+        is_self_signature = _is_issued_by(signature, primary.primary)
+        match self._previous_tag:
             case Tag.PUBLIC_KEY if signature.kind == _REVOKES_KEY and is_self_signature:
-                primary.revocation = primary.revocation or _reason(signature)
+                primary.revocation = primary.revocation or _get_revocation_reason(signature)
                 primary.certificates.append(signature)
             case Tag.PUBLIC_KEY if signature.kind == _REVOKES_KEY:
-                primary.fault = "the key has a revocation issued by another key"
+                primary.error = "the key has a revocation issued by another key"
             case Tag.USER_ID:
-                self._on_user_id(signature, primary, own=is_self_signature)
+                self._on_user_id(signature, primary, is_self_signature=is_self_signature)
             case Tag.PUBLIC_SUBKEY if self._subkey is not None:
                 self._on_subkey(signature, primary, self._subkey)
             case _:
                 pass
 
-    def _on_user_id(self, signature: SignaturePacket, primary: _Draft, *, own: bool) -> None:
+    def _on_user_id(self, signature: SignaturePacket, primary: _KeyBuilder, *, is_self_signature: bool) -> None:
         if signature.kind not in _CERTIFICATIONS | {_REVOKES_CERTIFICATION}:
-            primary.fault = "a user ID has a signature of the wrong type"
-        elif own:
-            self._on_own_user_id(signature, primary)
+            primary.error = "a user ID has a signature of the wrong type"
+        elif is_self_signature:
+            self._on_self_certification(signature, primary)
 
-    def _on_own_user_id(self, signature: SignaturePacket, primary: _Draft) -> None:
+    def _on_self_certification(self, signature: SignaturePacket, primary: _KeyBuilder) -> None:
         primary.certificates.append(signature)
         primary.identities[self._user_id] = self._identity
         if signature.kind == _REVOKES_CERTIFICATION:
             self._identity.revocations += 1
-            primary.revocation = primary.revocation or _reason(signature)
+            primary.revocation = primary.revocation or _get_revocation_reason(signature)
             return
         primary.certified_user_ids.add(self._user_id)
-        self._identity.own = _newer(self._identity.own, signature)
+        self._identity.self_signature = _select_newer(self._identity.self_signature, signature)
 
-    def _on_subkey(self, signature: SignaturePacket, primary: _Draft, subkey: _Draft) -> None:
+    def _on_subkey(self, signature: SignaturePacket, primary: _KeyBuilder, subkey: _KeyBuilder) -> None:
         match signature.kind:
             case kind if kind == _REVOKES_SUBKEY:
-                subkey.revocation = subkey.revocation or _reason(signature)
+                subkey.revocation = subkey.revocation or _get_revocation_reason(signature)
             case kind if kind == _BINDING:
-                subkey.own, back_signature = _newer(subkey.own, signature), embedded(signature)
-                if _flags(signature) & _MAY_SIGN and back_signature is None:
-                    primary.fault = "a signing subkey is not cross-certified"
+                subkey.self_signature, back_signature = (
+                    _select_newer(subkey.self_signature, signature),
+                    read_embedded_signature(signature),
+                )
+                if _get_key_flags(signature) & _MAY_SIGN and back_signature is None:
+                    primary.error = "a signing subkey is not cross-certified"
             case _:
-                primary.fault = "a subkey has a signature of the wrong type"
+                primary.error = "a subkey has a signature of the wrong type"
                 return
-        if not _names(signature, primary.primary):
-            primary.fault = primary.fault or "a subkey has a signature by another key"
-        slot = (self._subkey_name, signature.kind)
-        primary.newest[slot] = _newer(primary.newest.get(slot), signature)
+        if not _is_issued_by(signature, primary.primary):
+            primary.error = primary.error or "a subkey has a signature by another key"
+        slot = (self._subkey_fingerprint, signature.kind)
+        primary.newest[slot] = _select_newer(primary.newest.get(slot), signature)
 
 
-def _fingerprint(body: bytes) -> str:
+def _compute_fingerprint(body: bytes) -> str:
     """Compute a version 4 fingerprint (RFC 4880, section 12.2). Returns an empty string for other versions."""
     if not body or body[0] != 4 or len(body) > 0xFFFF:
         return ""
@@ -248,7 +267,7 @@ def _fingerprint(body: bytes) -> str:
     return hashlib.sha1(framed, usedforsecurity=False).hexdigest().upper()
 
 
-def _flags(signature: SignaturePacket) -> int:
+def _get_key_flags(signature: SignaturePacket) -> int:
     """Combine the first octets of all hashed key flags subpackets."""
     flags = 0
     for subpacket in signature.subpackets:
@@ -267,14 +286,14 @@ def _is_primary(signature: SignaturePacket | None) -> bool:
     return bool(flags) and flags[-1] > b"\0"
 
 
-def _newer(known: SignaturePacket | None, signature: SignaturePacket) -> SignaturePacket:
+def _select_newer(current: SignaturePacket | None, signature: SignaturePacket) -> SignaturePacket:
     """Return the newer signature, keeping `current` on a tie."""
-    if known is None or known.created is None or signature.created is None:
+    if current is None or current.created is None or signature.created is None:
         return signature
-    return signature if signature.created > known.created else known
+    return signature if signature.created > current.created else current
 
 
-def _names(signature: SignaturePacket, fingerprint: str) -> bool:
+def _is_issued_by(signature: SignaturePacket, fingerprint: str) -> bool:
     """Check a signature's claimed issuer. As in Go, a fingerprint takes precedence over a key ID."""
     issuers = [
         subpacket.body for subpacket in signature.subpackets if subpacket.kind == SubpacketType.ISSUER_FINGERPRINT
@@ -284,7 +303,7 @@ def _names(signature: SignaturePacket, fingerprint: str) -> bool:
     return signature.key_id != "" and fingerprint.endswith(signature.key_id)
 
 
-def _reason(signature: SignaturePacket) -> str:
+def _get_revocation_reason(signature: SignaturePacket) -> str:
     for subpacket in signature.subpackets:
         if subpacket.kind == SubpacketType.REVOCATION_REASON and subpacket.hashed and subpacket.body:
             return _REASONS.get(subpacket.body[0], "no reason given")

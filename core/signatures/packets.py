@@ -48,7 +48,7 @@ def read_packets(data: bytes) -> Iterator[Packet]:
         count += 1
         if count > MAX_PACKETS:
             raise MalformedPacketError(f"more than {MAX_PACKETS} OpenPGP packets")
-        tag, start, length = _header(data, position)
+        tag, start, length = _parse_header(data, position)
         end = start + length
         if end > len(data):
             raise MalformedPacketError("truncated OpenPGP packet")
@@ -56,35 +56,39 @@ def read_packets(data: bytes) -> Iterator[Packet]:
         position = end
 
 
-def _header(data: bytes, position: int) -> tuple[int, int, int]:
+def _parse_header(data: bytes, position: int) -> tuple[int, int, int]:
     """Return a packet's tag, body offset and body length."""
     first = data[position]
     if not first & 0x80:
         raise MalformedPacketError("not valid OpenPGP data")
     if first & 0x40:
-        length, start = _new_length(data, position + 1)
+        length, start = _parse_new_format_length(data, position + 1)
         return first & 0x3F, start, length
     size = 1 << (first & 3)
     if size == 8:
         raise MalformedPacketError("OpenPGP packets of indeterminate length are not supported")
     start = position + 1 + size
-    return (first >> 2) & 0x0F, start, number_at(data, position + 1, size)
+    return (first >> 2) & 0x0F, start, read_uint(data, position + 1, size)
 
 
-def _new_length(data: bytes, position: int) -> tuple[int, int]:
+def _parse_new_format_length(data: bytes, position: int) -> tuple[int, int]:
     """Return a new-format packet length and the offset after it."""
-    first = number_at(data, position, 1)
+    first = read_uint(data, position, 1)
     if first < 192:
         return first, position + 1
     if first < 224:
-        return ((first - 192) << 8) + number_at(data, position + 1, 1) + 192, position + 2
+        return ((first - 192) << 8) + read_uint(data, position + 1, 1) + 192, position + 2
     if first < 255:
         raise MalformedPacketError("OpenPGP packets with partial body lengths are not supported")
-    return number_at(data, position + 1, 4), position + 5
+    return read_uint(data, position + 1, 4), position + 5
 
 
-def number_at(data: bytes, position: int, size: int) -> int:
+def read_uint(data: bytes, position: int, size: int) -> int:
     """Read a big-endian integer of `size` bytes. Raises MalformedPacketError if the data is too short."""
     if position + size > len(data):
         raise MalformedPacketError("truncated OpenPGP packet")
     return int.from_bytes(data[position : position + size], "big")
+
+
+# Aliases for backward compatibility.
+number_at = read_uint

@@ -11,10 +11,10 @@ from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.values.signing_keys import KeySeen, KeyState, KeyValidity
 
 
-def key_seen(certificate: Certificate, block: KeyBlock, *, now: datetime, limits: SignatureLimits) -> KeySeen:
+def describe_key(certificate: Certificate, block: KeyBlock, *, now: datetime, limits: SignatureLimits) -> KeySeen:
     """Describe a key, noting anything truncated or omitted. Text from the key is not escaped."""
     primary = certificate.primary
-    user_ids, notes = _user_ids(certificate, limits)
+    user_ids, notes = _format_user_ids(certificate, limits)
     return KeySeen(
         fingerprint=primary.fingerprint,
         key_id=primary.fingerprint[-16:],
@@ -22,10 +22,10 @@ def key_seen(certificate: Certificate, block: KeyBlock, *, now: datetime, limits
         algorithm=primary.algorithm,
         created=primary.created,
         expires=primary.expires,
-        state=_key_state(certificate, now),
+        state=_get_key_state(certificate, now),
         signing_subkeys=tuple(key.fingerprint for key in certificate.subkeys if block.may_sign(key)),
         armor=block.armor,
-        notes=(*notes, *_left_out(certificate, block)),
+        notes=(*notes, *_describe_omissions(certificate, block)),
         validity=tuple(_read_validity(certificate)),
     )
 
@@ -42,13 +42,13 @@ def _read_validity(certificate: Certificate) -> Iterator[KeyValidity]:
             )
 
 
-def _key_state(certificate: Certificate, now: datetime) -> KeyState:
+def _get_key_state(certificate: Certificate, now: datetime) -> KeyState:
     if certificate.primary.revoked:
         return KeyState.REVOKED
     return KeyState.VALID if certificate.primary.valid_at(now) else KeyState.EXPIRED
 
 
-def _user_ids(certificate: Certificate, limits: SignatureLimits) -> tuple[tuple[str, ...], list[str]]:
+def _format_user_ids(certificate: Certificate, limits: SignatureLimits) -> tuple[tuple[str, ...], list[str]]:
     notes: list[str] = []
     user_ids: list[str] = []
     for number, user_id in enumerate(certificate.user_ids[: limits.user_ids], start=1):
@@ -60,7 +60,7 @@ def _user_ids(certificate: Certificate, limits: SignatureLimits) -> tuple[tuple[
     return tuple(user_ids), notes
 
 
-def _left_out(certificate: Certificate, block: KeyBlock) -> Iterator[str]:
+def _describe_omissions(certificate: Certificate, block: KeyBlock) -> Iterator[str]:
     """Yield notes about rejected user IDs and keys, and about user attributes, which are not text."""
     shape = block.shape.keys.get(certificate.primary.fingerprint) if block.shape else None
     if certificate.user_attributes:
@@ -68,3 +68,7 @@ def _left_out(certificate: Certificate, block: KeyBlock) -> Iterator[str]:
     if shape and shape.user_ids > len(certificate.user_ids):
         yield f"user IDs without a valid self-signature: {shape.user_ids - len(certificate.user_ids)}"
     yield from (f"another key in this key block was skipped: {error}" for error in block.faults)
+
+
+# Aliases for backward compatibility.
+key_seen = describe_key

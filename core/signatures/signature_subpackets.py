@@ -11,7 +11,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.signatures.packets import MalformedPacketError, number_at
+from lockwarden.core.signatures.packets import MalformedPacketError, read_uint
 
 
 class SubpacketType(IntEnum):
@@ -66,9 +66,9 @@ def read_subpackets(area: bytes, *, hashed: bool) -> Iterator[Subpacket]:
         if first < 192:
             length, start = first, position + 1
         elif first < 255:
-            length, start = ((first - 192) << 8) + number_at(area, position + 1, 1) + 192, position + 2
+            length, start = ((first - 192) << 8) + read_uint(area, position + 1, 1) + 192, position + 2
         else:
-            length, start = number_at(area, position + 1, 4), position + 5
+            length, start = read_uint(area, position + 1, 4), position + 5
         if length == 0 or start + length > len(area):
             raise MalformedPacketError("a signature subpacket is empty or truncated")
         yield Subpacket(
@@ -83,7 +83,7 @@ def read_subpackets(area: bytes, *, hashed: bool) -> Iterator[Subpacket]:
 def require_well_formed(subpackets: tuple[Subpacket, ...]) -> None:
     """Raise MalformedPacketError for subpackets that gpg tolerates but Terraform or OpenTofu rejects."""
     for subpacket in subpackets:
-        if subpacket.hashed and not _has_its_length(subpacket):
+        if subpacket.hashed and not _has_valid_length(subpacket):
             raise MalformedPacketError(f"signature subpacket {subpacket.kind} has the wrong length")
         if _is_disputed(subpacket):
             raise MalformedPacketError(
@@ -110,7 +110,7 @@ def _is_disputed(subpacket: Subpacket) -> bool:
     return subpacket.hashed and subpacket.critical and subpacket.kind in _CRITICAL_DISPUTED
 
 
-def _has_its_length(subpacket: Subpacket) -> bool:
+def _has_valid_length(subpacket: Subpacket) -> bool:
     body, kind = subpacket.body, subpacket.kind
     match kind:
         case SubpacketType.REGULAR_EXPRESSION:

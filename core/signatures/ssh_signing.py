@@ -16,15 +16,15 @@ from typing import Final
 
 from lockwarden.core.signing.ssh.ssh_signature import BEGIN, SshSignature, read_ssh_signature
 from lockwarden.core.signing.ssh.verification import is_good_ssh
-from lockwarden.core.system.processes import find_program, search_path, temporary_folder
+from lockwarden.core.system.processes import find_program, get_search_path, get_temp_dir
 from lockwarden.core.values.errors import InputError, ToolError
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 
 SSH_KEYGEN: Final = "ssh-keygen"
 INSTALL_HINT: Final = "install OpenSSH 8.1 or newer and make sure `ssh-keygen` is on your PATH"
-_SECONDS: Final = 300
+_TIMEOUT_SECONDS: Final = 300
 """Long enough for the user to find a security key."""
-_KEPT: Final = (
+_INHERITED_VARIABLES: Final = (
     "HOME",
     "TERM",
     "SSH_AUTH_SOCK",
@@ -36,9 +36,9 @@ _KEPT: Final = (
     "XAUTHORITY",
     "XDG_RUNTIME_DIR",
 )
-_LITERAL: Final = ("ssh-", "ecdsa-", "sk-")
+_PUBLIC_KEY_PREFIXES: Final = ("ssh-", "ecdsa-", "sk-")
 """These identify a literal public key, whose private key is in the agent, as opposed to a path."""
-_SHOWN: Final = 300
+_MAX_DISPLAY_LENGTH: Final = 300
 
 
 def sign(
@@ -53,7 +53,7 @@ def sign(
     if program is None:
         raise ToolError("ssh-keygen is not installed", hint=INSTALL_HINT)
     with contextlib.ExitStack() as stack:
-        key_path = _key_file(key, stack)
+        key_path = _resolve_key_file(key, stack)
         text = _run([str(program), "-Y", "sign", "-n", namespace, "-f", str(key_path)], document, environ, on_terminal)
     signature = read_ssh_signature(text)
     if signature.namespace != namespace or not is_good_ssh(signature, document):
@@ -61,18 +61,18 @@ def sign(
     return text, signature
 
 
-def _key_file(key: str, stack: contextlib.ExitStack) -> Path:
+def _resolve_key_file(key: str, stack: contextlib.ExitStack) -> Path:
     """Return the key path for ssh-keygen, writing a literal key to a temporary file."""
     literal = key.removeprefix("key::")
-    if literal != key or literal.startswith(_LITERAL):
-        directory = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=temporary_folder())))
+    if literal != key or literal.startswith(_PUBLIC_KEY_PREFIXES):
+        directory = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=get_temp_dir())))
         path = directory / "key.pub"
         path.write_text(f"{literal}\n", encoding="utf-8")
         return path
     path = Path(os.path.abspath(key))  # noqa: PTH100 - do not resolve symlinks
     if not key.strip() or "\0" in key or not path.is_file():
         raise InputError(
-            f"signing key not found: {reveal(key)[:_SHOWN]}",
+            f"signing key not found: {escape_controls(key)[:_MAX_DISPLAY_LENGTH]}",
             hint="pass an SSH key file with `--key`, or set `user.signingkey` and `gpg.format = ssh` in your Git "
             "config",
         )
@@ -80,8 +80,8 @@ def _key_file(key: str, stack: contextlib.ExitStack) -> Path:
 
 
 def _run(command: list[str], document: bytes, environ: Mapping[str, str], on_terminal: bool) -> str:
-    inherited = {name: environ[name] for name in _KEPT if name in environ}
-    env = {**inherited, "LC_ALL": "C", "PATH": os.pathsep.join(search_path(environ))}
+    inherited = {name: environ[name] for name in _INHERITED_VARIABLES if name in environ}
+    env = {**inherited, "LC_ALL": "C", "PATH": os.pathsep.join(get_search_path(environ))}
     try:
         process = subprocess.Popen(
             command,
@@ -96,24 +96,26 @@ def _run(command: list[str], document: bytes, environ: Mapping[str, str], on_ter
         raise ToolError(f"ssh-keygen cannot be started: {error.strerror or error}", hint=INSTALL_HINT) from error
     with process:
         try:
-            stdout, stderr = process.communicate(document, timeout=_SECONDS)
+            stdout, stderr = process.communicate(document, timeout=_TIMEOUT_SECONDS)
         except subprocess.TimeoutExpired as error:
             process.kill()
-            raise ToolError(f"ssh-keygen timed out after {_SECONDS} seconds", hint="run the command again") from error
+            raise ToolError(
+                f"ssh-keygen timed out after {_TIMEOUT_SECONDS} seconds", hint="run the command again"
+            ) from error
         except BaseException:  # including KeyboardInterrupt, so that the child is never orphaned
             process.kill()
             raise
     text = stdout.decode("ascii", "replace")
     if process.returncode != 0 or not text.startswith(BEGIN):
         raise InputError(
-            f"ssh-keygen failed to sign{_words(stderr)}",
+            f"ssh-keygen failed to sign{_format_stderr(stderr)}",
             hint="check that the private key exists or is in the agent (`ssh-add -l`), and that ssh-keygen can "
             "prompt for its passphrase",
         )
     return text
 
 
-def _words(complaint: bytes | None) -> str:
+def _format_stderr(stderr: bytes | None) -> str:
     """Format the last line of stderr as a message suffix, if it was captured."""
-    lines = [line for line in (complaint or b"").decode("utf-8", "replace").splitlines() if line.strip()]
-    return f": {reveal(lines[-1].strip())[:_SHOWN]}" if lines else ""
+    lines = [line for line in (stderr or b"").decode("utf-8", "replace").splitlines() if line.strip()]
+    return f": {escape_controls(lines[-1].strip())[:_MAX_DISPLAY_LENGTH]}" if lines else ""

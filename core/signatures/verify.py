@@ -11,18 +11,18 @@ from typing import assert_never
 
 from msgspec import Struct
 
-from lockwarden.core.signatures.blocks import KeyBlock, KeyBlockReader, throwaway_home
+from lockwarden.core.signatures.blocks import KeyBlock, KeyBlockReader, create_gpg_home
 from lockwarden.core.signatures.detached import DetachedSignatures, read_detached
 from lockwarden.core.signatures.gpg import INSTALL_HINT, BoundedGpg, Cancellation
-from lockwarden.core.signatures.judge import DecidingSignature, Undecided, choose, judge
+from lockwarden.core.signatures.judge import DecidingSignature, Undecided, evaluate_signature, select_signature
 from lockwarden.core.signatures.limits import SignatureLimits
-from lockwarden.core.signatures.seen import key_seen
-from lockwarden.core.system.blocking import in_thread
-from lockwarden.core.system.budget import Allowance, current_allowance
+from lockwarden.core.signatures.seen import describe_key
+from lockwarden.core.system.blocking import run_in_thread
+from lockwarden.core.system.budget import Budget, get_current_budget
 from lockwarden.core.system.processes import find_program
 from lockwarden.core.values.errors import NoAnswerError, ToolError
 from lockwarden.core.values.key_copies import merge_key_copies
-from lockwarden.core.values.signing_keys import KeyJudgement, KeySeen, SignatureReport, SignatureState
+from lockwarden.core.values.signing_keys import KeyEvaluation, KeySeen, SignatureReport, SignatureState
 
 
 def find_gpg(environ: Mapping[str, str]) -> Path:
@@ -32,15 +32,15 @@ def find_gpg(environ: Mapping[str, str]) -> Path:
     raise ToolError("gpg is not installed", hint=INSTALL_HINT)
 
 
-class _Work(Struct, frozen=True, kw_only=True):
+class _GpgContext(Struct, frozen=True, kw_only=True):
     """The clock, cancellation handle and time budget of a gpg operation."""
 
     now: datetime
     cancellation: Cancellation
-    allowance: Allowance
+    budget: Budget
 
 
-class _Job(_Work, frozen=True, kw_only=True):
+class _Job(_GpgContext, frozen=True, kw_only=True):
     """The inputs that all key blocks of a verification share."""
 
     document: bytes
@@ -71,10 +71,10 @@ class SignatureVerifier:
         self._program = gpg
         self._clock = clock
         self._limits = limits or SignatureLimits()
-        self._folder = folder
+        self._directory = folder
         self._blocks = KeyBlockReader(limits=self._limits, folder=folder, lax_armor=lax_armor)
-        self._probed: BoundedGpg | None = None
-        self._probing = threading.Lock()
+        self._base_gpg: BoundedGpg | None = None
+        self._probe_lock = threading.Lock()
 
     async def prepare(self, *, offered: Sequence[str]) -> None:
         """Import the first key block in a thread ahead of `verify`, which reports any errors.
@@ -83,9 +83,9 @@ class SignatureVerifier:
         """
         if not offered:
             return
-        context = _Work(now=self._clock(), cancellation=Cancellation(), allowance=current_allowance())
+        context = _GpgContext(now=self._clock(), cancellation=Cancellation(), budget=get_current_budget())
         with contextlib.suppress(ToolError, NoAnswerError):
-            await in_thread(self._read_block, offered[0], context, stop=context.cancellation.cancel)
+            await run_in_thread(self._read_block, offered[0], context, stop=context.cancellation.cancel)
 
     async def verify(self, *, document: bytes, signature: bytes, offered: Sequence[str]) -> SignatureReport:
         """Verify the signature against each armoured key block separately, in a thread.
@@ -96,22 +96,22 @@ class SignatureVerifier:
         out before any key authenticates the document.
         """
         cancellation = Cancellation()
-        return await in_thread(
+        return await run_in_thread(
             self._verify,
             document,
             signature,
             tuple(offered),
             cancellation,
-            current_allowance(),
+            get_current_budget(),
             stop=cancellation.cancel,
         )
 
-    def keys_now(self, armor: str) -> tuple[str, tuple[KeySeen, ...]]:
+    def inspect_keys(self, armor: str) -> tuple[str, tuple[KeySeen, ...]]:
         """Return a key block's error (empty if usable) and its keys in their current state. Raises like `verify`."""
         now = self._clock()
-        block = self._read_block(armor, _Work(now=now, cancellation=Cancellation(), allowance=current_allowance()))
+        block = self._read_block(armor, _GpgContext(now=now, cancellation=Cancellation(), budget=get_current_budget()))
         return block.defect, tuple(
-            key_seen(certificate, block, now=now, limits=self._limits) for certificate in block.certificates
+            describe_key(certificate, block, now=now, limits=self._limits) for certificate in block.certificates
         )
 
     def _verify(
@@ -120,16 +120,16 @@ class SignatureVerifier:
         signature: bytes,
         offered: tuple[str, ...],
         cancellation: Cancellation,
-        allowance: Allowance,
+        budget: Budget,
     ) -> SignatureReport:
         job = _Job(
             document=document,
             signatures=self._read(document, signature),
             now=self._clock(),
             cancellation=cancellation,
-            allowance=allowance,
+            budget=budget,
         )
-        evaluations = tuple(self._judgements(job, offered))
+        evaluations = tuple(self._evaluate_blocks(job, offered))
         copies = [validity for evaluation in evaluations for key in evaluation.keys for validity in key.validity]
         return SignatureReport(
             judgements=tuple(merge_key_copies(evaluation, copies, job.now) for evaluation in evaluations),
@@ -144,7 +144,7 @@ class SignatureVerifier:
             return DetachedSignatures(defect=f"the signed document is larger than {self._limits.document_bytes} bytes")
         return read_detached(signature)
 
-    def _judgements(self, job: _Job, offered: tuple[str, ...]) -> Iterator[KeyJudgement]:
+    def _evaluate_blocks(self, job: _Job, offered: tuple[str, ...]) -> Iterator[KeyEvaluation]:
         """Evaluate each key block.
 
         If the time budget runs out after a key has authenticated the document, the remaining blocks are not checked. If
@@ -153,61 +153,67 @@ class SignatureVerifier:
         authenticated = False
         for position, armor in enumerate(offered):
             try:
-                evaluation = self._judgement(job, position, armor)
+                evaluation = self._evaluate_block(job, position, armor)
             except NoAnswerError as error:
                 if not authenticated:
                     raise
-                evaluation = _undecodable(position, error.message)
-            authenticated = authenticated or evaluation.vouches
+                evaluation = _build_undecodable_result(position, error.message)
+            authenticated = authenticated or evaluation.is_accepted
             yield evaluation
 
-    def _judgement(self, job: _Job, position: int, armor: str) -> KeyJudgement:
+    def _evaluate_block(self, job: _Job, position: int, armor: str) -> KeyEvaluation:
         if position >= self._limits.blocks:
-            return _undecodable(position, f"the release lists more than {self._limits.blocks} signing keys")
+            return _build_undecodable_result(
+                position, f"the release lists more than {self._limits.blocks} signing keys"
+            )
         block = self._read_block(armor, job)
         if block.defect:
-            return _undecodable(position, block.defect)
-        match choose(job.signatures, block):
+            return _build_undecodable_result(position, block.defect)
+        match select_signature(job.signatures, block):
             case DecidingSignature() as candidate:
                 return self._check(job, block, candidate, position)
             case Undecided(state=state, detail=detail):
                 keys = tuple(
-                    key_seen(certificate, block, now=job.now, limits=self._limits) for certificate in block.certificates
+                    describe_key(certificate, block, now=job.now, limits=self._limits)
+                    for certificate in block.certificates
                 )
-                return KeyJudgement(position=position, state=state, keys=keys, detail=detail)
+                return KeyEvaluation(position=position, state=state, keys=keys, detail=detail)
             case never:
                 assert_never(never)
 
-    def _read_block(self, armor: str, work: _Work) -> KeyBlock:
-        return self._blocks.read(armor, lambda home: self._gpg(home, work), work.cancellation)
+    def _read_block(self, armor: str, context: _GpgContext) -> KeyBlock:
+        return self._blocks.read(armor, lambda home: self._create_gpg(home, context), context.cancellation)
 
-    def _check(self, job: _Job, block: KeyBlock, candidate: DecidingSignature, position: int) -> KeyJudgement:
-        with throwaway_home(self._folder) as name:
+    def _check(self, job: _Job, block: KeyBlock, candidate: DecidingSignature, position: int) -> KeyEvaluation:
+        with create_gpg_home(self._directory) as name:
             home = Path(name)
             (home / block.keyring_name).write_bytes(block.keyring)
             document = home / "document"
             document.write_bytes(job.document)
-            packet = candidate.signature.naming(candidate.signature.key_id)
-            log = self._gpg(home, job).check(signature=packet, document=document)
+            packet = candidate.signature.encode_with_issuer(candidate.signature.key_id)
+            log = self._create_gpg(home, job).check(signature=packet, document=document)
         if log.stopped:
-            return _undecodable(position, log.stopped)
+            return _build_undecodable_result(position, log.stopped)
         if not log.lines:
-            with throwaway_home(self._folder) as name:
+            with create_gpg_home(self._directory) as name:
                 from lockwarden.core.signatures.selftest import require_working_gpg
 
-                require_working_gpg(self._gpg(Path(name), job), Path(name))
-        return judge(candidate, log, block, position=position, now=job.now, limits=self._limits)
+                require_working_gpg(self._create_gpg(Path(name), job), Path(name))
+        return evaluate_signature(candidate, log, block, position=position, now=job.now, limits=self._limits)
 
-    def _gpg(self, home: Path, work: _Work) -> BoundedGpg:
+    def _create_gpg(self, home: Path, context: _GpgContext) -> BoundedGpg:
         """Return gpg configured for `home`. The version check runs only once."""
-        with self._probing:
-            if self._probed is None:
-                with throwaway_home(self._folder) as name:
-                    self._probed = BoundedGpg(program=self._program, home=Path(name), limits=self._limits)
-            return self._probed.at(
-                home, now=int(work.now.timestamp()), cancellation=work.cancellation, allowance=work.allowance
+        with self._probe_lock:
+            if self._base_gpg is None:
+                with create_gpg_home(self._directory) as name:
+                    self._base_gpg = BoundedGpg(program=self._program, home=Path(name), limits=self._limits)
+            return self._base_gpg.at(
+                home, now=int(context.now.timestamp()), cancellation=context.cancellation, allowance=context.budget
             )
 
+    # Aliases for backward compatibility.
+    keys_now = inspect_keys
 
-def _undecodable(position: int, detail: str) -> KeyJudgement:
-    return KeyJudgement(position=position, state=SignatureState.UNDECODABLE_KEY, detail=detail)
+
+def _build_undecodable_result(position: int, detail: str) -> KeyEvaluation:
+    return KeyEvaluation(position=position, state=SignatureState.UNDECODABLE_KEY, detail=detail)

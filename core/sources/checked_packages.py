@@ -10,13 +10,13 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.events import PackageChecked, PackageProgress, Report
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts
-from lockwarden.core.sources.single_flight import Once
+from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 
-class Checked(Protocol):
+class PackageCheck(Protocol):
     """The result of checking one package, including failures."""
 
     @property
@@ -25,46 +25,46 @@ class Checked(Protocol):
         ...
 
 
-_Checked = TypeVar("_Checked", bound=Checked)
+_Checked = TypeVar("_Checked", bound=PackageCheck)
 
 
 class CheckedPackages(Generic[_Checked]):
     """The packages of one release that have been checked so far."""
 
-    def __init__(self, reports: PackageReports, look: Callable[[Platform], Awaitable[_Checked]]) -> None:
+    def __init__(self, reports: PackageReporter, inspect: Callable[[Platform], Awaitable[_Checked]]) -> None:
         self._reports = reports
-        self._look = look
-        self._known: dict[Platform, _Checked] = {}
-        self._once: Once[Platform, _Checked] = Once()
+        self._inspect = inspect
+        self._results: dict[Platform, _Checked] = {}
+        self._once: SingleFlight[Platform, _Checked] = SingleFlight()
 
     async def check(self, platform: Platform) -> None:
         """Check a platform's package, unless it has already been checked."""
         await self._once.get(platform, lambda: self._check(platform))
 
     async def _check(self, platform: Platform) -> _Checked:
-        checked = await self._look(platform)
-        self._known[platform] = checked
-        self._reports.checked(checked.package)
+        checked = await self._inspect(platform)
+        self._results[platform] = checked
+        self._reports.report_checked(checked.package)
         return checked
 
     @property
-    def known(self) -> Mapping[Platform, _Checked]:
+    def by_platform(self) -> Mapping[Platform, _Checked]:
         """The results in completion order."""
-        return MappingProxyType(self._known)
+        return MappingProxyType(self._results)
 
     @property
-    def in_order(self) -> tuple[_Checked, ...]:
+    def sorted_results(self) -> tuple[_Checked, ...]:
         """The results sorted by platform, for deterministic output."""
-        return tuple(self._known[platform] for platform in sorted(self._known))
+        return tuple(self._results[platform] for platform in sorted(self._results))
 
-    def missing(self, platform: Platform) -> PackageFacts:
+    def describe_missing(self, platform: Platform) -> PackageFacts:
         """Build the result for a platform that the source does not provide."""
         release = f"{self._reports.address} {self._reports.version}"
         detail = f"{self._reports.source} does not have a package of {release} available for {platform}"
         return PackageFacts(platform=platform, outcome=Outcome.NOT_THERE, detail=detail)
 
 
-class PackageReports(Struct, frozen=True, kw_only=True):
+class PackageReporter(Struct, frozen=True, kw_only=True):
     """Emits progress events for one release at one source."""
 
     address: ProviderAddress
@@ -72,7 +72,7 @@ class PackageReports(Struct, frozen=True, kw_only=True):
     source: str
     report: Report
 
-    def progress(self, platform: Platform, received: int, total: int | None = None) -> None:
+    def report_progress(self, platform: Platform, received: int, total: int | None = None) -> None:
         self.report(
             PackageProgress(
                 address=self.address,
@@ -84,19 +84,19 @@ class PackageReports(Struct, frozen=True, kw_only=True):
             )
         )
 
-    def checked(self, facts: PackageFacts) -> None:
+    def report_checked(self, package: PackageFacts) -> None:
         self.report(
             PackageChecked(
                 address=self.address,
                 version=self.version,
                 source=self.source,
-                platform=facts.platform,
-                outcome=_word(facts),
+                platform=package.platform,
+                outcome=_get_status_label(package),
             )
         )
 
 
-def _word(facts: PackageFacts) -> str:
-    if facts.outcome is not Outcome.ANSWERED:
-        return facts.outcome.label
-    return "refused" if facts.client_refusal else "hashed" if facts.h1s else "not hashed"
+def _get_status_label(package: PackageFacts) -> str:
+    if package.outcome is not Outcome.ANSWERED:
+        return package.outcome.label
+    return "refused" if package.client_refusal else "hashed" if package.h1s else "not hashed"

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import Protocol
 
 from lockwarden.core.evidence.events import Report
-from lockwarden.core.evidence.source_answers import SourceAnswer, SourceRef
+from lockwarden.core.evidence.source_answers import SourceRef, SourceResult
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -35,7 +35,7 @@ class OpenRelease(Protocol):
         """Fetch and hash a platform's package at most once. Failures are recorded in the result."""
         ...
 
-    def source_answer(self) -> SourceAnswer:
+    def build_result(self) -> SourceResult:
         """Return a snapshot of the results. Its packages include only the checked platforms."""
         ...
 

@@ -7,7 +7,7 @@ from types import MappingProxyType
 from typing import Final
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer, SourceRef, Unlisted
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult, Unlisted
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import NotThereError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
@@ -15,7 +15,7 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
-_NOTHING: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
+_NO_CLAIMS: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
 
 
 def describe_source_error(error: SourceError, source_name: str) -> str:
@@ -42,7 +42,7 @@ class AbsentRelease:
         unlisted: Unlisted | None = None,
         packages: tuple[PackageFacts, ...] = (),
     ) -> None:
-        self._finding = SourceAnswer(
+        self._result = SourceResult(
             source=source,
             outcome=outcome,
             detail=detail,
@@ -55,7 +55,7 @@ class AbsentRelease:
         )
 
     @classmethod
-    def of_error(
+    def from_error(
         cls,
         source: SourceRef,
         error: SourceError,
@@ -107,10 +107,10 @@ class AbsentRelease:
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
-        return _NOTHING
+        return _NO_CLAIMS
 
     async def check(self, platform: Platform) -> None:
         """Do nothing, because there are no packages."""
 
-    def source_answer(self) -> SourceAnswer:
-        return self._finding
+    def build_result(self) -> SourceResult:
+        return self._result

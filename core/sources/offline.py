@@ -16,16 +16,16 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.versions import Version
 
-_WHY: Final = "network access is disabled by `--offline`"
-ASK: Final = Hint("run again without `--offline`", Action.QUERY_ONLINE)
+_OFFLINE_REASON: Final = "network access is disabled by `--offline`"
+QUERY_ONLINE_HINT: Final = Hint("run again without `--offline`", Action.QUERY_ONLINE)
 
 
 class OfflineSource:
     """Replaces a registry or mirror that is not queried. Hashes that depend on it remain unchecked."""
 
-    def __init__(self, ref: SourceRef, *, why: str = _WHY, hint: str = ASK) -> None:
+    def __init__(self, ref: SourceRef, *, reason: str = _OFFLINE_REASON, hint: str = QUERY_ONLINE_HINT) -> None:
         self.ref = ref
-        self._why = why
+        self._reason = reason
         self._hint = hint
 
     async def open(
@@ -37,5 +37,5 @@ class OfflineSource:
         report: Report,  # noqa: ARG002 - required by Source
     ) -> OpenRelease:
         return AbsentRelease(
-            self.ref, Outcome.NOT_ASKED, self._why, hint=self._hint, cause=Cause(code=ProblemCode.OFFLINE)
+            self.ref, Outcome.NOT_ASKED, self._reason, hint=self._hint, cause=Cause(code=ProblemCode.OFFLINE)
         )

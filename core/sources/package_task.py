@@ -11,19 +11,19 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.urls import redacted
+from lockwarden.core.values.urls import redact_url
 
 if TYPE_CHECKING:
-    from lockwarden.core.http.package_streams import AnswerHead
-    from lockwarden.core.http.remote_workers import AskedPackage, PackagesElsewhere
+    from lockwarden.core.http.package_streams import ResponseSummary
+    from lockwarden.core.http.remote_workers import RemotePackageFetcher, RemotePackageRequest
 
 
-class PackageWork(Struct, frozen=True, kw_only=True):
+class PackageTask(Struct, frozen=True, kw_only=True):
     """A package to download and hash."""
 
     url: str
@@ -38,20 +38,20 @@ class PackageWork(Struct, frozen=True, kw_only=True):
 class PackageEvidence(Struct, frozen=True, kw_only=True):
     """An inspected package and its URL. This does not prove who published it."""
 
-    package: KnownPackage
+    package: InspectedPackage
     location: str
     """The URL without its query and userinfo."""
 
 
-async def package_evidence(
+async def fetch_package_evidence(
     http: HttpClient,
     store: PackageStore,
-    work: PackageWork,
+    work: PackageTask,
     *,
-    known: bool = False,
+    use_cache: bool = False,
     keep: bool = True,
     on_bytes: Callable[[int], None] = lambda _: None,
-    on_answer: Callable[[AnswerHead], None] = lambda _: None,
+    on_response: Callable[[ResponseSummary], None] = lambda _: None,
 ) -> PackageEvidence:
     """Download and hash a package, or with `use_cache` reuse the cached result for its `zh`.
 
@@ -61,15 +61,17 @@ async def package_evidence(
     """
     expected_hashes = work.promised if work.zh is None else work.promised | {work.zh}
 
-    async def fetch() -> KnownPackage:
-        if known and work.zh is not None and (cached := await store.find(work.zh)) is not None:
+    async def fetch() -> InspectedPackage:
+        if use_cache and work.zh is not None and (cached := await store.find(work.zh)) is not None:
             return cached
         headers = http.build_login_headers(work.url)
-        if http.elsewhere is not None and not headers:  # Credentials are never sent to workers.
-            from lockwarden.core.http.remote_workers import AskedPackage
+        if http.remote_fetcher is not None and not headers:  # Credentials are never sent to workers.
+            from lockwarden.core.http.remote_workers import RemotePackageRequest
 
-            request = AskedPackage(url=work.url, zh=work.zh, size=work.size, retries=http.settings.package_retries)
-            return await _done_elsewhere(http.elsewhere, request, store, expected_hashes, on_bytes)
+            request = RemotePackageRequest(
+                url=work.url, zh=work.zh, size=work.size, retries=http.settings.package_retries
+            )
+            return await _fetch_remotely(http.remote_fetcher, request, store, expected_hashes, on_bytes)
         from lockwarden.core.http.downloads import download  # not needed on a cache hit
 
         return await download(
@@ -77,30 +79,30 @@ async def package_evidence(
             work.url,
             store,
             on_bytes=on_bytes,
-            on_answer=on_answer,
+            on_response=on_response,
             headers=headers,
             expected=work.zh,
-            promised=expected_hashes.__contains__ if keep else _nothing,
+            promised=expected_hashes.__contains__ if keep else _reject_all,
             promised_size=work.size,
         )
 
-    package = await http.tape.package(work.url, Stage.PACKAGE, fetch)
-    return PackageEvidence(package=package, location=redacted(work.url))
+    package = await http.interceptor.get_package(work.url, Stage.PACKAGE, fetch)
+    return PackageEvidence(package=package, location=redact_url(work.url))
 
 
-async def _done_elsewhere(
-    elsewhere: PackagesElsewhere,
-    asked: AskedPackage,
+async def _fetch_remotely(
+    fetcher: RemotePackageFetcher,
+    request: RemotePackageRequest,
     store: PackageStore,
-    wanted: frozenset[Hash],
+    expected_hashes: frozenset[Hash],
     on_bytes: Callable[[int], None],
-) -> KnownPackage:
+) -> InspectedPackage:
     """Have a worker hash the package, and record its result in the store."""
-    package = await elsewhere.package(asked)
+    package = await fetcher.fetch_package(request)
     on_bytes(package.size)
-    await store.learn(package, promised=package.zh in wanted, lasting=elsewhere.lasting)
+    await store.add_remote_result(package, promised=package.zh in expected_hashes, persist=fetcher.lasting)
     return package
 
 
-def _nothing(_: Hash) -> bool:
+def _reject_all(_: Hash) -> bool:
     return False

@@ -12,7 +12,7 @@ _K = TypeVar("_K")
 _V = TypeVar("_V")
 
 
-class Once(Generic[_K, _V]):
+class SingleFlight(Generic[_K, _V]):
     """Computes one value per key. Concurrent callers share the same attempt.
 
     A SourceError is passed to the waiting callers but is not cached. If the computing task is cancelled, a waiting

@@ -7,21 +7,21 @@ from collections.abc import Callable, Mapping, Sequence
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import Report
-from lockwarden.core.evidence.source_answers import SourceAnswer, SourceRef
+from lockwarden.core.evidence.source_answers import SourceRef, SourceResult
 from lockwarden.core.sources.interface import OpenRelease, Source
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
-HostsTold = Callable[[ProviderAddress], Sequence[str]]
+TokenRecipientLookup = Callable[[ProviderAddress], Sequence[str]]
 """Returns the hosts that have received the token used for a provider."""
 
 
-class TellsTokens:
+class TokenTrackingSource:
     """Wraps a source to fill in `token_hosts`."""
 
-    def __init__(self, source: Source, hosts: HostsTold) -> None:
+    def __init__(self, source: Source, hosts: TokenRecipientLookup) -> None:
         self._source = source
         self._hosts = hosts
 
@@ -33,10 +33,10 @@ class TellsTokens:
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
     ) -> OpenRelease:
         release = await self._source.open(address, version, platforms=platforms, report=report)
-        return _NamingHosts(release, lambda: self._hosts(address))
+        return _TokenTrackingRelease(release, lambda: self._hosts(address))
 
 
-class _NamingHosts:
+class _TokenTrackingRelease:
     def __init__(self, release: OpenRelease, hosts: Callable[[], Sequence[str]]) -> None:
         self._release = release
         self._hosts = hosts
@@ -52,5 +52,5 @@ class _NamingHosts:
     async def check(self, platform: Platform) -> None:
         await self._release.check(platform)
 
-    def source_answer(self) -> SourceAnswer:
-        return replace(self._release.source_answer(), token_hosts=tuple(self._hosts()))
+    def build_result(self) -> SourceResult:
+        return replace(self._release.build_result(), token_hosts=tuple(self._hosts()))

@@ -11,7 +11,7 @@ from pathlib import Path
 
 
 @contextmanager
-def written_beside(target: Path, data: bytes, *, like: os.stat_result | None = None) -> Iterator[Path]:
+def stage_file(target: Path, data: bytes, *, like: os.stat_result | None = None) -> Iterator[Path]:
     """Yield a synced temporary file next to `target`, and remove it on exit. Raises OSError.
 
     The file gets the mode and, if possible, the owner of `like`. The caller should recheck the target, rename the file
@@ -19,9 +19,9 @@ def written_beside(target: Path, data: bytes, *, like: os.stat_result | None = N
     """
     temporary = target.with_name(f"{target.name}.{secrets.token_hex(8)}.tmp")
     # Outside the `try`, so that a pre-existing file is never removed.
-    descriptor = _made(temporary, like)
+    descriptor = _create_exclusive(temporary, like)
     try:
-        _fill(descriptor, data, like)
+        _write_and_sync(descriptor, data, like)
         yield temporary
     finally:
         # Cleans up after errors and interrupts. After a rename, the file is already gone.
@@ -29,13 +29,13 @@ def written_beside(target: Path, data: bytes, *, like: os.stat_result | None = N
             temporary.unlink(missing_ok=True)
 
 
-def _made(temporary: Path, like: os.stat_result | None) -> int:
+def _create_exclusive(temporary: Path, like: os.stat_result | None) -> int:
     """Create a file and return its descriptor. Raises OSError if the name exists, even as a symlink."""
     flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | getattr(os, "O_BINARY", 0)
     return os.open(temporary, flags, 0o666 if like is None else 0o600)
 
 
-def _fill(descriptor: int, data: bytes, like: os.stat_result | None) -> None:
+def _write_and_sync(descriptor: int, data: bytes, like: os.stat_result | None) -> None:
     with os.fdopen(descriptor, "wb") as file:
         file.write(data)
         file.flush()
@@ -46,16 +46,16 @@ def _fill(descriptor: int, data: bytes, like: os.stat_result | None) -> None:
         os.fsync(file.fileno())
 
 
-def sync_folder(folder: Path) -> None:
+def sync_directory(directory: Path) -> None:
     """Make a rename durable. Errors are ignored because the file's contents are already synced."""
     with suppress(OSError):
-        descriptor = os.open(folder, os.O_RDONLY)
+        descriptor = os.open(directory, os.O_RDONLY)
         try:
             os.fsync(descriptor)
         finally:
             os.close(descriptor)
 
 
-def reason_of(error: Exception) -> str:
+def describe_os_error(error: Exception) -> str:
     """Return the OS error text if available, otherwise the exception's message."""
     return (isinstance(error, OSError) and error.strerror) or str(error)

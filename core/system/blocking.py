@@ -11,7 +11,9 @@ from typing import TypeVar
 _T = TypeVar("_T")
 
 
-async def in_thread(function: Callable[..., _T], *arguments: object, stop: Callable[[], object] | None = None) -> _T:
+async def run_in_thread(
+    function: Callable[..., _T], *arguments: object, stop: Callable[[], object] | None = None
+) -> _T:
     """Run a function in a thread. On cancellation, call `stop` and wait for the function to return.
 
     Repeated cancellation, as during event loop shutdown, does not interrupt the wait.
@@ -30,7 +32,7 @@ async def in_thread(function: Callable[..., _T], *arguments: object, stop: Calla
         raise
 
 
-async def stoppable(function: Callable[[Callable[[], bool]], _T]) -> _T:
+async def run_stoppable(function: Callable[[Callable[[], bool]], _T]) -> _T:
     """Run a function in a thread, passing it a callback that returns True once this task is cancelled."""
     stop = threading.Event()
-    return await in_thread(function, stop.is_set, stop=stop.set)
+    return await run_in_thread(function, stop.is_set, stop=stop.set)

@@ -33,29 +33,29 @@ class AuditLimits(Struct, frozen=True, kw_only=True):
     """Total decoded size of metadata. A large version list is about 1 MiB."""
     hashes: int = 5_000
     """Distinct hashes. A release with 15 platforms has about 50."""
-    mentions: int = 100_000
+    hash_occurrences: int = 100_000
     """Hashes, counting duplicates."""
-    hashes_of_all: int = 50_000
+    total_hashes: int = 50_000
     """Sum of each release's distinct hashes over the whole audit."""
 
 
-class Total:
+class TotalUsage:
     """Usage shared by all releases in an audit."""
 
     def __init__(self) -> None:
         self.hashes = 0
 
 
-class Allowance:
+class Budget:
     """Tracks one release's resource usage. Thread-safe except for `charge_hashes`."""
 
-    def __init__(self, limits: AuditLimits, total: Total | None = None) -> None:
+    def __init__(self, limits: AuditLimits, total: TotalUsage | None = None) -> None:
         self._limits = limits
-        self._total = total or Total()
+        self._total = total or TotalUsage()
         self._lock = threading.Lock()
         self._document_bytes = 0
         self._hashes: set[Hash] = set()
-        self._mentions = 0
+        self._occurrences = 0
         self._gpg_seconds = 0.0
 
     def charge_document(self, size: int, *, stage: Stage) -> None:
@@ -81,13 +81,13 @@ class Allowance:
         new = set(hashes) - self._hashes
         if len(self._hashes) + len(new) > limits.hashes:
             reason = f"{limits.hashes} distinct hashes per release"
-        elif self._mentions + len(hashes) > limits.mentions:
-            reason = f"{limits.mentions} hash entries per release"
-        elif self._total.hashes + len(new) > limits.hashes_of_all:
-            reason = f"{limits.hashes_of_all} hashes per audit"
+        elif self._occurrences + len(hashes) > limits.hash_occurrences:
+            reason = f"{limits.hash_occurrences} hash entries per release"
+        elif self._total.hashes + len(new) > limits.total_hashes:
+            reason = f"{limits.total_hashes} hashes per audit"
         else:
             self._hashes |= new
-            self._mentions += len(hashes)
+            self._occurrences += len(hashes)
             self._total.hashes += len(new)
             return
         raise NoAnswerError(
@@ -107,7 +107,7 @@ class Allowance:
         with self._lock:
             self._gpg_seconds += seconds
 
-    def gpg_spent(self) -> NoAnswerError:
+    def build_gpg_timeout_error(self) -> NoAnswerError:
         return NoAnswerError(
             f"gpg reached its time limit of {self._limits.gpg_seconds:g} seconds for this release. The "
             "remaining keys and signatures were not checked",
@@ -117,14 +117,14 @@ class Allowance:
         )
 
 
-_CURRENT: Final[ContextVar[Allowance | None]] = ContextVar("budget", default=None)
+_CURRENT: Final[ContextVar[Budget | None]] = ContextVar("budget", default=None)
 
 
-def begin_allowance(limits: AuditLimits, total: Total | None = None) -> None:
+def start_budget(limits: AuditLimits, total: TotalUsage | None = None) -> None:
     """Start a new budget for the current task and the tasks it creates."""
-    _CURRENT.set(Allowance(limits, total))
+    _CURRENT.set(Budget(limits, total))
 
 
-def current_allowance() -> Allowance:
+def get_current_budget() -> Budget:
     """Return the current release's budget, or a new one outside an audit."""
-    return _CURRENT.get() or Allowance(AuditLimits())
+    return _CURRENT.get() or Budget(AuditLimits())

@@ -10,32 +10,36 @@ import stat
 from pathlib import Path
 
 from lockwarden.core.system.safe_open import open_to_read
-from lockwarden.core.tfconfig.files import Folder, Limits, Spending, body_of
-from lockwarden.core.tfconfig.reading import required_in
-from lockwarden.core.tfconfig.requirements import Required
+from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
+from lockwarden.core.tfconfig.reading import read_requirements
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values.clients import Client
 
 
-def required_on_disk(folder: Path, *, within: Path, client: Client, limits: Limits | None = None) -> Required:
+def read_requirements_from_disk(
+    directory: Path, *, within: Path, client: Client, limits: ConfigurationLimits | None = None
+) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Blocks, and never raises.
 
     `within` is the repository root, as an absolute path without symlinks.
     """
-    limits = limits or Limits()
-    return required_in(Path(os.path.realpath(folder)), FolderFiles(within, limits), client=client, limits=limits)
+    limits = limits or ConfigurationLimits()
+    return read_requirements(
+        Path(os.path.realpath(directory)), DirectoryFiles(within, limits), client=client, limits=limits
+    )
 
 
-class FolderFiles:
+class DirectoryFiles:
     """Implements `ConfigurationFiles` for a directory on disk."""
 
-    def __init__(self, within: Path, limits: Limits) -> None:
+    def __init__(self, within: Path, limits: ConfigurationLimits) -> None:
         """`within` must be an absolute path without symlinks."""
         self.within = within
         self._limits = limits
-        self._spent = Spending(limits)
+        self._budget = ReadBudget(limits)
 
-    def real(self, path: Path) -> Path:
+    def resolve(self, path: Path) -> Path:
         """Normalize a path and then resolve symlinks, as the clients do. An invalid path is only normalized."""
         clean = os.path.normpath(path)
         try:
@@ -43,11 +47,11 @@ class FolderFiles:
         except ValueError:  # A NUL or a lone surrogate.
             return Path(clean)
 
-    def holds(self, path: Path) -> bool:
+    def exists(self, path: Path) -> bool:
         """Return whether the path exists, even as a broken symlink."""
         return os.path.lexists(path)
 
-    def folder(self, path: Path) -> Folder | None:
+    def list_directory(self, path: Path) -> DirectoryListing | None:
         """List a directory, or return None if it is missing. Raises UnreadableProblem."""
         try:
             real = Path(os.path.realpath(path))
@@ -61,12 +65,12 @@ class FolderFiles:
             return None
         except (OSError, ValueError) as error:
             raise UnreadableProblem(f"cannot list {path.name}: {error}") from error
-        return Folder(path=real, names=tuple(names), complete=len(names) <= self._limits.names)
+        return DirectoryListing(path=real, names=tuple(names), complete=len(names) <= self._limits.names)
 
-    def body(self, path: Path) -> Body | None:
+    def parse_file(self, path: Path) -> Body | None:
         """Parse a file. Return None for a directory, which the clients skip. Raises UnreadableProblem."""
         data = self.read(path)
-        return None if data is None else body_of(data, path.name)
+        return None if data is None else parse_configuration(data, path.name)
 
     def read(self, path: Path) -> bytes | None:
         """Return a file's contents, or None for a directory. Raises UnreadableProblem."""
@@ -81,8 +85,8 @@ class FolderFiles:
             raise UnreadableProblem("the symlink points outside the repository")
         if real.is_dir():
             return None
-        self._spent.count_file()
+        self._budget.count_file()
         with os.fdopen(open_to_read(real, follow=False), "rb") as stream:
             if not stat.S_ISREG(os.fstat(stream.fileno()).st_mode):
                 raise UnreadableProblem("not a regular file")
-            return self._spent.count_bytes(stream.read(self._limits.file_bytes + 1))
+            return self._budget.count_bytes(stream.read(self._limits.file_bytes + 1))

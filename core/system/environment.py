@@ -16,16 +16,16 @@ import platformdirs
 _NAME: Final = "lockwarden"
 
 
-def environment() -> Mapping[str, str]:
+def get_environ() -> Mapping[str, str]:
     """Return a live view of the environment variables."""
     return os.environ
 
 
-def clock() -> datetime:
+def get_utc_now() -> datetime:
     return datetime.now(UTC)
 
 
-def proxies() -> Mapping[str, str]:
+def get_proxies() -> Mapping[str, str]:
     """Return the proxy variables by prefix (`no` for NO_PROXY). As in Go, the upper-case name takes precedence."""
     return {
         prefix: value
@@ -34,16 +34,16 @@ def proxies() -> Mapping[str, str]:
     }
 
 
-def cache_folder() -> Path:
+def get_cache_dir() -> Path:
     """Return the user's directory for cached packages and metadata."""
     return platformdirs.user_cache_path(_NAME)
 
 
-def state_folder() -> Path:
+def get_state_dir() -> Path:
     """Return the directory that stores the user's cache authentication key."""
     return platformdirs.user_state_path(_NAME)
 
 
-def settings_file() -> Path:
+def get_settings_path() -> Path:
     """Return the path of the user's settings file, which may not exist."""
     return platformdirs.user_config_path(_NAME) / "settings.toml"

@@ -12,33 +12,33 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.system.processes import find_program, search_path
+from lockwarden.core.system.processes import find_program, get_search_path
 from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.web_links import web_link
 
 _EDITOR_VARIABLES: Final = ("VISUAL", "EDITOR")
-_EDITORS: Final = ("vi", "nano")
-_WITH_PLUS: Final = frozenset(
+_FALLBACK_EDITORS: Final = ("vi", "nano")
+_PLUS_LINE_EDITORS: Final = frozenset(
     (
         *("vi", "vim", "nvim", "view", "gvim", "ex", "ed"),
         *("nano", "pico", "emacs", "emacsclient", "joe", "jed", "kak", "micro", "mg", "ne", "mcedit"),
     )
 )
 """Editors that accept `+LINE FILE`, like POSIX `ex`."""
-_GO_TO: Final = frozenset(("code", "code-insiders", "codium", "vscodium", "cursor", "windsurf"))
-_WITH_COLON: Final = frozenset(("hx", "helix", "subl", "sublime_text", "zed", "zeditor"))
-_ON_THEIR_OWN: Final = {
-    **dict.fromkeys(_GO_TO, "--wait"),
+_GOTO_EDITORS: Final = frozenset(("code", "code-insiders", "codium", "vscodium", "cursor", "windsurf"))
+_COLON_LINE_EDITORS: Final = frozenset(("hx", "helix", "subl", "sublime_text", "zed", "zeditor"))
+_WAIT_FLAGS: Final = {
+    **dict.fromkeys(_GOTO_EDITORS, "--wait"),
     **dict.fromkeys(("subl", "sublime_text", "zed", "zeditor"), "--wait"),
     "gvim": "--nofork",
 }
 """Flags that keep GUI editors running until the file is closed, when the review resumes."""
 _OPENERS: Final = ("xdg-open", "wslview", "open")
-_SOON: Final = 3.0
+_STARTUP_SECONDS: Final = 3.0
 """How long to wait for a browser to report a launch failure."""
 
 
-def editor_command(environ: Mapping[str, str], path: Path, line: int, *, setting: str = "") -> list[str]:
+def build_editor_command(environ: Mapping[str, str], path: Path, line: int, *, setting: str = "") -> list[str]:
     """Return the command that opens a file at a 1-based line. Raises ToolError if no editor is available.
 
     `setting` takes precedence over VISUAL and EDITOR.
@@ -51,12 +51,12 @@ def editor_command(environ: Mapping[str, str], path: Path, line: int, *, setting
         ),
         "",
     )
-    argv = _words(command) if command else _usual(environ)
-    program = _program(argv[0], environ)
-    return [program, *_at_line(argv, Path(os.path.abspath(path)), max(1, line))]  # noqa: PTH100 - keep symlinks
+    argv = _split_command(command) if command else _find_fallback_editor(environ)
+    program = _resolve_program(argv[0], environ)
+    return [program, *_build_editor_arguments(argv, Path(os.path.abspath(path)), max(1, line))]  # noqa: PTH100 - keep symlinks
 
 
-def _words(command: str) -> list[str]:
+def _split_command(command: str) -> list[str]:
     try:
         argv = shlex.split(command)
     except ValueError as error:
@@ -72,14 +72,14 @@ def _words(command: str) -> list[str]:
     return argv
 
 
-def _usual(environ: Mapping[str, str]) -> list[str]:
-    name = next((editor for editor in _EDITORS if find_program(editor, environ) is not None), "")
+def _find_fallback_editor(environ: Mapping[str, str]) -> list[str]:
+    name = next((editor for editor in _FALLBACK_EDITORS if find_program(editor, environ) is not None), "")
     if not name:
         raise ToolError("no editor found", hint="set the EDITOR environment variable")
     return [name]
 
 
-def _program(name: str, environ: Mapping[str, str]) -> str:
+def _resolve_program(name: str, environ: Mapping[str, str]) -> str:
     if os.sep not in name:
         if (path := find_program(name, environ)) is not None:
             return str(path)
@@ -94,69 +94,70 @@ def _program(name: str, environ: Mapping[str, str]) -> str:
     return name
 
 
-def _at_line(words: Sequence[str], path: Path, line: int) -> list[str]:
+def _build_editor_arguments(argv: Sequence[str], path: Path, line: int) -> list[str]:
     """Return the editor's arguments. `path` must be absolute so that it cannot be parsed as an option."""
-    name = Path(words[0]).name
-    wait_flag = _ON_THEIR_OWN.get(name, "")
-    arguments = [*words[1:], *([wait_flag] if wait_flag and wait_flag not in words[1:] else [])]
-    if name in _GO_TO:
+    name = Path(argv[0]).name
+    wait_flag = _WAIT_FLAGS.get(name, "")
+    arguments = [*argv[1:], *([wait_flag] if wait_flag and wait_flag not in argv[1:] else [])]
+    if name in _GOTO_EDITORS:
         return [*arguments, "--goto", f"{path}:{line}"]
-    if name in _WITH_COLON:
+    if name in _COLON_LINE_EDITORS:
         return [*arguments, f"{path}:{line}"]
-    return [*arguments, *([f"+{line}"] if name in _WITH_PLUS else []), str(path)]
+    return [*arguments, *([f"+{line}"] if name in _PLUS_LINE_EDITORS else []), str(path)]
 
 
-def browser_command(environ: Mapping[str, str], address: str) -> list[str]:
+def build_browser_command(environ: Mapping[str, str], url: str) -> list[str]:
     """Return the command that opens a URL. Raises ToolError for a non-web URL or if no browser is available."""
-    if not web_link(address):
+    if not web_link(url):
         raise ToolError("refusing to open this URL", hint="use a plain https:// or http:// URL")
     browser = environ.get("BROWSER", "").split(os.pathsep)[0]
     if browser.strip():
-        argv = _words(browser)
-        rest = [argument.replace("%s", address) for argument in argv[1:]]
-        return [_program(argv[0], environ), *rest, *([] if "%s" in browser else [address])]
+        argv = _split_command(browser)
+        rest = [argument.replace("%s", url) for argument in argv[1:]]
+        return [_resolve_program(argv[0], environ), *rest, *([] if "%s" in browser else [url])]
     opener = next((path for path in (find_program(name, environ) for name in _OPENERS) if path is not None), None)
     if opener is None:
         raise ToolError("no browser found", hint="copy the URL instead, or set the BROWSER environment variable")
-    return [str(opener), address]
+    return [str(opener), url]
 
 
 def run_in_foreground(command: Sequence[str], environ: Mapping[str, str]) -> int:
     """Run a program attached to the terminal and return its exit code. Raises ToolError."""
     try:
-        return subprocess.run(command, env=_handed_on(environ), check=False).returncode
+        return subprocess.run(command, env=_build_child_environment(environ), check=False).returncode
     except (OSError, ValueError) as error:
         raise ToolError(
-            _not_started(command, error), hint="check the `editor` setting and the VISUAL and EDITOR variables"
+            _describe_start_failure(command, error),
+            hint="check the `editor` setting and the VISUAL and EDITOR variables",
         ) from error
 
 
-def run_beside(command: Sequence[str], environ: Mapping[str, str]) -> None:
+def run_in_background(command: Sequence[str], environ: Mapping[str, str]) -> None:
     """Start a detached program and wait briefly. Raises ToolError if it fails in that time."""
     try:
         process = subprocess.Popen(
             command,
-            env=_handed_on(environ),
+            env=_build_child_environment(environ),
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
             start_new_session=True,
         )
     except (OSError, ValueError) as error:
-        raise ToolError(_not_started(command, error), hint="copy the URL instead") from error
+        raise ToolError(_describe_start_failure(command, error), hint="copy the URL instead") from error
     try:
-        code = process.wait(_SOON)
+        code = process.wait(_STARTUP_SECONDS)
     except subprocess.TimeoutExpired:
         return  # The browser is still running.
     if code:
         raise ToolError(f"{Path(command[0]).name} failed with exit code {code}", hint="copy the URL instead")
 
 
-def _handed_on(environ: Mapping[str, str]) -> dict[str, str]:
+def _build_child_environment(environ: Mapping[str, str]) -> dict[str, str]:
     """Return the environment without relative PATH entries."""
-    return {**environ, "PATH": os.pathsep.join(search_path(environ))}
+    return {**environ, "PATH": os.pathsep.join(get_search_path(environ))}
 
 
-def _not_started(command: Sequence[str], error: Exception) -> str:
+def _describe_start_failure(command: Sequence[str], error: Exception) -> str:
     reason = error.strerror if isinstance(error, OSError) else None
     return f"cannot start {command[0]}: {reason or 'invalid program name or arguments'}"

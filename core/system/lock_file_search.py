@@ -17,7 +17,7 @@ from lockwarden.core.lockfile.names import is_lock_file_name
 _CACHES: Final = frozenset({".terraform", ".terragrunt-cache"})
 """Download caches. Lock files inside them are not part of the project unless Git tracks them."""
 _VERSION_CONTROL: Final = ".git"
-_LOOKED_INTO: Final = 200
+_MAX_HINT_DIRECTORIES: Final = 200
 """Limit on directories searched when suggesting a lock file."""
 
 
@@ -31,80 +31,80 @@ class FoundLockFile(Struct, frozen=True, kw_only=True):
     """The name of the enclosing cache directory, or empty."""
 
 
-class LinkedFolder(Struct, frozen=True, kw_only=True):
+class LinkedDirectory(Struct, frozen=True, kw_only=True):
     """A directory symlink that was not followed. Symlinks inside caches are not reported."""
 
     path: Path
 
 
-class UnreadableFolder(Struct, frozen=True, kw_only=True):
+class UnreadableDirectory(Struct, frozen=True, kw_only=True):
     """A directory that could not be listed and may contain lock files."""
 
     path: Path
     reason: str
 
 
-class _Waiting(Struct, frozen=True):
-    folder: Path
+class _PendingDirectory(Struct, frozen=True):
+    path: Path
     repository: Path | None
     cache: str
 
 
-def files_below(top: Path) -> Iterator[FoundLockFile | LinkedFolder | UnreadableFolder]:
+def walk_lock_files(top: Path) -> Iterator[FoundLockFile | LinkedDirectory | UnreadableDirectory]:
     """Yield the lock files under `top` in path order, regardless of their Git status. Performs blocking I/O.
 
     Directory symlinks are not followed, which avoids duplicates and files outside the tree. A lock file that is itself
     a symlink is included.
     """
-    pending = [_Waiting(top, None, "")]
+    pending = [_PendingDirectory(top, None, "")]
     while pending:
         current = pending.pop()
         try:
-            with os.scandir(current.folder) as entries:
+            with os.scandir(current.path) as entries:
                 children = sorted(entries, key=lambda entry: entry.name)
         except OSError as error:
-            yield UnreadableFolder(path=current.folder, reason=error.strerror or "cannot open directory")
+            yield UnreadableDirectory(path=current.path, reason=error.strerror or "cannot open directory")
             continue
         repository = current.repository
         if not current.cache and any(entry.name == _VERSION_CONTROL for entry in children):
-            repository = current.folder
+            repository = current.path
         for entry in children:
             if is_lock_file_name(entry.name):
-                yield FoundLockFile(path=current.folder / entry.name, repository=repository, cache=current.cache)
+                yield FoundLockFile(path=current.path / entry.name, repository=repository, cache=current.cache)
         subdirectories = []
         for entry in children:
             if entry.name == _VERSION_CONTROL:
                 continue
             if entry.is_dir(follow_symlinks=False):
                 cache = current.cache or (entry.name if entry.name in _CACHES else "")
-                subdirectories.append(_Waiting(current.folder / entry.name, repository, cache))
-            elif not current.cache and entry.is_symlink() and _leads_to_folder(entry):
-                yield LinkedFolder(path=current.folder / entry.name)
+                subdirectories.append(_PendingDirectory(current.path / entry.name, repository, cache))
+            elif not current.cache and entry.is_symlink() and _points_to_directory(entry):
+                yield LinkedDirectory(path=current.path / entry.name)
         pending += reversed(subdirectories)
 
 
-def beside(path: Path) -> Iterator[Path]:
+def find_lookalike_lock_files(path: Path) -> Iterator[Path]:
     """Yield sibling files whose names equal the lock file's on some filesystems. `path` may be its directory."""
     directory = path if path.is_dir() else path.parent
     with contextlib.suppress(OSError, ValueError):
         names = sorted(os.listdir(directory))  # noqa: PTH208 - only names are needed
         others = (directory / name for name in names if is_lock_file_name(name) and name != LOCK_FILE_NAME)
         yield from (
-            sibling for sibling in others if sibling != path and not _is_same(sibling, directory / LOCK_FILE_NAME)
+            sibling for sibling in others if sibling != path and not _is_same_file(sibling, directory / LOCK_FILE_NAME)
         )
 
 
-def _is_same(one: Path, other: Path) -> bool:
+def _is_same_file(first: Path, second: Path) -> bool:
     try:
-        return os.path.samestat(one.lstat(), other.lstat())
+        return os.path.samestat(first.lstat(), second.lstat())
     except OSError:
         return False
 
 
-def first_below(top: Path) -> Path | None:
+def find_nested_lock_file(top: Path) -> Path | None:
     """Search a limited number of non-cache subdirectories for a lock file. None does not prove that there is none."""
     pending = deque([top])
-    for _ in range(_LOOKED_INTO):
+    for _ in range(_MAX_HINT_DIRECTORIES):
         if not pending:
             return None
         directory = pending.popleft()
@@ -117,7 +117,7 @@ def first_below(top: Path) -> Path | None:
     return None
 
 
-def _leads_to_folder(link: os.DirEntry[str]) -> bool:
+def _points_to_directory(link: os.DirEntry[str]) -> bool:
     try:
         return link.is_dir()
     except OSError:

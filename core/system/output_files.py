@@ -10,15 +10,15 @@ import os
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.system.atomic_writing import reason_of, sync_folder, written_beside
-from lockwarden.core.system.symlinks import link_of_a_tree, link_on_the_way, working_tree
+from lockwarden.core.system.atomic_writing import describe_os_error, stage_file, sync_directory
+from lockwarden.core.system.symlinks import find_symlinked_parent, find_untrusted_symlink, find_working_tree
 from lockwarden.core.values.errors import SaveError
 
-_OF_THE_SYSTEM: Final = (Path("/dev"), Path("/proc"))
+_SYSTEM_DIRECTORIES: Final = (Path("/dev"), Path("/proc"))
 """A change cannot write here, so symlinks such as `/dev/stdout` are safe."""
 
 
-def write_named_file(path: Path, data: bytes, *, what: str) -> None:
+def write_output_file(path: Path, data: bytes, *, description: str) -> None:
     """Write a file in an existing directory. `description` identifies it in error messages.
 
     Paths in a working tree, and relative paths under the current directory, are replaced atomically. Raises SaveError
@@ -28,12 +28,12 @@ def write_named_file(path: Path, data: bytes, *, what: str) -> None:
         _write(path, data)
     except _LinkError as error:
         raise SaveError(
-            f"refusing to write {what} to {path}: {error.link} is a symlink",
+            f"refusing to write {description} to {path}: {error.link} is a symlink",
             hint="use a path without symlinks, or one outside the working tree",
         ) from error
     except (OSError, ValueError) as error:
         raise SaveError(
-            f"cannot write {what} to {path}: {reason_of(error)}",
+            f"cannot write {description} to {path}: {describe_os_error(error)}",
             hint="use a path in an existing, writable directory",
         ) from error
 
@@ -47,20 +47,26 @@ class _LinkError(Exception):
 def _write(path: Path, data: bytes) -> None:
     absolute = Path(os.path.abspath(path))  # noqa: PTH100 - `Path.absolute` does not collapse ".."
     directory = Path(os.path.realpath(absolute.parent))
-    if all(any(top in (parent, *parent.parents) for top in _OF_THE_SYSTEM) for parent in (absolute.parent, directory)):
+    if all(
+        any(top in (parent, *parent.parents) for top in _SYSTEM_DIRECTORIES) for parent in (absolute.parent, directory)
+    ):
         absolute.write_bytes(data)
         return
     cwd = None if path.is_absolute() else Path.cwd()
-    if (link := link_on_the_way(path, top=cwd)) is not None:
+    if (link := find_symlinked_parent(path, top=cwd)) is not None:
         raise _LinkError(link)
     target = directory / absolute.name
-    if working_tree(absolute) is None and working_tree(target) is None and (cwd is None or cwd not in absolute.parents):
-        if (link := link_of_a_tree(absolute)) is not None:
+    if (
+        find_working_tree(absolute) is None
+        and find_working_tree(target) is None
+        and (cwd is None or cwd not in absolute.parents)
+    ):
+        if (link := find_untrusted_symlink(absolute)) is not None:
             raise _LinkError(link)
         target = Path(os.path.realpath(absolute))
-        if working_tree(target) is None:
+        if find_working_tree(target) is None:
             absolute.write_bytes(data)
             return
-    with written_beside(target, data) as temporary:
+    with stage_file(target, data) as temporary:
         temporary.replace(target)
-    sync_folder(target.parent)
+    sync_directory(target.parent)

@@ -21,48 +21,48 @@ _GRACE: Final = 0.1
 """Minimum seconds to wait for a process to exit after it closes its output."""
 
 
-class Bounds(Struct, frozen=True, kw_only=True):
+class ProcessLimits(Struct, frozen=True, kw_only=True):
     """Resource limits for one subprocess."""
 
     seconds: float
     output_bytes: int
-    complaint_bytes: int
-    cuts_complaint: bool = False
+    stderr_bytes: int
+    truncate_stderr: bool = False
     """Discard excess error output instead of killing the process."""
 
 
-class Ended(Struct, frozen=True, kw_only=True):
+class ProcessResult(Struct, frozen=True, kw_only=True):
     """A process's exit status and output. The output may contain secrets, so `repr` omits it."""
 
     exit_code: int
     """Negative for a signal."""
-    printed: bytes
-    complaint: bytes
+    stdout: bytes
+    stderr: bytes
 
     def __repr__(self) -> str:
         return f"ProcessResult({self.exit_code})"
 
 
-def search_path(environ: Mapping[str, str], *, separator: str = os.pathsep) -> list[str]:
+def get_search_path(environ: Mapping[str, str], *, separator: str = os.pathsep) -> list[str]:
     """Return the absolute PATH entries. Relative ones could run a program from the checkout."""
     return [entry for entry in environ.get("PATH", "").split(separator) if Path(entry).is_absolute()]
 
 
 def find_program(
-    name: str, environ: Mapping[str, str], *, separator: str = os.pathsep, endings: Sequence[str] = ("",)
+    name: str, environ: Mapping[str, str], *, separator: str = os.pathsep, extensions: Sequence[str] = ("",)
 ) -> Path | None:
     """Return the first matching executable on the search path, or None."""
-    directories = search_path(environ, separator=separator)
-    programs = (Path(directory, f"{name}{extension}") for directory in directories for extension in endings)
+    directories = get_search_path(environ, separator=separator)
+    programs = (Path(directory, f"{name}{extension}") for directory in directories for extension in extensions)
     return next((program for program in programs if os.access(program, os.X_OK) and program.is_file()), None)
 
 
-def temporary_folder() -> str:
+def get_temp_dir() -> str:
     """Return the temporary directory as an absolute path, so that it is valid in any subprocess."""
     return os.path.abspath(tempfile.gettempdir())  # noqa: PTH100 - keep symlinks
 
 
-class Stop(Enum):
+class StopReason(Enum):
     """The limit that a process exceeded."""
 
     TIME = auto()
@@ -73,10 +73,10 @@ class NotStartedError(Exception):
     """A process could not be started. The message is the OS error, if any."""
 
 
-class ProgramStoppedError(Exception):
+class ProcessLimitError(Exception):
     """A process exceeded a limit and its process group was killed."""
 
-    def __init__(self, stop: Stop) -> None:
+    def __init__(self, stop: StopReason) -> None:
         super().__init__(stop)
         self.stop = stop
 
@@ -86,13 +86,13 @@ class Stream(Struct, frozen=True):
 
     pipe: IO[bytes]
     limit: int
-    cuts: bool = False
+    truncate: bool = False
     """Discard excess output instead of stopping."""
 
 
 def run(
-    command: Sequence[str], *, environ: Mapping[str, str], folder: Path | None, given: bytes, bounds: Bounds
-) -> Ended:
+    command: Sequence[str], *, environ: Mapping[str, str], directory: Path | None, stdin: bytes, limits: ProcessLimits
+) -> ProcessResult:
     """Run a process to completion and return its result, whatever the exit code.
 
     `stdin` must fit in the pipe buffer. Raises NotStartedError or ProcessLimitError.
@@ -100,11 +100,11 @@ def run(
     try:
         process = subprocess.Popen(
             command,
-            stdin=subprocess.PIPE if given else subprocess.DEVNULL,
+            stdin=subprocess.PIPE if stdin else subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             env=dict(environ),
-            cwd=folder,
+            cwd=directory,
             start_new_session=True,
         )
     except (OSError, ValueError) as error:
@@ -112,32 +112,32 @@ def run(
         raise NotStartedError(reason or "invalid program name or arguments") from error
     with process:
         try:
-            return _watched(process, given, bounds)
+            return _communicate(process, stdin, limits)
         except BaseException:  # Leave no child processes behind, even on KeyboardInterrupt.
             _kill(process)
             raise
 
 
-def _watched(process: subprocess.Popen[bytes], given: bytes, bounds: Bounds) -> Ended:
+def _communicate(process: subprocess.Popen[bytes], stdin: bytes, limits: ProcessLimits) -> ProcessResult:
     assert process.stdout is not None  # noqa: S101
     assert process.stderr is not None  # noqa: S101
-    deadline = time.monotonic() + bounds.seconds
+    deadline = time.monotonic() + limits.seconds
     if process.stdin is not None:
         with contextlib.suppress(BrokenPipeError), process.stdin as stream:
-            stream.write(given)
-    output = Stream(process.stdout, bounds.output_bytes)
-    errors = Stream(process.stderr, bounds.complaint_bytes, bounds.cuts_complaint)
-    (stdout, stderr), stop = drained((output, errors), deadline=deadline)
+            stream.write(stdin)
+    output = Stream(process.stdout, limits.output_bytes)
+    errors = Stream(process.stderr, limits.stderr_bytes, limits.truncate_stderr)
+    (stdout, stderr), stop = drain_streams((output, errors), deadline=deadline)
     if stop is not None:
-        raise ProgramStoppedError(stop)
+        raise ProcessLimitError(stop)
     try:
         code = process.wait(max(deadline - time.monotonic(), _GRACE))
     except subprocess.TimeoutExpired as error:
-        raise ProgramStoppedError(Stop.TIME) from error
-    return Ended(exit_code=code, printed=stdout, complaint=stderr)
+        raise ProcessLimitError(StopReason.TIME) from error
+    return ProcessResult(exit_code=code, stdout=stdout, stderr=stderr)
 
 
-def drained(streams: Sequence[Stream], *, deadline: float) -> tuple[list[bytes], Stop | None]:
+def drain_streams(streams: Sequence[Stream], *, deadline: float) -> tuple[list[bytes], StopReason | None]:
     """Read the streams until EOF or a limit. Return their contents and the exceeded limit, if any."""
     buffers = [bytearray() for _ in streams]
     with selectors.DefaultSelector() as selector:
@@ -147,7 +147,7 @@ def drained(streams: Sequence[Stream], *, deadline: float) -> tuple[list[bytes],
             remaining = deadline - time.monotonic()
             ready = selector.select(remaining) if remaining > 0 else []
             if not ready:
-                return [bytes(data) for data in buffers], Stop.TIME
+                return [bytes(data) for data in buffers], StopReason.TIME
             for key, _ in ready:
                 stream, buffer = streams[key.data], buffers[key.data]
                 chunk = os.read(key.fd, _CHUNK)
@@ -155,8 +155,8 @@ def drained(streams: Sequence[Stream], *, deadline: float) -> tuple[list[bytes],
                     selector.unregister(key.fd)
                 buffer += chunk
                 if len(buffer) > stream.limit:
-                    if not stream.cuts:
-                        return [bytes(data) for data in buffers], Stop.SIZE
+                    if not stream.truncate:
+                        return [bytes(data) for data in buffers], StopReason.SIZE
                     del buffer[stream.limit :]
     return [bytes(data) for data in buffers], None
 

@@ -11,16 +11,16 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
-from lockwarden.core.system.atomic_writing import reason_of, sync_folder, written_beside
+from lockwarden.core.system.atomic_writing import describe_os_error, stage_file, sync_directory
 from lockwarden.core.system.safe_open import open_to_read
-from lockwarden.core.system.symlinks import link_on_the_way
+from lockwarden.core.system.symlinks import find_symlinked_parent
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import FileChangedError, OwnFileError, PolicyError, SaveError
 
-_AGAIN = "reload the file and make your changes again"
+_RELOAD_HINT = "reload the file and make your changes again"
 
 
-def read_own_file(
+def read_project_file(
     path: Path,
     *,
     name: str,
@@ -57,39 +57,41 @@ def read_own_file(
                 else "the file is a symlink, which could point outside the repository"
             )
             raise build_error(description, "replace the symlink with a regular file") from problem
-        raise build_error(f"cannot read the file: {reason_of(problem)}", "check the read permissions") from problem
+        raise build_error(
+            f"cannot read the file: {describe_os_error(problem)}", "check the read permissions"
+        ) from problem
     except ValueError as problem:
         raise build_error("invalid path", "specify the path of a file") from problem
 
 
-def save_own_file(path: Path, data: bytes, *, expected: bytes | None) -> None:
+def save_project_file(path: Path, data: bytes, *, expected: bytes | None) -> None:
     """Atomically write `data` if the file still contains `expected` (None means that it must not exist).
 
     Symlinks are never followed or replaced, including parent directories in a working tree. Raises FileChangedError if
     the contents differ, and SaveError if writing fails.
     """
-    if (link := link_on_the_way(path)) is not None:
+    if (link := find_symlinked_parent(path)) is not None:
         raise SaveError(f"refusing to write through the symlink {link}", hint="replace the symlink with a directory")
-    _expect(path, expected)
+    _check_unchanged(path, expected)
     try:
         like = None if expected is None else path.lstat()
-        with written_beside(path, data, like=like) as temporary:
+        with stage_file(path, data, like=like) as temporary:
             if expected is None:
-                _make(temporary, path)
+                _publish_new_file(temporary, path)
             else:
-                _expect(path, expected)
+                _check_unchanged(path, expected)
                 temporary.replace(path)
     except FileExistsError as error:
-        raise _changed(path, "was created by another process") from error
+        raise _build_changed_error(path, "was created by another process") from error
     except OSError as error:
         raise SaveError(
-            f"cannot write {path}: {reason_of(error)}",
+            f"cannot write {path}: {describe_os_error(error)}",
             hint="check the directory's permissions and the free disk space",
         ) from error
-    sync_folder(path.parent)
+    sync_directory(path.parent)
 
 
-def _make(temporary: Path, path: Path) -> None:
+def _publish_new_file(temporary: Path, path: Path) -> None:
     """Put the file at `path` without overwriting. Raises FileExistsError or another OSError."""
     try:
         os.link(temporary, path)
@@ -102,31 +104,31 @@ def _make(temporary: Path, path: Path) -> None:
         temporary.rename(path)
 
 
-def _expect(path: Path, expected: bytes | None) -> None:
+def _check_unchanged(path: Path, expected: bytes | None) -> None:
     try:
-        actual = read_own_file(path, name=str(path), limit=len(expected or b""), error=PolicyError)
+        actual = read_project_file(path, name=str(path), limit=len(expected or b""), error=PolicyError)
     except PolicyError as error:
-        raise _changed(path, f"is no longer readable ({error.diagnostics[0].message})") from error
+        raise _build_changed_error(path, f"is no longer readable ({error.diagnostics[0].message})") from error
     if actual == expected:
         return
     if expected is None:
-        raise _changed(path, "was created by another process")
-    raise _changed(path, "has changed since it was read" if actual is not None else "was deleted")
+        raise _build_changed_error(path, "was created by another process")
+    raise _build_changed_error(path, "has changed since it was read" if actual is not None else "was deleted")
 
 
-def _changed(path: Path, what: str) -> FileChangedError:
-    return FileChangedError(f"{path} {what}, so nothing was written", hint=_AGAIN)
+def _build_changed_error(path: Path, change: str) -> FileChangedError:
+    return FileChangedError(f"{path} {change}, so nothing was written", hint=_RELOAD_HINT)
 
 
-def upwards(folder: Path, top: Path | None = None) -> Iterator[Path]:
+def walk_up(directory: Path, top: Path | None = None) -> Iterator[Path]:
     """Yield an absolute directory and its ancestors, up to `top` or the filesystem root."""
-    for path in (folder, *folder.parents):
+    for path in (directory, *directory.parents):
         yield path
         if path == top:
             return
 
 
-def is_anothers(path: Path) -> bool:
+def is_owned_by_other_user(path: Path) -> bool:
     """Return whether the owner is neither the current user nor root.
 
     Anyone with write access to a parent directory could have planted such a file. Returns False if the path is missing

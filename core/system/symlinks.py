@@ -11,55 +11,55 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-_MOST_LINKS: Final = 64
+_MAX_SYMLINKS: Final = 64
 """Higher than any operating system's limit."""
 
 
-def working_tree(path: Path) -> Path | None:
+def find_working_tree(path: Path) -> Path | None:
     """Return the outermost lexical ancestor that contains `.git`, or None.
 
     A nested `.git` is not used, because the change could have added it.
     """
-    directories = reversed(_named(path).parents)
+    directories = reversed(_normalize(path).parents)
     return next((directory for directory in directories if os.path.lexists(directory / ".git")), None)
 
 
-def link_on_the_way(path: Path, *, top: Path | None = None) -> Path | None:
+def find_symlinked_parent(path: Path, *, top: Path | None = None) -> Path | None:
     """Return the first symlinked parent of `path` below `top` or the working tree root.
 
     Checks both the lexical parents and those reached through other symlinks.
     """
-    absolute = _named(path)
-    root = top if top is not None and top in absolute.parents else working_tree(path)
+    absolute = _normalize(path)
+    root = top if top is not None and top in absolute.parents else find_working_tree(path)
     parents = [directory for directory in reversed(absolute.parents) if root is not None and root in directory.parents]
     lexical_link = next((directory for directory in parents if os.path.islink(directory)), None)  # noqa: PTH114 - pathlib may raise
-    return lexical_link or link_of_a_tree(path.parent)
+    return lexical_link or find_untrusted_symlink(path.parent)
 
 
-def link_of_a_tree(path: Path) -> Path | None:
+def find_untrusted_symlink(path: Path) -> Path | None:
     """Return the first symlink inside a working tree that is encountered while resolving `path`."""
-    for step, _ in way_to(os.path.join(Path.cwd(), path)):  # noqa: PTH118 - preserve dot components
-        if os.path.islink(step) and working_tree(Path(step)) is not None:  # noqa: PTH114
+    for step, _ in iter_resolution_steps(os.path.join(Path.cwd(), path)):  # noqa: PTH118 - preserve dot components
+        if os.path.islink(step) and find_working_tree(Path(step)) is not None:  # noqa: PTH114
             return Path(step)
     return None
 
 
-def leads_out(path: Path) -> bool:
+def escapes_working_tree(path: Path) -> bool:
     """Return whether a path inside a working tree resolves to a location outside it."""
-    link = link_of_a_tree(path)
-    trees = (working_tree(path), None if link is None else working_tree(link))
+    link = find_untrusted_symlink(path)
+    trees = (find_working_tree(path), None if link is None else find_working_tree(link))
     real = Path(os.path.realpath(path))
     return any(tree is not None and Path(os.path.realpath(tree)) not in real.parents for tree in trees)
 
 
-def absolute_folder(text: str, directory: Path) -> Path:
+def make_absolute_directory(text: str, directory: Path) -> Path:
     """Make a path absolute, resolving symlinks only if it contains `..`."""
     path = directory / text
     # Unlike Path.resolve, realpath tolerates symlink loops.
     return Path(os.path.realpath(path)) if ".." in path.parts else path.absolute()
 
 
-def way_to(path: str) -> Iterator[tuple[str, list[str]]]:
+def iter_resolution_steps(path: str) -> Iterator[tuple[str, list[str]]]:
     """Yield each location visited while resolving an absolute path, with the remaining components."""
     remaining, current, links = path.split("/")[::-1], "/", 0
     while remaining:
@@ -77,13 +77,13 @@ def way_to(path: str) -> Iterator[tuple[str, list[str]]]:
             current = step
             continue
         links += 1
-        if links > _MOST_LINKS:
+        if links > _MAX_SYMLINKS:
             return
         if target.startswith("/"):
             current = "/"
         remaining.extend(target.split("/")[::-1])
 
 
-def _named(path: Path) -> Path:
+def _normalize(path: Path) -> Path:
     """Make a path absolute and collapse `..` without resolving symlinks."""
     return Path(os.path.abspath(path))  # noqa: PTH100 - `Path.absolute` does not collapse ".."

@@ -7,12 +7,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 
-def _unsaid(_: OSError) -> None:
+def _ignore_error(_: OSError) -> None:
     """Skip unreadable directories."""
 
 
-def walked(
-    top: Path | str, *, unread: Callable[[OSError], object] = _unsaid
+def walk_directory(
+    top: Path | str, *, on_error: Callable[[OSError], object] = _ignore_error
 ) -> Iterator[tuple[str, list[str], list[str]]]:
     """Like `os.walk`, but iterative, so that deep nesting cannot cause a RecursionError.
 
@@ -28,17 +28,17 @@ def walked(
         try:
             with os.scandir(current) as entries:
                 for entry in entries:
-                    (directories if _is_folder(entry) else others).append(entry.name)
+                    (directories if _is_directory(entry) else others).append(entry.name)
                     if entry.is_symlink():
                         links.add(entry.name)
         except OSError as error:
-            unread(error)
+            on_error(error)
             continue
         yield current, directories, others
         pending += (os.path.join(current, directory) for directory in reversed(directories) if directory not in links)  # noqa: PTH118
 
 
-def _is_folder(entry: os.DirEntry[str]) -> bool:
+def _is_directory(entry: os.DirEntry[str]) -> bool:
     try:
         return entry.is_dir()
     except OSError:

@@ -5,32 +5,32 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from lockwarden.core.hcl.writing import quoted
-from lockwarden.core.tfconfig.json_parser import read_json
-from lockwarden.core.tfconfig.native_parser import read_native
+from lockwarden.core.hcl.writing import quote_hcl_string
+from lockwarden.core.tfconfig.json_parser import parse_json_body
+from lockwarden.core.tfconfig.native_parser import parse_native_body
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Span, Text, UnreadableProblem
 from lockwarden.core.values.errors import OwnFileEditError
 
 
-def read_body(text: str, *, in_json: bool) -> Body:
+def parse_body(text: str, *, in_json: bool) -> Body:
     """Parse JSON or native HCL syntax. Raises UnreadableProblem."""
-    return read_json(text) if in_json else read_native(text)
+    return parse_json_body(text) if in_json else parse_native_body(text)
 
 
-def with_texts(text: str, texts: Mapping[Span, str], *, in_json: bool) -> str:
+def replace_strings(text: str, replacements: Mapping[Span, str], *, in_json: bool) -> str:
     """Replace string literals by span, then reparse the result to verify that nothing else changed.
 
     Raises OwnFileEditError if verification fails or a span is not a string literal, and UnreadableProblem if the input
     cannot be parsed.
     """
-    before = read_body(text, in_json=in_json)
-    edited = spliced(text, {span: _written(value, in_json=in_json) for span, value in texts.items()})
+    before = parse_body(text, in_json=in_json)
+    edited = splice_spans(text, {span: _quote(value, in_json=in_json) for span, value in replacements.items()})
     applied: set[Span] = set()
-    expected = _with(before, texts, applied)
-    if applied != texts.keys():
+    expected = _replace_in_body(before, replacements, applied)
+    if applied != replacements.keys():
         raise OwnFileEditError("cannot find the string to replace", hint="reload the file and try again")
     try:
-        after = read_body(edited, in_json=in_json)
+        after = parse_body(edited, in_json=in_json)
     except UnreadableProblem as problem:
         raise OwnFileEditError(f"the edit would make the file invalid: {problem}") from problem
     if after != expected:
@@ -38,7 +38,7 @@ def with_texts(text: str, texts: Mapping[Span, str], *, in_json: bool) -> str:
     return edited
 
 
-def spliced(text: str, pieces: Mapping[Span, str]) -> str:
+def splice_spans(text: str, pieces: Mapping[Span, str]) -> str:
     """Replace non-overlapping spans of the text."""
     parts, position = [], 0
     for (begin, end), piece in sorted(pieces.items()):
@@ -47,19 +47,22 @@ def spliced(text: str, pieces: Mapping[Span, str]) -> str:
     return "".join([*parts, text[position:]])
 
 
-def _written(value: str, *, in_json: bool) -> str:
-    return json.dumps(value, ensure_ascii=not value.isprintable()) if in_json else quoted(value)
+def _quote(value: str, *, in_json: bool) -> str:
+    return json.dumps(value, ensure_ascii=not value.isprintable()) if in_json else quote_hcl_string(value)
 
 
-def _with(body: Body, texts: Mapping[Span, str], done: set[Span]) -> Body:
+def _replace_in_body(body: Body, replacements: Mapping[Span, str], applied: set[Span]) -> Body:
     return Body(
-        tuple(_attribute(attribute, texts, done) for attribute in body.attributes),
-        tuple(Block(block.type, block.labels, _with(block.body, texts, done), block.line) for block in body.blocks),
+        tuple(_replace_in_attribute(attribute, replacements, applied) for attribute in body.attributes),
+        tuple(
+            Block(block.type, block.labels, _replace_in_body(block.body, replacements, applied), block.line)
+            for block in body.blocks
+        ),
     )
 
 
-def _attribute(attribute: Attribute, texts: Mapping[Span, str], done: set[Span]) -> Attribute:
-    if attribute.span is None or attribute.span not in texts:
+def _replace_in_attribute(attribute: Attribute, replacements: Mapping[Span, str], applied: set[Span]) -> Attribute:
+    if attribute.span is None or attribute.span not in replacements:
         return attribute
-    done.add(attribute.span)
-    return Attribute(attribute.name, Text(texts[attribute.span]), attribute.line, attribute.span)
+    applied.add(attribute.span)
+    return Attribute(attribute.name, Text(replacements[attribute.span]), attribute.line, attribute.span)

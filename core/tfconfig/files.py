@@ -7,12 +7,12 @@ from typing import Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.tfconfig.editing import read_body
+from lockwarden.core.tfconfig.editing import parse_body
 from lockwarden.core.tfconfig.names import is_json
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 
 
-class Limits(Struct, frozen=True, kw_only=True):
+class ConfigurationLimits(Struct, frozen=True, kw_only=True):
     """Limits on how much of a configuration is read."""
 
     modules: int = 500
@@ -24,7 +24,7 @@ class Limits(Struct, frozen=True, kw_only=True):
     """Total size of all files."""
 
 
-class Folder(Struct, frozen=True, kw_only=True):
+class DirectoryListing(Struct, frozen=True, kw_only=True):
     path: Path
     """With symlinks resolved."""
     names: tuple[str, ...]
@@ -32,13 +32,13 @@ class Folder(Struct, frozen=True, kw_only=True):
     """False if the listing was truncated at the limit."""
 
 
-def body_of(data: bytes, name: str) -> Body:
+def parse_configuration(data: bytes, name: str) -> Body:
     """Parse a file, choosing the syntax by its name. Raises UnreadableProblem."""
     try:
         text = data.decode()
     except UnicodeDecodeError as error:
         raise UnreadableProblem("the file is not valid UTF-8") from error
-    return read_body(text, in_json=is_json(name))
+    return parse_body(text, in_json=is_json(name))
 
 
 class ConfigurationFiles(Protocol):
@@ -48,17 +48,17 @@ class ConfigurationFiles(Protocol):
     def within(self) -> Path:
         """The root directory."""
 
-    def folder(self, path: Path) -> Folder | None:
+    def list_directory(self, path: Path) -> DirectoryListing | None:
         """List a directory, or return None if it is missing. Raises UnreadableProblem."""
 
-    def body(self, path: Path) -> Body | None:
+    def parse_file(self, path: Path) -> Body | None:
         """Parse a file, or return None for a directory. Raises UnreadableProblem."""
 
 
-class Spending:
+class ReadBudget:
     """Enforces the file count and size limits."""
 
-    def __init__(self, limits: Limits) -> None:
+    def __init__(self, limits: ConfigurationLimits) -> None:
         self._limits = limits
         self._files = limits.files
         self._bytes = limits.bytes

@@ -45,22 +45,22 @@ _LABELS: Final[Mapping[str, Mapping[str, int]]] = {
 """Label counts of the block types that affect requirements, by parent block type."""
 
 
-_MARK: Final = re.compile(r'"(?:[^"\\\n]|\\.)*+"(?P<colon>\s*:)?|[{}\n]')
+_TOKEN: Final = re.compile(r'"(?:[^"\\\n]|\\.)*+"(?P<colon>\s*:)?|[{}\n]')
 
 
 class _Object(list[tuple[str, Any]]):
     """A JSON object's pairs in order, with each key's line and each string value's span."""
 
-    places: tuple[tuple[int, Span | None], ...] = ()
+    locations: tuple[tuple[int, Span | None], ...] = ()
 
 
-def read_json(text: str) -> Body:
+def parse_json_body(text: str) -> Body:
     """Return the file's top-level body. Raises UnreadableProblem."""
-    locations = iter(_places(text))
+    locations = iter(_scan_locations(text))
 
     def build_object(pairs: list[tuple[str, Any]]) -> _Object:
         json_object = _Object(pairs)
-        json_object.places = next(locations, ())
+        json_object.locations = next(locations, ())
         return json_object
 
     try:
@@ -69,16 +69,16 @@ def read_json(text: str) -> Body:
         raise UnreadableProblem("invalid JSON", line=getattr(error, "lineno", 0)) from error
     except RecursionError as error:
         raise UnreadableProblem("the JSON is nested too deeply") from error
-    return _body(document, "")
+    return _build_body(document, "")
 
 
-def _places(text: str) -> list[tuple[tuple[int, Span | None], ...]]:
+def _scan_locations(text: str) -> list[tuple[tuple[int, Span | None], ...]]:
     """Return each object's key locations, in the order that objects close and `object_pairs_hook` sees them."""
     line = 1
     colon_end = -1
     stack: list[list[tuple[int, Span | None]]] = []
     closed: list[tuple[tuple[int, Span | None], ...]] = []
-    for match in _MARK.finditer(text):
+    for match in _TOKEN.finditer(text):
         if match["colon"] and stack:
             stack[-1].append((line, None))
             colon_end = match.end()
@@ -92,51 +92,53 @@ def _places(text: str) -> list[tuple[tuple[int, Span | None], ...]]:
     return closed
 
 
-def _body(value: object, inside: str) -> Body:
+def _build_body(value: object, parent_type: str) -> Body:
     attributes: list[Attribute] = []
     blocks: list[Block] = []
-    for name, member, (line, span) in _pairs(value):
-        labels = _LABELS.get(inside, {}).get(name)
+    for name, member, (line, span) in _iter_members(value):
+        labels = _LABELS.get(parent_type, {}).get(name)
         if labels is None:
-            constant = _constant(member)
+            constant = _convert_value(member)
             attributes.append(Attribute(name, constant, line, span if isinstance(constant, Text) else None))
         else:
-            blocks += _blocks(name, member, labels, (), line)
+            blocks += _iter_blocks(name, member, labels, (), line)
     return Body(tuple(attributes), tuple(blocks))
 
 
-def _blocks(type_: str, value: object, missing: int, labels: tuple[str, ...], line: int) -> Iterator[Block]:
-    if missing:
-        for name, member, (label_line, _) in _pairs(value):
+def _iter_blocks(
+    type_: str, value: object, remaining_labels: int, labels: tuple[str, ...], line: int
+) -> Iterator[Block]:
+    if remaining_labels:
+        for name, member, (label_line, _) in _iter_members(value):
             if name != "//":
-                yield from _blocks(type_, member, missing - 1, (*labels, name), label_line)
+                yield from _iter_blocks(type_, member, remaining_labels - 1, (*labels, name), label_line)
         return
     for member in value if isinstance(value, list) and not isinstance(value, _Object) else [value]:
         if member is not None:
-            yield Block(type_, labels, _body(member, type_), line)
+            yield Block(type_, labels, _build_body(member, type_), line)
 
 
-def _pairs(value: object) -> Iterator[tuple[str, object, tuple[int, Span | None]]]:
+def _iter_members(value: object) -> Iterator[tuple[str, object, tuple[int, Span | None]]]:
     """Yield the key, value and location of each member of an object or list of objects."""
     if isinstance(value, _Object):
-        yield from _named(value)
+        yield from _iter_object_members(value)
     elif isinstance(value, list):
         for element in value:
             if not isinstance(element, _Object):
                 raise UnreadableProblem("expected a JSON object")
-            yield from _named(element)
+            yield from _iter_object_members(element)
     elif value is not None:
         raise UnreadableProblem("expected a JSON object")
 
 
-def _named(value: _Object) -> Iterator[tuple[str, object, tuple[int, Span | None]]]:
-    for (name, member), location in zip(value, value.places, strict=True):
+def _iter_object_members(value: _Object) -> Iterator[tuple[str, object, tuple[int, Span | None]]]:
+    for (name, member), location in zip(value, value.locations, strict=True):
         yield name, member, location
 
 
-def _constant(value: object) -> Value:
+def _convert_value(value: object) -> Value:
     if isinstance(value, str):
         return COMPUTED if "${" in value or "%{" in value else Text(value)
     if isinstance(value, _Object):
-        return Table(tuple((name, _constant(member)) for name, member in value))
+        return Table(tuple((name, _convert_value(member)) for name, member in value))
     return COMPUTED

@@ -14,7 +14,7 @@ from lockwarden.core.tfconfig.syntax import Span, UnreadableProblem
 
 MAX_DEPTH: Final = 64
 """Nesting limit for blocks, brackets and interpolations."""
-MAX_WORDS: Final = 500_000
+MAX_TOKENS: Final = 500_000
 
 _TOKEN: Final = re.compile(
     r"""[ \t]*+(?:
@@ -66,55 +66,55 @@ class ConfigScanner:
     def __init__(self, text: str) -> None:
         self._text = text
         self._position = len(_BYTE_ORDER_MARK) if text.startswith(_BYTE_ORDER_MARK) else 0
-        self._words = 0
-        self._counted = (0, 1)
+        self._token_count = 0
+        self._line_cache = (0, 1)
         """The last position whose line was computed, and that line."""
-        self.last_text: Span | None = None
+        self.last_string_span: Span | None = None
 
     def next(self, *, depth: int = 0) -> ConfigToken:
         """Return the next token, or END at the end of the input. A line comment is returned as NEWLINE."""
-        self._words += 1
-        if self._words > MAX_WORDS:
-            raise self.problem(f"the file exceeds the limit of {MAX_WORDS} tokens")
+        self._token_count += 1
+        if self._token_count > MAX_TOKENS:
+            raise self.build_error(f"the file exceeds the limit of {MAX_TOKENS} tokens")
         while True:
             match = _TOKEN.match(self._text, self._position)
             if match is None:
-                raise self.problem("unexpected character")
+                raise self.build_error("unexpected character")
             kind = "heredoc" if match["heredoc"] else match.lastgroup or ""
             self._position = match.end()
             match kind:
                 case "comment":
                     self._skip_comment()
                 case "quote":
-                    return self._quoted(depth)
+                    return self._scan_string(depth)
                 case "heredoc":
-                    return self._heredoc(match["anchor"], depth)
+                    return self._scan_heredoc(match["anchor"], depth)
                 case _:
                     return ConfigToken(ConfigTokenKind(kind), match[kind])
 
-    def problem(self, message: str) -> UnreadableProblem:
+    def build_error(self, message: str) -> UnreadableProblem:
         return UnreadableProblem(message, line=self.line)
 
     @property
     def line(self) -> int:
         """The line on which the last token ends."""
-        before, line = self._counted
-        self._counted = (self._position, line + self._text.count("\n", before, self._position))
-        return self._counted[1]
+        before, line = self._line_cache
+        self._line_cache = (self._position, line + self._text.count("\n", before, self._position))
+        return self._line_cache[1]
 
     def enter(self, depth: int) -> int:
         """Return the next nesting depth. Raises UnreadableProblem past the limit."""
         if depth >= MAX_DEPTH:
-            raise self.problem(f"nesting exceeds the limit of {MAX_DEPTH} levels")
+            raise self.build_error(f"nesting exceeds the limit of {MAX_DEPTH} levels")
         return depth + 1
 
     def _skip_comment(self) -> None:
         end = self._text.find("*/", self._position)
         if end < 0:
-            raise self.problem("unterminated comment")
+            raise self.build_error("unterminated comment")
         self._position = end + 2
 
-    def _quoted(self, depth: int) -> ConfigToken:
+    def _scan_string(self, depth: int) -> ConfigToken:
         start, computed = self._position, False
         while True:
             while piece := _QUOTED.match(self._text, self._position):
@@ -124,10 +124,10 @@ class ConfigScanner:
                 source = self._text[start : self._position - 1]
                 if computed:
                     return ConfigToken(ConfigTokenKind.TEMPLATE, source)
-                self.last_text = (start - 1, self._position)
-                return ConfigToken(ConfigTokenKind.TEXT, self._unescaped(source))
+                self.last_string_span = (start - 1, self._position)
+                return ConfigToken(ConfigTokenKind.TEXT, self._unescape(source))
             if not self._text.startswith(("${", "%{"), self._position):
-                raise self.problem("unterminated string")
+                raise self.build_error("unterminated string")
             computed = True
             self._skip_expression(depth)
 
@@ -138,18 +138,18 @@ class ConfigScanner:
         while braces:
             token = self.next(depth=inner)
             if token.kind is ConfigTokenKind.END:
-                raise self.problem("unterminated template expression")
+                raise self.build_error("unterminated template expression")
             if token.kind is ConfigTokenKind.MARK:
                 braces += (token.value == "{") - (token.value == "}")
 
-    def _heredoc(self, anchor: str, depth: int) -> ConfigToken:
+    def _scan_heredoc(self, anchor: str, depth: int) -> ConfigToken:
         """Scan through the closing anchor, leaving its newline unread."""
         line_start, is_literal_line = self._position, True
         while True:
             piece = _IN_HEREDOC.match(self._text, self._position)
             if piece is None:
                 if not self._text.startswith(("${", "%{"), self._position):
-                    raise self.problem(f"unterminated heredoc “{anchor}”")
+                    raise self.build_error(f"unterminated heredoc “{anchor}”")
                 is_literal_line = False
                 self._skip_expression(depth)
                 continue
@@ -157,21 +157,21 @@ class ConfigScanner:
                 content = self._text[line_start : self._position]
                 if is_literal_line and content.strip() == anchor:
                     if content.strip(" \t\r") != anchor:
-                        raise self.problem(f"ambiguous whitespace around the heredoc terminator “{anchor}”")
+                        raise self.build_error(f"ambiguous whitespace around the heredoc terminator “{anchor}”")
                     return ConfigToken(ConfigTokenKind.TEMPLATE, "")
                 line_start, is_literal_line = piece.end(), True
             self._position = piece.end()
 
-    def _unescaped(self, source: str) -> str:
-        return _ESCAPE.sub(self._one, source)
+    def _unescape(self, source: str) -> str:
+        return _ESCAPE.sub(self._decode_escape, source)
 
-    def _one(self, match: re.Match[str]) -> str:
+    def _decode_escape(self, match: re.Match[str]) -> str:
         if match[0] in {"$${", "%%{"}:
             return match[0][1:]
         if (digits := match[1] or match[2]) is not None:
             if (code := int(digits, 16)) > _LAST_CODE_POINT:
-                raise self.problem("invalid Unicode escape in string")
+                raise self.build_error("invalid Unicode escape in string")
             return chr(code)
         if match[3] not in _ESCAPES:
-            raise self.problem("invalid escape sequence in string")
+            raise self.build_error("invalid escape sequence in string")
         return _ESCAPES[match[3]]

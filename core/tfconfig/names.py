@@ -7,7 +7,7 @@ from typing import Final
 
 from lockwarden.core.values.clients import Client
 
-_ENDINGS: Final = (
+_EXTENSIONS: Final = (
     ".tf",
     ".tf.json",
     ".tofu",
@@ -19,41 +19,41 @@ _ENDINGS: Final = (
 )
 
 
-def chosen_names(names: Iterable[str], client: Client) -> list[str]:
+def select_configuration_files(names: Iterable[str], client: Client) -> list[str]:
     """Return the sorted filenames that a client reads.
 
     OpenTofu prefers `x.tofu` to `x.tf`, and Terraform ignores `.tofu` files. Both skip hidden files and editor backups.
     """
     candidates = {name for name in names if is_configuration(name)}
     if client is Client.TERRAFORM:
-        return sorted(name for name in candidates if ".tofu" not in _ending(name))
-    return sorted(name for name in candidates if _in_place_of(name) not in candidates)
+        return sorted(name for name in candidates if ".tofu" not in _get_extension(name))
+    return sorted(name for name in candidates if _get_tofu_name(name) not in candidates)
 
 
 def is_configuration(name: str) -> bool:
     """Return whether Terraform or OpenTofu reads a file with this name."""
     ignored = name.startswith(".") or name.endswith("~") or (name.startswith("#") and name.endswith("#"))
-    return not ignored and _ending(name) != ""
+    return not ignored and _get_extension(name) != ""
 
 
-def _in_place_of(name: str) -> str:
+def _get_tofu_name(name: str) -> str:
     """Return the `.tofu` filename that would take precedence over this one."""
-    extension = _ending(name)
+    extension = _get_extension(name)
     return f"{name.removesuffix(extension)}{extension.replace('.tf', '.tofu', 1)}" if ".tofu" not in extension else ""
 
 
-def _ending(name: str) -> str:
+def _get_extension(name: str) -> str:
     return max(
-        (extension for extension in _ENDINGS if name.endswith(extension) and name != extension), key=len, default=""
+        (extension for extension in _EXTENSIONS if name.endswith(extension) and name != extension), key=len, default=""
     )
 
 
 def is_test(name: str) -> bool:
-    return "test" in _ending(name)
+    return "test" in _get_extension(name)
 
 
 def is_override(name: str) -> bool:
-    stem = name.removesuffix(_ending(name))
+    stem = name.removesuffix(_get_extension(name))
     return stem == "override" or stem.endswith("_override")
 
 

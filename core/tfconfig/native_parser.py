@@ -16,72 +16,72 @@ _CLOSING: Final = {"{": "}", "[": "]", "(": ")"}
 _CLOSES: Final = frozenset(_CLOSING.values())
 
 
-def read_native(text: str) -> Body:
+def parse_native_body(text: str) -> Body:
     """Return the file's top-level body. Raises UnreadableProblem."""
-    return _Reader(ConfigScanner(text)).whole()
+    return _Parser(ConfigScanner(text)).parse()
 
 
-class _Reader:
+class _Parser:
     """A recursive descent parser with one token of lookahead."""
 
     def __init__(self, scanner: ConfigScanner) -> None:
         self._scanner = scanner
-        self._word = scanner.next()
+        self._token = scanner.next()
 
-    def whole(self) -> Body:
-        body = self._body(0)
-        if self._word.kind is not ConfigTokenKind.END:
-            raise self._scanner.problem("unexpected closing brace")
+    def parse(self) -> Body:
+        body = self._parse_body(0)
+        if self._token.kind is not ConfigTokenKind.END:
+            raise self._scanner.build_error("unexpected closing brace")
         return body
 
-    def _body(self, depth: int) -> Body:
+    def _parse_body(self, depth: int) -> Body:
         """Parse up to a closing brace or the end of the file."""
         attributes: list[Attribute] = []
         blocks: list[Block] = []
         while True:
-            while self._word.kind is ConfigTokenKind.NEWLINE:
+            while self._token.kind is ConfigTokenKind.NEWLINE:
                 self._advance()
-            if self._at_line_end():
+            if self._is_at_line_end():
                 return Body(tuple(attributes), tuple(blocks))
-            if self._word.kind is not ConfigTokenKind.NAME:
-                raise self._scanner.problem("expected an argument or block name")
-            name, line = self._word.value, self._scanner.line
+            if self._token.kind is not ConfigTokenKind.NAME:
+                raise self._scanner.build_error("expected an argument or block name")
+            name, line = self._token.value, self._scanner.line
             self._advance()
-            if self._at("="):
-                value = constant([*self._expression(depth)])
-                span = self._scanner.last_text if isinstance(value, Text) else None
+            if self._is_at("="):
+                value = evaluate_constant([*self._scan_expression(depth)])
+                span = self._scanner.last_string_span if isinstance(value, Text) else None
                 attributes.append(Attribute(name, value, line, span))
             else:
-                blocks.append(self._block(name, depth, line))
-            if not self._at_line_end():
-                raise self._scanner.problem("expected a newline")
+                blocks.append(self._parse_block(name, depth, line))
+            if not self._is_at_line_end():
+                raise self._scanner.build_error("expected a newline")
 
-    def _block(self, name: str, depth: int, line: int) -> Block:
+    def _parse_block(self, name: str, depth: int, line: int) -> Block:
         labels: list[str] = []
-        while self._word.kind in {ConfigTokenKind.NAME, ConfigTokenKind.TEXT}:
-            labels.append(self._word.value)
+        while self._token.kind in {ConfigTokenKind.NAME, ConfigTokenKind.TEXT}:
+            labels.append(self._token.value)
             self._advance()
-        if not self._at("{"):
-            raise self._scanner.problem("expected “=” or “{”")
+        if not self._is_at("{"):
+            raise self._scanner.build_error("expected “=” or “{”")
         self._advance()
-        body = self._body(self._scanner.enter(depth))
-        if not self._at("}"):
-            raise self._scanner.problem("unclosed block")
+        body = self._parse_body(self._scanner.enter(depth))
+        if not self._is_at("}"):
+            raise self._scanner.build_error("unclosed block")
         self._advance()
         return Block(name, tuple(labels), body, line)
 
-    def _expression(self, depth: int) -> Iterator[ConfigToken]:
+    def _scan_expression(self, depth: int) -> Iterator[ConfigToken]:
         """Yield the tokens after `=`, up to the first newline outside brackets."""
         closers: list[str] = []
         while True:
             self._advance()
-            token = self._word
+            token = self._token
             if not closers and (
                 token.kind in {ConfigTokenKind.NEWLINE, ConfigTokenKind.END} or token == (ConfigTokenKind.MARK, "}")
             ):
                 return
             if token.kind is ConfigTokenKind.END:
-                raise self._scanner.problem("unclosed bracket")
+                raise self._scanner.build_error("unclosed bracket")
             if token.kind is ConfigTokenKind.MARK and token.value in _CLOSING:
                 closers.append(_CLOSING[token.value])
                 self._scanner.enter(depth + len(closers))
@@ -90,48 +90,48 @@ class _Reader:
                 and token.value in _CLOSES
                 and (not closers or closers.pop() != token.value)
             ):
-                raise self._scanner.problem("mismatched brackets")
+                raise self._scanner.build_error("mismatched brackets")
             yield token
 
     def _advance(self) -> None:
-        self._word = self._scanner.next()
+        self._token = self._scanner.next()
 
-    def _at_line_end(self) -> bool:
-        return self._word.kind in {ConfigTokenKind.NEWLINE, ConfigTokenKind.END} or self._at("}")
+    def _is_at_line_end(self) -> bool:
+        return self._token.kind in {ConfigTokenKind.NEWLINE, ConfigTokenKind.END} or self._is_at("}")
 
-    def _at(self, mark: str) -> bool:
-        return self._word == (ConfigTokenKind.MARK, mark)
+    def _is_at(self, mark: str) -> bool:
+        return self._token == (ConfigTokenKind.MARK, mark)
 
 
-def constant(words: Sequence[ConfigToken]) -> Value:
+def evaluate_constant(tokens: Sequence[ConfigToken]) -> Value:
     """Evaluate an expression with balanced brackets. Return `COMPUTED` if it is not constant."""
-    if len(words) == 1 and words[0].kind is ConfigTokenKind.TEXT:
-        return Text(words[0].value)
+    if len(tokens) == 1 and tokens[0].kind is ConfigTokenKind.TEXT:
+        return Text(tokens[0].value)
     if (
-        words
-        and words[0].kind is ConfigTokenKind.NAME
-        and words[1:2] not in ([(ConfigTokenKind.MARK, "(")], [(ConfigTokenKind.OPERATOR, "::")])
+        tokens
+        and tokens[0].kind is ConfigTokenKind.NAME
+        and tokens[1:2] not in ([(ConfigTokenKind.MARK, "(")], [(ConfigTokenKind.OPERATOR, "::")])
     ):
-        return Reference(tuple(_leading_names(words)))
-    if words and words[0] == (ConfigTokenKind.MARK, "{"):
-        return _table(words)
+        return Reference(tuple(_iter_traversal(tokens)))
+    if tokens and tokens[0] == (ConfigTokenKind.MARK, "{"):
+        return _parse_object(tokens)
     return COMPUTED
 
 
-def _leading_names(words: Sequence[ConfigToken]) -> Iterator[str]:
-    yield words[0].value
-    for dot, name in zip(words[1::2], words[2::2], strict=False):
+def _iter_traversal(tokens: Sequence[ConfigToken]) -> Iterator[str]:
+    yield tokens[0].value
+    for dot, name in zip(tokens[1::2], tokens[2::2], strict=False):
         if dot != (ConfigTokenKind.OPERATOR, ".") or name.kind is not ConfigTokenKind.NAME:
             return
         yield name.value
 
 
-def _table(words: Sequence[ConfigToken]) -> Value:
+def _parse_object(tokens: Sequence[ConfigToken]) -> Value:
     """Parse an object constructor. Any other expression that starts with a brace is `COMPUTED`."""
     entries: list[tuple[str | None, Value]] = []
     entry: list[ConfigToken] = []
     depth = 0
-    for index, token in enumerate(words):
+    for index, token in enumerate(tokens):
         opens = token.kind is ConfigTokenKind.MARK and token.value in _CLOSING
         closes = token.kind is ConfigTokenKind.MARK and token.value in _CLOSES
         depth += opens - closes
@@ -139,21 +139,21 @@ def _table(words: Sequence[ConfigToken]) -> Value:
             depth == 1 and (token.kind is ConfigTokenKind.NEWLINE or token == (ConfigTokenKind.MARK, ","))
         ) or depth == 0:
             if entry:
-                entries.append(_entry(entry))
+                entries.append(_parse_entry(entry))
             entry = []
-            if depth == 0 and index != len(words) - 1:
+            if depth == 0 and index != len(tokens) - 1:
                 return COMPUTED
         elif index:
             entry.append(token)
     return Table(tuple(entries))
 
 
-def _entry(words: Sequence[ConfigToken]) -> tuple[str | None, Value]:
-    has_constant_key = words[0].kind in {ConfigTokenKind.NAME, ConfigTokenKind.TEXT}
+def _parse_entry(tokens: Sequence[ConfigToken]) -> tuple[str | None, Value]:
+    has_constant_key = tokens[0].kind in {ConfigTokenKind.NAME, ConfigTokenKind.TEXT}
     if (
         has_constant_key
-        and len(words) > 2
-        and words[1] in {(ConfigTokenKind.MARK, "="), (ConfigTokenKind.OPERATOR, ":")}
+        and len(tokens) > 2
+        and tokens[1] in {(ConfigTokenKind.MARK, "="), (ConfigTokenKind.OPERATOR, ":")}
     ):
-        return words[0].value, constant(words[2:])
+        return tokens[0].value, evaluate_constant(tokens[2:])
     return None, COMPUTED

@@ -11,9 +11,15 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.tfconfig.files import ConfigurationFiles, Limits
-from lockwarden.core.tfconfig.names import chosen_names, is_override, is_test
-from lockwarden.core.tfconfig.requirements import Module, ProviderRequirement, Required, SourceFile, module_of
+from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
+from lockwarden.core.tfconfig.names import is_override, is_test, select_configuration_files
+from lockwarden.core.tfconfig.requirements import (
+    ConfigurationRequirements,
+    Module,
+    ProviderRequirement,
+    SourceFile,
+    build_module,
+)
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values.clients import Client
 
@@ -21,42 +27,50 @@ TESTS: Final = "tests"
 """The test directory. Tests may also be in the root module itself."""
 _GENERATORS: Final = frozenset({"terragrunt.hcl", "terragrunt.hcl.json", "terragrunt.stack.hcl"})
 """Files that indicate configuration is generated just before Terraform or OpenTofu runs."""
-_OF_OTHER_COMMANDS: Final = (".tfquery.hcl", ".tfcomponent.hcl", ".tfcomponent.json", ".tfstack.hcl", ".tfstack.json")
+_QUERY_AND_STACK_SUFFIXES: Final = (
+    ".tfquery.hcl",
+    ".tfcomponent.hcl",
+    ".tfcomponent.json",
+    ".tfstack.hcl",
+    ".tfstack.json",
+)
 """Files that only some client versions read."""
 
 
-def required_in(folder: Path, files: ConfigurationFiles, *, client: Client, limits: Limits) -> Required:
+def read_requirements(
+    directory: Path, files: ConfigurationFiles, *, client: Client, limits: ConfigurationLimits
+) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Never raises.
 
     `directory` must be an absolute path without symlinks.
     """
-    return _Walk(files, client, limits).from_root(folder)
+    return _ModuleWalker(files, client, limits).walk(directory)
 
 
-class _Walk:
+class _ModuleWalker:
     """Traverses a root module and the local modules it calls."""
 
-    def __init__(self, files: ConfigurationFiles, client: Client, limits: Limits) -> None:
+    def __init__(self, files: ConfigurationFiles, client: Client, limits: ConfigurationLimits) -> None:
         self._within = files.within
         self._client = client
         self._limits = limits
         self._files = files
 
-    def from_root(self, root: Path) -> Required:
+    def walk(self, root: Path) -> ConfigurationRequirements:
         pending, seen = [root], {root}
         requirements: set[ProviderRequirement] = set()
         gaps: list[str] = []
         has_configuration = False
         while pending:
             directory = pending.pop()
-            module = self._module(directory, root=directory == root)
+            module = self._read_module(directory, root=directory == root)
             if module is None:
                 if directory != root:
-                    gaps.append(f"the module {self._shown(directory)} is missing or has no configuration files")
+                    gaps.append(f"the module {self._format_path(directory)} is missing or has no configuration files")
                 continue
             has_configuration = has_configuration or directory == root
             requirements |= module.requirements
-            gaps += [f"{self._shown(directory)}: {gap}" for gap in module.open]
+            gaps += [f"{self._format_path(directory)}: {gap}" for gap in module.gaps]
             for source in module.calls:
                 called = Path(os.path.normpath(directory / source.replace("\\", "/")))
                 if called not in seen:
@@ -65,49 +79,51 @@ class _Walk:
             if len(seen) > self._limits.modules:
                 gaps.append(f"the configuration exceeds the limit of {self._limits.modules} modules")
                 break
-        return Required(requirements=frozenset(requirements), open=tuple(dict.fromkeys(gaps)), found=has_configuration)
+        return ConfigurationRequirements(
+            requirements=frozenset(requirements), gaps=tuple(dict.fromkeys(gaps)), has_configuration=has_configuration
+        )
 
-    def _module(self, folder: Path, *, root: bool) -> Module | None:
+    def _read_module(self, directory: Path, *, root: bool) -> Module | None:
         """Read the module in a directory, or return None if it has no configuration."""
         gaps: list[str] = []
-        files = list(self._read_all(folder, gaps, tests=root))
+        files = list(self._read_all(directory, gaps, tests=root))
         if root:
-            files += self._read_all(folder / TESTS, gaps, tests=True, only_tests=True)
+            files += self._read_all(directory / TESTS, gaps, tests=True, only_tests=True)
         if not files and not gaps:
             return None
-        module = module_of(files)
-        return Module(requirements=module.requirements, calls=module.calls, open=(*module.open, *gaps))
+        module = build_module(files)
+        return Module(requirements=module.requirements, calls=module.calls, gaps=(*module.gaps, *gaps))
 
     def _read_all(
-        self, folder: Path, open_: list[str], *, tests: bool, only_tests: bool = False
+        self, directory: Path, gaps: list[str], *, tests: bool, only_tests: bool = False
     ) -> Iterator[SourceFile]:
         try:
-            listing = self._files.folder(folder)
+            listing = self._files.list_directory(directory)
         except UnreadableProblem as problem:
-            open_.append(str(problem))
+            gaps.append(str(problem))
             return
         if listing is None:
             return
         if not listing.complete:
-            open_.append(f"{folder.name} exceeds the limit of {self._limits.names} directory entries")
+            gaps.append(f"{directory.name} exceeds the limit of {self._limits.names} directory entries")
         if tests and not _GENERATORS.isdisjoint(listing.names):
-            open_.append("Terragrunt may generate more configuration")
+            gaps.append("Terragrunt may generate more configuration")
         if tests:
-            open_ += [
+            gaps += [
                 f"{filename} may require more providers"
                 for filename in sorted(listing.names)
-                if filename.endswith(_OF_OTHER_COMMANDS)
+                if filename.endswith(_QUERY_AND_STACK_SUFFIXES)
             ][:1]
-        for name in chosen_names(listing.names, self._client):
+        for name in select_configuration_files(listing.names, self._client):
             test = is_test(name)
             if (test and not tests) or (only_tests and not test):
                 continue
             try:
-                body = self._files.body(listing.path / name)
+                body = self._files.parse_file(listing.path / name)
                 if body is not None:
                     yield SourceFile(body=body, override=is_override(name), test=test)
             except UnreadableProblem as problem:
-                open_.append(f"cannot read {name}: {problem}")
+                gaps.append(f"cannot read {name}: {problem}")
 
-    def _shown(self, folder: Path) -> str:
-        return os.path.relpath(folder, self._within)
+    def _format_path(self, directory: Path) -> str:
+        return os.path.relpath(directory, self._within)

@@ -12,13 +12,13 @@ from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE, P
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidAddressError, InvalidVersionError
-from lockwarden.core.values.source_redaction import redacted_source
+from lockwarden.core.values.source_redaction import redact_source
 
-_IN_THE_CLIENT: Final = "terraform"
+_BUILTIN_NAME: Final = "terraform"
 """The built-in provider's local name, unless the configuration redeclares it."""
-_USING: Final = ("resource", "data", "ephemeral", "action", "list")
+_RESOURCE_BLOCKS: Final = ("resource", "data", "ephemeral", "action", "list")
 """Blocks whose first label starts with a provider's local name."""
-_LOCAL: Final = ("./", "../", ".\\", "..\\")
+_LOCAL_PREFIXES: Final = ("./", "../", ".\\", "..\\")
 
 
 class ProviderRequirement(Struct, frozen=True, kw_only=True):
@@ -29,17 +29,17 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
     """Version constraints as written, or None if any is not a constant."""
 
     @property
-    def any_host(self) -> bool:
+    def has_implicit_host(self) -> bool:
         return len(self.addresses) > 1
 
 
-class Required(Struct, frozen=True, kw_only=True):
+class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     """The provider requirements of a whole configuration."""
 
     requirements: frozenset[ProviderRequirement] = frozenset()
-    open: tuple[str, ...] = ()
+    gaps: tuple[str, ...] = ()
     """Reasons why the requirements may be incomplete."""
-    found: bool = False
+    has_configuration: bool = False
 
     def requires(self, address: ProviderAddress) -> bool:
         """Return whether a provider is required. A source without a host matches either default registry.
@@ -48,7 +48,7 @@ class Required(Struct, frozen=True, kw_only=True):
         """
         return any(address in requirement.addresses for requirement in self.requirements)
 
-    def constraints_on(self, address: ProviderAddress) -> str | None:
+    def get_constraints(self, address: ProviderAddress) -> str | None:
         """Return a provider's version constraints in lock file format, or an empty string if it has none.
 
         Returns None if the provider is not required, a constraint is computed or invalid, or there are `gaps`.
@@ -56,7 +56,7 @@ class Required(Struct, frozen=True, kw_only=True):
         constraint_sets = [
             requirement.constraints for requirement in self.requirements if address in requirement.addresses
         ]
-        if not constraint_sets or not self.found or self.open:
+        if not constraint_sets or not self.has_configuration or self.gaps:
             return None
         texts: set[str] = set()
         for constraints in constraint_sets:
@@ -68,12 +68,14 @@ class Required(Struct, frozen=True, kw_only=True):
         except InvalidVersionError:
             return None
 
-    def leaves_host_open(self, address: ProviderAddress) -> bool:
+    def has_implicit_host(self, address: ProviderAddress) -> bool:
         """Return whether every source address for the provider omits the host."""
-        return all(requirement.any_host for requirement in self.requirements if address in requirement.addresses)
+        return all(
+            requirement.has_implicit_host for requirement in self.requirements if address in requirement.addresses
+        )
 
 
-NOTHING_REQUIRED: Final = Required()
+NOTHING_REQUIRED: Final = ConfigurationRequirements()
 
 
 class SourceFile(Struct, frozen=True, kw_only=True):
@@ -91,11 +93,11 @@ class Module(Struct, frozen=True, kw_only=True):
     requirements: frozenset[ProviderRequirement]
     calls: tuple[str, ...]
     """Relative paths of the local modules it calls."""
-    open: tuple[str, ...]
+    gaps: tuple[str, ...]
     """Reasons why the requirements may be incomplete."""
 
 
-def module_of(files: Iterable[SourceFile]) -> Module:
+def build_module(files: Iterable[SourceFile]) -> Module:
     """Merge the files of one directory into a module."""
     all_files = tuple(files)
     gaps: list[str] = []
@@ -104,81 +106,89 @@ def module_of(files: Iterable[SourceFile]) -> Module:
     for is_override in (False, True):
         for file in all_files:
             if file.override is is_override and not file.test:
-                versions = _versions(file.body)
-                for name, sources in _declared(file.body, gaps).items():
+                versions = _read_declared_versions(file.body)
+                for name, sources in _read_declared_sources(file.body, gaps).items():
                     declared[name] = sources if is_override else declared.get(name, set()) | sources
                     constraints[name] = versions.get(name, set()) | (
                         set() if is_override else constraints.get(name, set())
                     )
     for file in all_files:
-        for name, version in () if file.test else _of_provider_blocks(file.body):
+        for name, version in () if file.test else _iter_legacy_versions(file.body):
             constraints.setdefault(name, set()).add(version)
     by_source: dict[str, set[str | None]] = {}
-    names = {name for file in all_files for name in (_used_by_tests(file.body) if file.test else _used(file.body))}
-    implied = {name: {name} for name in names if name not in declared and name != _IN_THE_CLIENT}
+    names = {
+        name
+        for file in all_files
+        for name in (_iter_test_providers(file.body) if file.test else _iter_used_providers(file.body))
+    }
+    implied = {name: {name} for name in names if name not in declared and name != _BUILTIN_NAME}
     for name, sources in (declared | implied).items():
         for source in sources:
             by_source.setdefault(source, set()).update(constraints.get(name, set()))
     requirements = frozenset(
         requirement
         for source in sorted(by_source)
-        if (requirement := _requirement(source, by_source[source], gaps)) is not None
+        if (requirement := _build_requirement(source, by_source[source], gaps)) is not None
     )
-    module_sources = tuple(call for file in all_files for call in _calls(file))
-    calls = tuple(dict.fromkeys(call for call in module_sources if call is not None and call.startswith(_LOCAL)))
+    module_sources = tuple(call for file in all_files for call in _iter_module_sources(file))
+    calls = tuple(
+        dict.fromkeys(call for call in module_sources if call is not None and call.startswith(_LOCAL_PREFIXES))
+    )
     if any(call is None for call in module_sources):
         gaps.append("a module's `source` is missing or not a constant")
-    remote_sources = sorted({call for call in module_sources if call is not None and not call.startswith(_LOCAL)})
+    remote_sources = sorted(
+        {call for call in module_sources if call is not None and not call.startswith(_LOCAL_PREFIXES)}
+    )
     if remote_sources:
         more = f" and {len(remote_sources) - 1} more" if len(remote_sources) > 1 else ""
-        gaps.append(f"the remote module {redacted_source(remote_sources[0])}{more} may require other providers")
-    return Module(requirements=requirements, calls=calls, open=tuple(dict.fromkeys(gaps)))
+        gaps.append(f"the remote module {redact_source(remote_sources[0])}{more} may require other providers")
+    return Module(requirements=requirements, calls=calls, gaps=tuple(dict.fromkeys(gaps)))
 
 
-def _declared(body: Body, open_: list[str]) -> dict[str, set[str]]:
+def _read_declared_sources(body: Body, gaps: list[str]) -> dict[str, set[str]]:
     """Return a file's provider sources by local name. A missing `source` implies `hashicorp/NAME`."""
     by_name: dict[str, set[str]] = {}
     blocks = (
-        inner for terraform in body.of_type("terraform") for inner in terraform.body.of_type("required_providers")
+        inner for terraform in body.get_blocks("terraform") for inner in terraform.body.get_blocks("required_providers")
     )
     for block in blocks:
         for attribute in block.body.attributes:
             name = attribute.name.lower()
-            sources = _sources(name, attribute.value)
+            sources = _read_sources(name, attribute.value)
             if sources is None:
-                open_.append(f"the `source` of provider {name} is not a constant")
+                gaps.append(f"the `source` of provider {name} is not a constant")
             by_name.setdefault(name, set()).update(sources or ())
     return by_name
 
 
-def _versions(body: Body) -> dict[str, set[str | None]]:
+def _read_declared_versions(body: Body) -> dict[str, set[str | None]]:
     """Return a file's version constraints by local name, with None for a computed one."""
     by_name: dict[str, set[str | None]] = {}
     blocks = (
-        inner for terraform in body.of_type("terraform") for inner in terraform.body.of_type("required_providers")
+        inner for terraform in body.get_blocks("terraform") for inner in terraform.body.get_blocks("required_providers")
     )
     for block in blocks:
         for attribute in block.body.attributes:
             versions = by_name.setdefault(attribute.name.lower(), set())
             if isinstance(attribute.value, Table):
-                versions.update(_text(value) for key, value in attribute.value.entries if key == "version")
+                versions.update(_get_string(value) for key, value in attribute.value.entries if key == "version")
             else:
-                versions.add(_text(attribute.value))
+                versions.add(_get_string(attribute.value))
     return by_name
 
 
-def _of_provider_blocks(body: Body) -> Iterator[tuple[str, str | None]]:
+def _iter_legacy_versions(body: Body) -> Iterator[tuple[str, str | None]]:
     """Yield the deprecated `version` arguments of `provider` blocks."""
-    for block in body.of_type("provider"):
+    for block in body.get_blocks("provider"):
         for name in block.labels[:1]:
-            yield from ((name.lower(), _text(value)) for value in block.body.values("version"))
+            yield from ((name.lower(), _get_string(value)) for value in block.body.get_values("version"))
 
 
-def _text(value: Value) -> str | None:
+def _get_string(value: Value) -> str | None:
     return value.value if isinstance(value, Text) else None
 
 
-def _sources(name: str, value: Value) -> set[str] | None:
+def _read_sources(name: str, value: Value) -> set[str] | None:
     """Return the sources in a `required_providers` entry, or None if any is not a constant."""
     if isinstance(value, Text):
         return {name}  # The legacy syntax has only a version.
@@ -189,51 +199,54 @@ def _sources(name: str, value: Value) -> set[str] | None:
     return None if len(sources) < len(set(values)) else sources or {name}
 
 
-def _used(body: Body) -> Iterator[str]:
+def _iter_used_providers(body: Body) -> Iterator[str]:
     """Yield the local names of the providers that blocks use, whether declared or not."""
-    for block in body.of_type("provider"):
+    for block in body.get_blocks("provider"):
         yield from (label.lower() for label in block.labels[:1])
-    for block in (*body.of_type(*_USING), *(inner for check in body.of_type("check") for inner in check.body.blocks)):
-        yield from _of_resource(block)
-    for block in body.of_type("import"):
-        for value in (*block.body.values("provider"), *block.body.values("to")):
+    for block in (
+        *body.get_blocks(*_RESOURCE_BLOCKS),
+        *(inner for check in body.get_blocks("check") for inner in check.body.blocks),
+    ):
+        yield from _iter_resource_providers(block)
+    for block in body.get_blocks("import"):
+        for value in (*block.body.get_values("provider"), *block.body.get_values("to")):
             # An import into a child module is that module's requirement.
-            yield from (_prefix(name) for name in _names(value)[:1] if name != "module")
+            yield from (_infer_provider_name(name) for name in _split_reference(value)[:1] if name != "module")
 
 
-def _of_resource(block: Block) -> Iterator[str]:
-    explicit = [name for value in block.body.values("provider") for name in _names(value)[:1]]
-    yield from explicit or (_prefix(label) for label in block.labels[:1])
+def _iter_resource_providers(block: Block) -> Iterator[str]:
+    explicit = [name for value in block.body.get_values("provider") for name in _split_reference(value)[:1]]
+    yield from explicit or (_infer_provider_name(label) for label in block.labels[:1])
 
 
-def _names(value: Value) -> tuple[str, ...]:
+def _split_reference(value: Value) -> tuple[str, ...]:
     if isinstance(value, Reference):
         return value.names
     return tuple(value.value.split(".")) if isinstance(value, Text) else ()
 
 
-def _prefix(type_: str) -> str:
+def _infer_provider_name(type_: str) -> str:
     return type_.partition("_")[0].lower()
 
 
-def _used_by_tests(body: Body) -> Iterator[str]:
-    for block in body.of_type("provider", "mock_provider"):
+def _iter_test_providers(body: Body) -> Iterator[str]:
+    for block in body.get_blocks("provider", "mock_provider"):
         yield from (label.lower() for label in block.labels[:1])
 
 
-def _calls(file: SourceFile) -> Iterator[str | None]:
-    runs = (inner for run in file.body.of_type("run") for inner in run.body.of_type("module"))
-    for block in runs if file.test else file.body.of_type("module"):
-        values = block.body.values("source")
+def _iter_module_sources(file: SourceFile) -> Iterator[str | None]:
+    runs = (inner for run in file.body.get_blocks("run") for inner in run.body.get_blocks("module"))
+    for block in runs if file.test else file.body.get_blocks("module"):
+        values = block.body.get_values("source")
         yield from (value.value if isinstance(value, Text) else None for value in values or (None,))
 
 
-def _requirement(source: str, versions: set[str | None], open_: list[str]) -> ProviderRequirement | None:
+def _build_requirement(source: str, versions: set[str | None], gaps: list[str]) -> ProviderRequirement | None:
     """Build a requirement, or return None for a built-in provider or an invalid address."""
     try:
         addresses = frozenset(ProviderAddress.parse(source, default_registry=host) for host in DEFAULT_REGISTRIES)
     except InvalidAddressError:
-        open_.append(f"invalid provider address “{source}”")
+        gaps.append(f"invalid provider address “{source}”")
         return None
     builtin = {address.namespace for address in addresses} == {BUILTIN_NAMESPACE}
     if builtin and all(address.hostname.ascii in BUILTIN_HOSTS for address in addresses):

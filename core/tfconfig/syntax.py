@@ -64,11 +64,11 @@ class Body(Struct, frozen=True):
     attributes: tuple[Attribute, ...] = ()
     blocks: tuple[Block, ...] = ()
 
-    def values(self, name: str) -> tuple[Value, ...]:
+    def get_values(self, name: str) -> tuple[Value, ...]:
         """Return the value of every attribute with this name."""
         return tuple(attribute.value for attribute in self.attributes if attribute.name == name)
 
-    def of_type(self, *types: str) -> tuple[Block, ...]:
+    def get_blocks(self, *types: str) -> tuple[Block, ...]:
         return tuple(block for block in self.blocks if block.type in types)
 
 

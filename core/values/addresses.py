@@ -11,7 +11,7 @@ from typing import Final, Self
 from msgspec import Struct
 
 from lockwarden.core.values.clients import OPENTOFU_REGISTRY
-from lockwarden.core.values.domain_names import DomainNameError, normalised_name
+from lockwarden.core.values.domain_names import DomainNameError, normalise_domain_name
 from lockwarden.core.values.errors import InvalidAddressError
 
 DEFAULT_NAMESPACE: Final = "hashicorp"
@@ -23,7 +23,7 @@ MAX_LENGTH: Final = 1024
 
 _HTTPS_PORT: Final = 443
 _MAX_PORT: Final = 65535
-_FORM: Final = "use HOSTNAME/NAMESPACE/TYPE, for example registry.opentofu.org/hashicorp/aws"
+_FORMAT_HINT: Final = "use HOSTNAME/NAMESPACE/TYPE, for example registry.opentofu.org/hashicorp/aws"
 
 
 class Hostname(Struct, frozen=True, eq=False):
@@ -42,14 +42,14 @@ class Hostname(Struct, frozen=True, eq=False):
         """
         if len(text) > MAX_LENGTH:
             raise InvalidAddressError(
-                f"the hostname is too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_FORM
+                f"the hostname is too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_FORMAT_HINT
             )
         name, colon, port = text.partition(":")
-        suffix = _port_suffix(text, name, port) if colon else ""
+        suffix = _normalise_port(text, name, port) if colon else ""
         try:
-            ascii_name, display_name = _normalised_host(name)
+            ascii_name, display_name = _normalise_host(name)
         except DomainNameError as error:
-            raise InvalidAddressError(f"invalid hostname “{text}”: {error}", hint=_FORM) from error
+            raise InvalidAddressError(f"invalid hostname “{text}”: {error}", hint=_FORMAT_HINT) from error
         return cls(ascii_name + suffix, display_name + suffix)
 
     def __eq__(self, other: object) -> bool:
@@ -67,18 +67,20 @@ class Hostname(Struct, frozen=True, eq=False):
         return self.display
 
 
-def _port_suffix(text: str, name: str, port: str) -> str:
+def _normalise_port(text: str, name: str, port: str) -> str:
     digits = port.lstrip("0")
     if not (port.isascii() and port.isdigit()):
         if name.lower() in ("http", "https"):
-            raise InvalidAddressError(f"expected a hostname with an optional port, but “{text}” is a URL", hint=_FORM)
-        raise InvalidAddressError(f"invalid hostname “{text}”: the port must be a number", hint=_FORM)
+            raise InvalidAddressError(
+                f"expected a hostname with an optional port, but “{text}” is a URL", hint=_FORMAT_HINT
+            )
+        raise InvalidAddressError(f"invalid hostname “{text}”: the port must be a number", hint=_FORMAT_HINT)
     if len(digits) > len(str(_MAX_PORT)) or int(port or "0") > _MAX_PORT:
-        raise InvalidAddressError(f"invalid hostname “{text}”: the port must not exceed {_MAX_PORT}", hint=_FORM)
+        raise InvalidAddressError(f"invalid hostname “{text}”: the port must not exceed {_MAX_PORT}", hint=_FORMAT_HINT)
     return "" if int(port) == _HTTPS_PORT else f":{int(port)}"
 
 
-def _normalised_host(name: str) -> tuple[str, str]:
+def _normalise_host(name: str) -> tuple[str, str]:
     labels = name.split(".")
     if name.endswith(".") and len(labels) > 1:
         labels.pop()
@@ -87,7 +89,7 @@ def _normalised_host(name: str) -> tuple[str, str]:
             raise DomainNameError("a dot-separated label is empty")
         if label.startswith("xn--"):
             raise DomainNameError(f"“{label}” must be written in Unicode, not punycode")
-    return normalised_name(name)
+    return normalise_domain_name(name)
 
 
 class ProviderAddress(Struct, frozen=True):
@@ -105,26 +107,27 @@ class ProviderAddress(Struct, frozen=True):
         """
         if len(text) > MAX_LENGTH:
             raise InvalidAddressError(
-                f"the provider address is too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_FORM
+                f"the provider address is too long ({len(text)} characters, the limit is {MAX_LENGTH})",
+                hint=_FORMAT_HINT,
             )
         parts = text.split("/")
         if len(parts) > 3 or "" in parts:
             raise InvalidAddressError(
                 f"invalid provider address “{text}”: expected one to three non-empty parts separated by slashes",
-                hint=_FORM,
+                hint=_FORMAT_HINT,
             )
-        type_name = _part(text, "type", parts[-1])
+        type_name = _parse_part(text, "type", parts[-1])
         if len(parts) == 1:
             return cls(Hostname.parse(default_registry), DEFAULT_NAMESPACE, type_name)
         legacy = parts[-2] == LEGACY_NAMESPACE
-        namespace = LEGACY_NAMESPACE if legacy else _part(text, "namespace", parts[-2], allow_underscores=True)
+        namespace = LEGACY_NAMESPACE if legacy else _parse_part(text, "namespace", parts[-2], allow_underscores=True)
         hostname = Hostname.parse(parts[0] if len(parts) == 3 else default_registry)
         if legacy and hostname.ascii != Hostname.parse(default_registry).ascii:
             raise InvalidAddressError(
                 f"invalid provider address “{text}”: the legacy namespace “-” is allowed only on {default_registry}",
-                hint=_FORM,
+                hint=_FORMAT_HINT,
             )
-        _refuse_redundant_prefix(text, type_name, hostname)
+        _reject_reserved_prefix(text, type_name, hostname)
         return cls(hostname, namespace, type_name)
 
     @property
@@ -151,23 +154,27 @@ class ProviderAddress(Struct, frozen=True):
         return f"{self.hostname.display}/{self.namespace}/{self.type}"
 
 
-def _part(text: str, what: str, part: str, *, allow_underscores: bool = False) -> str:
+def _parse_part(text: str, part_name: str, part: str, *, allow_underscores: bool = False) -> str:
     if "." in part or "--" in part:
         raise InvalidAddressError(
-            f"invalid provider address “{text}”: the {what} must not contain dots or consecutive dashes", hint=_FORM
+            f"invalid provider address “{text}”: the {part_name} must not contain dots or consecutive dashes",
+            hint=_FORMAT_HINT,
         )
     try:
-        display = normalised_name(part, allow_underscores=allow_underscores)[1]
+        display = normalise_domain_name(part, allow_underscores=allow_underscores)[1]
     except DomainNameError as error:
-        raise InvalidAddressError(f"invalid {what} in provider address “{text}”: {error}", hint=_FORM) from error
+        raise InvalidAddressError(
+            f"invalid {part_name} in provider address “{text}”: {error}", hint=_FORMAT_HINT
+        ) from error
     if "." in display or "--" in display:
         raise InvalidAddressError(
-            f"invalid provider address “{text}”: the {what} must not contain dots or consecutive dashes", hint=_FORM
+            f"invalid provider address “{text}”: the {part_name} must not contain dots or consecutive dashes",
+            hint=_FORMAT_HINT,
         )
     return display
 
 
-def _refuse_redundant_prefix(text: str, type_name: str, hostname: Hostname) -> None:
+def _reject_reserved_prefix(text: str, type_name: str, hostname: Hostname) -> None:
     # Terraform does not reserve "opentofu-", so other registries may have such a provider.
     prefixes = ("terraform-", "opentofu-") if hostname.ascii == OPENTOFU_REGISTRY else ("terraform-",)
     for prefix in prefixes:

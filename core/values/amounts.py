@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 
-def counted(number: int, one: str, many: str = "") -> str:
+def format_count(number: int, one: str, many: str = "") -> str:
     """Format a number with a singular or plural noun: `1 hash`, `2 hashes`."""
     return f"{number:,} {one if number == 1 else many or one + 's'}"
 
 
-def in_bytes(size: int) -> str:
+def format_size(size: int) -> str:
     """Format a byte count in decimal units."""
     if size < 1000:
         return f"{size} B"
@@ -18,3 +18,8 @@ def in_bytes(size: int) -> str:
         if amount < 1000:
             return f"{amount:.1f} {unit}"
     return f"{amount / 1000:.1f} GB"
+
+
+# Aliases for backward compatibility.
+counted = format_count
+in_bytes = format_size

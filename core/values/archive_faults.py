@@ -51,15 +51,15 @@ class ArchiveFault(StrEnum):
 
 def package_code(fault: ArchiveFault) -> ProblemCode:
     """Return the `package-*` problem code for an error in a local package."""
-    return _with_prefix("package", fault)
+    return _get_problem_code("package", fault)
 
 
 def image_code(fault: ArchiveFault) -> ProblemCode:
     """Return the `image-*` problem code for an error in a container image."""
-    return _with_prefix("image", fault)
+    return _get_problem_code("image", fault)
 
 
-def _with_prefix(prefix: str, fault: ArchiveFault) -> ProblemCode:
+def _get_problem_code(prefix: str, fault: ArchiveFault) -> ProblemCode:
     """Look up the code, falling back to PACKAGE_FAILED so that an unexpected error cannot abort the audit."""
     try:
         return ProblemCode(f"{prefix}-{fault}")

@@ -67,10 +67,13 @@ class ClientSettings(Struct, frozen=True, kw_only=True):
         """The client whose interpretation of the configuration applies, or None if it could be either."""
         return self.client if self.named else None
 
-    def takes_unsigned(self, host: str) -> bool:
+    def accepts_unsigned(self, host: str) -> bool:
         """Check whether `init` trusts this registry without signatures, as OpenTofu does its default registry.
 
         If so, it skips verification for releases without keys and records every reported hash. `host` must be in
         comparison form.
         """
         return self.client is Client.OPENTOFU and host == OPENTOFU_REGISTRY and not self.enforce_validation
+
+    # Aliases for backward compatibility.
+    takes_unsigned = accepts_unsigned

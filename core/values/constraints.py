@@ -14,11 +14,11 @@ from lockwarden.core.values.versions import MAX_NUMBER, Version, parse_number
 MAX_LENGTH: Final = 64 * 1024
 """Maximum length of a constraint string. Terraform and OpenTofu have no limit."""
 
-_NUMBERS: Final = 3
-_EXTRA: Final = r"[0-9A-Za-z.-]+"
+_VERSION_PARTS: Final = 3
+_IDENTIFIERS: Final = r"[0-9A-Za-z.-]+"
 _TERM: Final = re.compile(
     rf"(?P<operator>[!=<>~]*)(?P<space> ?)(?P<numbers>[0-9]+(?:\.[0-9]+)*)"
-    rf"(?:-(?P<prerelease>{_EXTRA}))?(?:\+(?P<metadata>{_EXTRA}))?"
+    rf"(?:-(?P<prerelease>{_IDENTIFIERS}))?(?:\+(?P<metadata>{_IDENTIFIERS}))?"
 )
 _HINT: Final = "use a constraint such as `~> 1.2` or `>= 1.0.0, < 2.0.0`"
 
@@ -37,7 +37,7 @@ class Operator(StrEnum):
 
 
 _RANK: Final = {operator: rank for rank, operator in enumerate(Operator)}
-_SIGNS: Final = {"": Operator.EQUAL} | {
+_OPERATORS: Final = {"": Operator.EQUAL} | {
     operator.value: operator for operator in Operator if operator not in {Operator.PATCHES, Operator.MINORS}
 }
 
@@ -64,16 +64,16 @@ class Term(Struct, frozen=True):
             case Operator.AT_MOST:
                 return version <= self.boundary
             case Operator.PATCHES:
-                return self.boundary <= version < self._next_minor()
+                return self.boundary <= version < self._bump_minor()
             case Operator.MINORS:
-                return self.boundary <= version < self._next_major()
+                return self.boundary <= version < self._bump_major()
             case _ as never:
                 assert_never(never)
 
-    def _next_major(self) -> Version:
+    def _bump_major(self) -> Version:
         return Version((self.boundary.major + 1) % (MAX_NUMBER + 1), 0, 0)
 
-    def _next_minor(self) -> Version:
+    def _bump_minor(self) -> Version:
         return Version(self.boundary.major, (self.boundary.minor + 1) % (MAX_NUMBER + 1), 0)
 
     def __str__(self) -> str:
@@ -108,7 +108,7 @@ class VersionConstraints(Struct, frozen=True):
         if len(pieces) > 1 and not pieces[-1].strip():
             pieces.pop()
         terms = {_parse_term(piece.strip()) for piece in pieces}
-        return cls(tuple(sorted(terms, key=_canonical_order)))
+        return cls(tuple(sorted(terms, key=_get_sort_key)))
 
     def allows(self, version: Version) -> bool:
         """Check whether `init` could select this version.
@@ -130,18 +130,18 @@ def _parse_term(text: str) -> Term:
     if match is None:
         raise InvalidVersionError(f"invalid version constraint “{text}”", hint=_HINT)
     numbers = [parse_number(number) for number in match["numbers"].split(".")]
-    if len(numbers) > _NUMBERS:
+    if len(numbers) > _VERSION_PARTS:
         raise InvalidVersionError(f"invalid version constraint “{text}”: expected at most three numbers", hint=_HINT)
     symbol = match["operator"]
     if symbol == "~>":
-        operator = Operator.PATCHES if len(numbers) == _NUMBERS else Operator.MINORS
-    elif symbol in _SIGNS:
-        operator = _SIGNS[symbol]
+        operator = Operator.PATCHES if len(numbers) == _VERSION_PARTS else Operator.MINORS
+    elif symbol in _OPERATORS:
+        operator = _OPERATORS[symbol]
     else:
         raise InvalidVersionError(f"invalid version constraint “{text}”: unknown operator “{symbol}”", hint=_HINT)
-    major, minor, patch = (*numbers, 0, 0)[:_NUMBERS]
+    major, minor, patch = (*numbers, 0, 0)[:_VERSION_PARTS]
     return Term(operator, Version(major, minor, patch, match["prerelease"] or "", match["metadata"] or ""))
 
 
-def _canonical_order(term: Term) -> tuple[object, ...]:
+def _get_sort_key(term: Term) -> tuple[object, ...]:
     return (*term.boundary.order_key, term.boundary.metadata, _RANK[term.operator])

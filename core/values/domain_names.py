@@ -11,12 +11,12 @@ from typing import Final
 
 import idna
 
-_ACE: Final = "xn--"
+_PUNYCODE_PREFIX: Final = "xn--"
 _MAX_LABEL: Final = 256
 """Limits non-ASCII labels, because punycode takes quadratic time. Terraform has no such limit."""
 
 _CAPITAL_SHARP_S: Final = "\u1e9e"
-_REFUSED: Final = frozenset("\u2260\u226e\u226f\u180e")
+_DISALLOWED: Final = frozenset("\u2260\u226e\u226f\u180e")
 """These and capital sharp s are mapped differently by Terraform's Unicode 15 tables and the newer ones in `idna`."""
 
 
@@ -24,12 +24,12 @@ class DomainNameError(ValueError):
     """Terraform and OpenTofu would reject this name."""
 
 
-def normalised_name(text: str, *, allow_underscores: bool = False) -> tuple[str, str]:
+def normalise_domain_name(text: str, *, allow_underscores: bool = False) -> tuple[str, str]:
     """Return the ASCII (punycode) and Unicode forms of a name, keeping a trailing dot. Raises DomainNameError.
 
     `allow_underscores` is for provider namespaces, which may contain them since Terraform 1.16.
     """
-    mapped = "_".join(map(_mapped, text.split("_"))) if allow_underscores else _mapped(text)
+    mapped = "_".join(map(_map_characters, text.split("_"))) if allow_underscores else _map_characters(text)
     if mapped != mapped.strip("_"):
         raise DomainNameError("leading and trailing underscores are not allowed")
     labels = mapped.split(".")
@@ -46,38 +46,38 @@ def normalised_name(text: str, *, allow_underscores: bool = False) -> tuple[str,
     return ".".join(_to_ascii(label) for label in labels), mapped
 
 
-_ONLY: Final = "only letters, digits and dashes are allowed, without leading or trailing dashes"
+_INVALID_CHARACTERS: Final = "only letters, digits and dashes are allowed, without leading or trailing dashes"
 
 
-def _mapped(text: str) -> str:
+def _map_characters(text: str) -> str:
     if text.isascii():
         if any(not (char.isalnum() or char in "-.") for char in text):
-            raise DomainNameError(_ONLY)
+            raise DomainNameError(_INVALID_CHARACTERS)
         return text.lower()
-    if any(char in _REFUSED for char in text):
-        raise DomainNameError(_ONLY)
+    if any(char in _DISALLOWED for char in text):
+        raise DomainNameError(_INVALID_CHARACTERS)
     try:
         return idna.uts46_remap(text.replace(_CAPITAL_SHARP_S, "ss"), std3_rules=True, transitional=False)
     except (idna.IDNAError, UnicodeError) as error:
-        raise DomainNameError(_ONLY) from error
+        raise DomainNameError(_INVALID_CHARACTERS) from error
 
 
 def _check_label(label: str) -> None:
     if len(label) > _MAX_LABEL and not label.isascii():
         raise DomainNameError(f"a dot-separated label is longer than {_MAX_LABEL} characters")
-    if label.startswith(_ACE):
+    if label.startswith(_PUNYCODE_PREFIX):
         raise DomainNameError("the name must be written in Unicode, not punycode")
     if label[0] == "-" or label[-1] == "-" or label.encode()[2:4] == b"--":
-        raise DomainNameError(_ONLY)
+        raise DomainNameError(_INVALID_CHARACTERS)
     if label.isascii():
         return
     if unicodedata.category(label[0]).startswith("M"):
         raise DomainNameError("the name starts with a combining mark")
-    if not all(_joiner_allowed(label, index) for index, char in enumerate(label) if char in "\u200c\u200d"):
+    if not all(_is_joiner_allowed(label, index) for index, char in enumerate(label) if char in "\u200c\u200d"):
         raise DomainNameError("the name contains a misplaced zero-width joiner or non-joiner")
 
 
-def _joiner_allowed(label: str, index: int) -> bool:
+def _is_joiner_allowed(label: str, index: int) -> bool:
     try:
         return idna.valid_contextj(label, index)
     except (idna.IDNAError, ValueError):
@@ -95,4 +95,8 @@ def _check_bidi(labels: list[str]) -> None:
 
 
 def _to_ascii(label: str) -> str:
-    return label if label.isascii() else _ACE + label.encode("punycode").decode("ascii")
+    return label if label.isascii() else _PUNYCODE_PREFIX + label.encode("punycode").decode("ascii")
+
+
+# Aliases for backward compatibility.
+normalised_name = normalise_domain_name

@@ -185,7 +185,7 @@ class SourceError(LockwardenError):
         return self
 
 
-OWN_REFUSALS: Final = frozenset(
+LOCKWARDEN_ONLY_FAILURES: Final = frozenset(
     {
         ProblemCode.CREDENTIALS_UNUSABLE,
         ProblemCode.CREDENTIALS_WITHHELD,
@@ -229,3 +229,7 @@ class ArchiveError(LockwardenError):
 
 class ToolError(LockwardenError):
     """A required program, such as gpg or Git, is missing or failed for a reason unrelated to its input."""
+
+
+# Aliases for backward compatibility.
+OWN_REFUSALS = LOCKWARDEN_ONLY_FAILURES

@@ -12,16 +12,16 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
-_FORCED: Final = LatePattern(r"([A-Za-z0-9]+)::(.+)", re.DOTALL)
-_SCHEME: Final = LatePattern(r"([A-Za-z][A-Za-z0-9+.-]*):")
+_FORCED: Final = LazyPattern(r"([A-Za-z0-9]+)::(.+)", re.DOTALL)
+_SCHEME: Final = LazyPattern(r"([A-Za-z][A-Za-z0-9+.-]*):")
 _CONTROL: Final = re.compile("[\0-\x1f\x7f]")
-_HOST: Final = LatePattern(
+_HOST: Final = LazyPattern(
     r"(?:\[[0-9A-Fa-f:.]+(?:%25[\w.~%-]+)?\]|(?:[\w.~!$&'()*+,;=\"<>-]|[^\x00-\x7f]|%(?:25|[89A-Fa-f][0-9A-Fa-f]))*)"
     r"(?::[0-9]*)?"
 )
-_USER: Final = LatePattern(r"[A-Za-z0-9._:~!$&'()*+,;=%@-]*")
+_USER: Final = LazyPattern(r"[A-Za-z0-9._:~!$&'()*+,;=%@-]*")
 _ESCAPE: Final = re.compile(rb"%([0-9A-Fa-f]{2})")
 _BAD_ESCAPE: Final = re.compile(r"%(?![0-9A-Fa-f]{2})")
 
@@ -46,7 +46,7 @@ class GoUrl(Struct, frozen=True, kw_only=True):
         return next((value for key, value in self.query if key == name), "")
 
 
-def forced_getter(text: str) -> tuple[str, str]:
+def split_forced_getter(text: str) -> tuple[str, str]:
     """Split `getter::address`. The getter is empty if there is none."""
     match = _FORCED.fullmatch(text)
     return (match[1], match[2]) if match else ("", text)
@@ -61,10 +61,10 @@ def split_subdirectory(text: str) -> tuple[str, str]:
     if index < 0:
         return text, ""
     path, mark, query = text[index + 2 :].partition("?")
-    return f"{text[:index]}{mark}{query}", cleaned(path) if path else ""
+    return f"{text[:index]}{mark}{query}", clean_go_path(path) if path else ""
 
 
-def cleaned(path: str) -> str:
+def clean_go_path(path: str) -> str:
     """Normalise a path like Go's `path.Clean`."""
     clean = posixpath.normpath(path)
     return clean[1:] if clean.startswith("//") else clean
@@ -83,7 +83,7 @@ def read_url(text: str) -> GoUrl | None:
     if not rest.startswith("/"):
         if not scheme and ":" in rest.partition("/")[0]:
             return None
-        return _url(scheme, None, "", rest, query, opaque=bool(scheme))
+        return _build_url(scheme, None, "", rest, query, opaque=bool(scheme))
     user: str | None = None
     host = ""
     if rest.startswith("//") and (scheme or not rest.startswith("///")):
@@ -93,14 +93,16 @@ def read_url(text: str) -> GoUrl | None:
         user = userinfo if separator else None
         if not _HOST.fullmatch(host) or not _USER.fullmatch(userinfo) or _BAD_ESCAPE.search(userinfo):
             return None
-    return _url(scheme, user, host, rest, query)
+    return _build_url(scheme, user, host, rest, query)
 
 
-def _url(scheme: str, user: str | None, host: str, path: str, query: str, *, opaque: bool = False) -> GoUrl | None:
+def _build_url(
+    scheme: str, user: str | None, host: str, path: str, query: str, *, opaque: bool = False
+) -> GoUrl | None:
     if not opaque and _BAD_ESCAPE.search(path):
         return None
     pairs = tuple(read_query(query))
-    return GoUrl(scheme=scheme, user=user, host=host, path=percent_decoded(path), query=pairs, opaque=opaque)
+    return GoUrl(scheme=scheme, user=user, host=host, path=percent_decode(path), query=pairs, opaque=opaque)
 
 
 def read_query(query: str) -> list[tuple[str, str]]:
@@ -109,11 +111,17 @@ def read_query(query: str) -> list[tuple[str, str]]:
     for pair in query.split("&"):
         if pair and ";" not in pair and not _BAD_ESCAPE.search(pair):
             name, _, value = pair.partition("=")
-            pairs.append((percent_decoded(name.replace("+", " ")), percent_decoded(value.replace("+", " "))))
+            pairs.append((percent_decode(name.replace("+", " ")), percent_decode(value.replace("+", " "))))
     return pairs
 
 
-def percent_decoded(text: str) -> str:
+def percent_decode(text: str) -> str:
     """Decode percent escapes, preserving invalid UTF-8 and the lone surrogates that HCL strings can contain."""
     data = _ESCAPE.sub(lambda match: bytes([int(match[1], 16)]), text.encode("utf-8", "surrogatepass"))
     return data.decode("utf-8", "surrogateescape")
+
+
+# Aliases for backward compatibility.
+forced_getter = split_forced_getter
+cleaned = clean_go_path
+percent_decoded = percent_decode

@@ -17,7 +17,7 @@ from typing import Any, Final, NoReturn, TypeVar, cast
 import msgspec
 from msgspec import inspect
 
-_BLANKS: Final = " \t\r\n"
+_WHITESPACE: Final = " \t\r\n"
 MAX_VALUES: Final = 500_000
 """Maximum values per body, estimated by counting all commas and opening brackets.
 
@@ -25,7 +25,7 @@ Each value needs a few hundred bytes of memory. The longest real version lists h
 """
 _UNSET_BY_NULL: Final = (inspect.UnionType, inspect.ListType, inspect.VarTupleType, inspect.DictType, inspect.AnyType)
 """The types that `null` resets, which correspond to Go's pointers, slices, maps and interfaces."""
-_ONE_AT_A_TIME: Final = Lock()
+_CONVERT_LOCK: Final = Lock()
 """msgspec crashes if two threads initialise the same type concurrently."""
 _T = TypeVar("_T")
 
@@ -49,22 +49,22 @@ def read_json(body: bytes, into: type[_T], *, whole: bool = False) -> _T:
 
     `whole` rejects trailing data, like Go's `json.Unmarshal`. Raises BodyError.
     """
-    normaliser = _Shaping()
+    normaliser = _Normaliser()
     try:
-        normalised = normaliser.shaped(_first_value(body, whole=whole), _type_info(cast("Hashable", into)))
-        with _ONE_AT_A_TIME:
+        normalised = normaliser.normalise(_parse_first_value(body, whole=whole), _get_type_info(cast("Hashable", into)))
+        with _CONVERT_LOCK:
             result = msgspec.convert(normalised, into)
     except msgspec.ValidationError as error:
         raise BodyError(f"has an unexpected JSON structure: {error}") from error
     except RecursionError as error:
         raise BodyLimitError("contains JSON that is nested too deeply") from error
-    if normaliser.wrong:
+    if normaliser.has_type_error:
         raise BodyError("has an unexpected JSON structure: a duplicate key has a value of the wrong type")
     return result
 
 
 @cache
-def _type_info(into: type[object]) -> inspect.Type:
+def _get_type_info(into: type[object]) -> inspect.Type:
     return inspect.type_info(into)
 
 
@@ -74,9 +74,9 @@ def looks_like_html(body: bytes) -> bool:
     return start.startswith((b"<!doctype html", b"<html", b"<head", b"<body", b"<!--", b"<script", b"<title"))
 
 
-def _first_value(body: bytes, *, whole: bool) -> Any:
+def _parse_first_value(body: bytes, *, whole: bool) -> Any:
     text = body.decode(errors="replace")
-    start = len(text) - len(text.lstrip(_BLANKS))
+    start = len(text) - len(text.lstrip(_WHITESPACE))
     if start == len(text):
         raise BodyError("is empty")
     if looks_like_html(body):
@@ -84,7 +84,7 @@ def _first_value(body: bytes, *, whole: bool) -> Any:
     values = body.count(b",") + body.count(b"[") + body.count(b"{")
     if values > MAX_VALUES:
         raise BodyLimitError(f"has about {values} JSON values (the limit is {MAX_VALUES})")
-    decoder = json.JSONDecoder(object_pairs_hook=_Members, parse_constant=_refuse_constant)
+    decoder = json.JSONDecoder(object_pairs_hook=_Members, parse_constant=_reject_constant)
     try:
         value, end = decoder.raw_decode(text, start)
     except json.JSONDecodeError as error:
@@ -92,12 +92,12 @@ def _first_value(body: bytes, *, whole: bool) -> Any:
         raise BodyError(f"is not valid JSON: {error.msg} at {location}") from error
     except ValueError as error:  # an integer too long for Python to convert, or NaN or Infinity
         raise BodyError(f"contains an unsupported JSON value: {error}") from error
-    if whole and text[end:].strip(_BLANKS):
+    if whole and text[end:].strip(_WHITESPACE):
         raise BodyError("has unexpected data after the JSON value")
     return value
 
 
-def _refuse_constant(name: str) -> NoReturn:
+def _reject_constant(name: str) -> NoReturn:
     raise ValueError(f"{name} is not a number in JSON")
 
 
@@ -110,12 +110,12 @@ class _Array(list[Any]):
         """A stack of elements left over from earlier, longer lists. A later list is decoded on top of them."""
 
 
-class _Nothing:
+class _Unset:
     """Marks a member that has no earlier value."""
 
 
-_NOTHING: Final = _Nothing()
-_OF_JSON: Final[tuple[tuple[type[inspect.Type], tuple[type, ...]], ...]] = (
+_UNSET: Final = _Unset()
+_SCALAR_TYPES: Final[tuple[tuple[type[inspect.Type], tuple[type, ...]], ...]] = (
     (inspect.StrType, (str,)),
     (inspect.BoolType, (bool,)),
     (inspect.IntType, (int,)),
@@ -124,104 +124,104 @@ _OF_JSON: Final[tuple[tuple[type[inspect.Type], tuple[type, ...]], ...]] = (
 """The Python types that are accepted for each expected scalar type."""
 
 
-class _Shaping:
+class _Normaliser:
     """Resolves key case, duplicates and nulls for the expected types. Mismatched values pass through."""
 
     def __init__(self) -> None:
-        self.wrong = False
+        self.has_type_error = False
         """Go rejects the body after any type error, even if a duplicate key overwrites the value."""
 
-    def shaped(self, value: Any, expected: inspect.Type, before: Any = _NOTHING) -> Any:
+    def normalise(self, value: Any, expected: inspect.Type, previous: Any = _UNSET) -> Any:
         """Normalise a value. `previous` is the value of an earlier duplicate key and may be modified."""
         match expected:
             case inspect.UnionType(types=types):
-                return None if value is None else self.shaped(value, _first_real(types), before)
+                return None if value is None else self.normalise(value, _unwrap_optional(types), previous)
             case inspect.StructType():
-                return self._struct(value, expected.cls, before)
+                return self._normalise_struct(value, expected.cls, previous)
             case inspect.DictType(value_type=inner):
-                return self._dictionary(value, inner, before)
+                return self._normalise_dict(value, inner, previous)
             case inspect.ListType(item_type=inner) | inspect.VarTupleType(item_type=inner):
-                return self._list(value, inner, before)
+                return self._normalise_list(value, inner, previous)
             case inspect.StrType() if isinstance(value, str):
-                return _text(value)
+                return _replace_surrogates(value)
             case inspect.StrType() if value is None:
-                return before if isinstance(before, str) else ""
+                return previous if isinstance(previous, str) else ""
             case _:
-                self.wrong |= any(
-                    isinstance(expected, kind) and type(value) not in accepted for kind, accepted in _OF_JSON
+                self.has_type_error |= any(
+                    isinstance(expected, kind) and type(value) not in accepted for kind, accepted in _SCALAR_TYPES
                 )
-                return _plain(value)
+                return _to_builtins(value)
 
-    def _struct(self, value: Any, cls: type, before: Any) -> Any:
+    def _normalise_struct(self, value: Any, cls: type, previous: Any) -> Any:
         if not isinstance(value, _Members | None):
-            return self._wrong(value)
-        fields, folded = _fields(cls)
-        members: dict[str, Any] = before if isinstance(before, dict) else {}
+            return self._flag_type_error(value)
+        fields, folded = _index_fields(cls)
+        members: dict[str, Any] = previous if isinstance(previous, dict) else {}
         for key, member in value or ():
-            name = key if key in fields else folded.get(_folded(key))
+            name = key if key in fields else folded.get(_fold_case(key))
             if name is None:
                 continue
             if member is not None:
-                members[name] = self.shaped(member, fields[name], members.get(name, _NOTHING))
+                members[name] = self.normalise(member, fields[name], members.get(name, _UNSET))
             elif isinstance(fields[name], _UNSET_BY_NULL):
                 members.pop(name, None)
         return members
 
-    def _dictionary(self, value: Any, inner: inspect.Type, before: Any) -> Any:
+    def _normalise_dict(self, value: Any, inner: inspect.Type, previous: Any) -> Any:
         if not isinstance(value, _Members | None):
-            return self._wrong(value)
-        members: dict[str, Any] = before if isinstance(before, dict) else {}
-        members.update((_text(name), self.shaped(member, inner)) for name, member in value or ())
+            return self._flag_type_error(value)
+        members: dict[str, Any] = previous if isinstance(previous, dict) else {}
+        members.update((_replace_surrogates(name), self.normalise(member, inner)) for name, member in value or ())
         return members
 
-    def _list(self, value: Any, inner: inspect.Type, before: Any) -> Any:
+    def _normalise_list(self, value: Any, inner: inspect.Type, previous: Any) -> Any:
         if not isinstance(value, list | None):
-            return self._wrong(value)
-        array = before if value and isinstance(before, _Array) else _Array()
+            return self._flag_type_error(value)
+        array = previous if value and isinstance(previous, _Array) else _Array()
         for index, element in enumerate(value or ()):
             if index < len(array):
-                array[index] = self.shaped(element, inner, array[index])
+                array[index] = self.normalise(element, inner, array[index])
             else:
-                array.append(self.shaped(element, inner, array.spare.pop() if array.spare else _NOTHING))
+                array.append(self.normalise(element, inner, array.spare.pop() if array.spare else _UNSET))
         while len(array) > len(value or ()):
             array.spare.append(array.pop())
         return array
 
-    def _wrong(self, value: Any) -> Any:
-        self.wrong = True
-        return _plain(value)
+    def _flag_type_error(self, value: Any) -> Any:
+        self.has_type_error = True
+        return _to_builtins(value)
 
 
-def _first_real(types: tuple[inspect.Type, ...]) -> inspect.Type:
+def _unwrap_optional(types: tuple[inspect.Type, ...]) -> inspect.Type:
     return next(member for member in types if not isinstance(member, inspect.NoneType))
 
 
 @cache
-def _fields(cls: type) -> tuple[dict[str, inspect.Type], dict[str, str]]:
+def _index_fields(cls: type) -> tuple[dict[str, inspect.Type], dict[str, str]]:
     """Return a struct's field types by name, and its field names by their case-folded form."""
-    struct_type = cast("inspect.StructType", _type_info(cls))
+    struct_type = cast("inspect.StructType", _get_type_info(cls))
     fields = {field.encode_name: field.type for field in struct_type.fields}
-    return fields, {_folded(name): name for name in fields}
+    return fields, {_fold_case(name): name for name in fields}
 
 
-def _folded(name: str) -> str:
+def _fold_case(name: str) -> str:
     folded = name.casefold()
     return folded if len(folded) == len(name) else name
 
 
-def _plain(value: Any) -> Any:
+def _to_builtins(value: Any) -> Any:
     match value:
         case _Members():
-            return {_text(name): _plain(child) for name, child in value}
+            return {_replace_surrogates(name): _to_builtins(child) for name, child in value}
         case list():
-            return [_plain(child) for child in value]
+            return [_to_builtins(child) for child in value]
         case str():
-            return _text(value)
+            return _replace_surrogates(value)
         case _:
             return value
 
 
-def _text(value: str) -> str:
+def _replace_surrogates(value: str) -> str:
     """Replace lone surrogates, which JSON can escape but UTF-8 cannot encode."""
     if value.isascii():
         return value

@@ -53,7 +53,7 @@ class Hash(Struct, frozen=True, order=True):
     @property
     def flaw(self) -> str:
         """Why this hash cannot match any package. Empty for a well-formed hash."""
-        return _flaw_of(self.text)
+        return _find_flaw(self.text)
 
     @property
     def usable(self) -> bool:
@@ -65,7 +65,7 @@ class Hash(Struct, frozen=True, order=True):
 
 
 @lru_cache(maxsize=16_384)  # the same hashes are checked repeatedly across lock files
-def _flaw_of(text: str) -> str:
+def _find_flaw(text: str) -> str:
     scheme, _, value = text.partition(":")
     if scheme not in PREFERRED_SCHEMES:
         return f"Terraform and OpenTofu do not support the scheme “{scheme}”, so this hash can never match"
@@ -89,7 +89,7 @@ def zh_of_digest(digest: bytes) -> Hash:
     return Hash(f"{ZH}:{digest.hex()}")
 
 
-def h1_of_members(members: Iterable[tuple[bytes, bytes]]) -> Hash:
+def compute_h1(members: Iterable[tuple[bytes, bytes]]) -> Hash:
     """Compute the `h1` of (raw name, SHA-256 digest) pairs, sorted bytewise by name.
 
     Raises ValueError if a name contains a newline, which the algorithm cannot represent.
@@ -100,3 +100,7 @@ def h1_of_members(members: Iterable[tuple[bytes, bytes]]) -> Hash:
             raise ValueError("cannot compute an h1 hash for a file name that contains a newline")
         listing.update(digest.hex().encode() + b"  " + name + b"\n")
     return Hash(f"{H1}:{base64.b64encode(listing.digest()).decode()}")
+
+
+# Aliases for backward compatibility.
+h1_of_members = compute_h1

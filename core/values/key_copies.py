@@ -7,12 +7,12 @@ from datetime import datetime
 
 from msgspec.structs import replace
 
-from lockwarden.core.values.signing_keys import KeyJudgement, KeySeen, KeyState, KeyValidity, SignatureState
+from lockwarden.core.values.signing_keys import KeyEvaluation, KeySeen, KeyState, KeyValidity, SignatureState
 
 
-def merge_key_copies(judgement: KeyJudgement, copies: Sequence[KeyValidity], now: datetime) -> KeyJudgement:
+def merge_key_copies(judgement: KeyEvaluation, copies: Sequence[KeyValidity], now: datetime) -> KeyEvaluation:
     """Update a valid signature's state from other copies of its key. A rejected signature stays rejected."""
-    if not judgement.vouches:
+    if not judgement.is_accepted:
         return judgement
     used = {judgement.fingerprint, judgement.signing_fingerprint}
 

@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import AnyStr, Generic
 
 
-class LatePattern(Generic[AnyStr]):
+class LazyPattern(Generic[AnyStr]):
     """A subset of `re.Pattern` that compiles on first use. An invalid pattern raises only then."""
 
     _text: AnyStr
@@ -35,3 +35,7 @@ class LatePattern(Generic[AnyStr]):
 
     def sub(self, replacement: AnyStr | Callable[[re.Match[AnyStr]], AnyStr], text: AnyStr) -> AnyStr:
         return self._compiled.sub(replacement, text)
+
+
+# Aliases for backward compatibility.
+LatePattern = LazyPattern

@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 
-def with_line_feeds(data: bytes) -> bytes:
+def convert_crlf_to_lf(data: bytes) -> bytes:
     """Convert line endings as Git does on commit. A lone CR is preserved."""
     return data.replace(b"\r\n", b"\n")
+
+
+# Aliases for backward compatibility.
+with_line_feeds = convert_crlf_to_lf

@@ -11,27 +11,27 @@ from urllib.parse import SplitResult, quote, unquote, urlsplit
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import InputError, InvalidAddressError
 from lockwarden.core.values.go_addresses import read_url
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.oci_templates import UriTemplate
-from lockwarden.core.values.urls import host_from, is_loopback, is_named
+from lockwarden.core.values.urls import is_host_listed, is_loopback, normalise_host
 
 MAX_LENGTH: Final = 4_096
 """Maximum length of a source specification."""
 
-SCHEME: Final = LatePattern(r"(?P<scheme>[A-Za-z][A-Za-z0-9+.-]*)://")
+SCHEME: Final = LazyPattern(r"(?P<scheme>[A-Za-z][A-Za-z0-9+.-]*)://")
 
 FolderOf = Callable[[str, Path], Path]
 """Resolves a directory name against a base directory."""
 
 _LOCAL_PREFIXES: Final = ("plugin-cache:", "installed:")
-_MIRRORS: Final = (
+_MIRROR_HINT: Final = (
     "use an `https://` URL for a network mirror, `oci://REGISTRY/{namespace}/{type}` for an OCI mirror, or a directory"
 )
 
-_OF_PUNYCODE: Final = LatePattern(r"(?i:xn--)")
-_TEMPLATE_NAME: Final = LatePattern(r"\$(\{(?:hostname|namespace|type)\})")
-_HTTP_PORT: Final = LatePattern(r"(http://(?:\[[^\]/]*\]|[^/:]*)):80(?=/|$)")
-_AS_THEY_ARE: Final = "".join(map(chr, range(0x21, 0x7F))).translate(str.maketrans("", "", '"<>`{}'))
+_PUNYCODE_PREFIX: Final = LazyPattern(r"(?i:xn--)")
+_TEMPLATE_NAME: Final = LazyPattern(r"\$(\{(?:hostname|namespace|type)\})")
+_HTTP_PORT: Final = LazyPattern(r"(http://(?:\[[^\]/]*\]|[^/:]*)):80(?=/|$)")
+_URL_SAFE_CHARACTERS: Final = "".join(map(chr, range(0x21, 0x7F))).translate(str.maketrans("", "", '"<>`{}'))
 
 
 def comparable_location(location: str) -> str:
@@ -43,30 +43,32 @@ def comparable_location(location: str) -> str:
     if location.startswith("oci://"):
         return _TEMPLATE_NAME.sub(r"\1", location)
     if location.startswith(("https://", "http://")):
-        return _HTTP_PORT.sub(r"\1", quote(location, safe=_AS_THEY_ARE))
+        return _HTTP_PORT.sub(r"\1", quote(location, safe=_URL_SAFE_CHARACTERS))
     return location
 
 
-def folder_as_written(text: str, directory: Path) -> Path:
+def resolve_lexically(text: str, directory: Path) -> Path:
     """Resolve a path against `directory` without following symlinks, even before `..`."""
     return Path(os.path.normpath(directory / text))
 
 
-def mirror_location(text: str, *, directory: Path, folder_of: FolderOf = folder_as_written) -> str:
+def mirror_location(text: str, *, directory: Path, folder_of: FolderOf = resolve_lexically) -> str:
     """Parse the mirror in a policy rule into a source location, resolving relative paths against `directory`.
 
     Only `folder_of` may perform I/O. To compare the result with a source, pass the resolver that sources use. Raises
     InputError without quoting the URL, which may contain a password.
     """
     if not text.strip() or "\0" in text or len(text) > MAX_LENGTH:
-        raise InputError(f"a mirror location must have 1 to {MAX_LENGTH} characters and no NUL bytes", hint=_MIRRORS)
+        raise InputError(
+            f"a mirror location must have 1 to {MAX_LENGTH} characters and no NUL bytes", hint=_MIRROR_HINT
+        )
     if text == "direct" or text.startswith(_LOCAL_PREFIXES):
-        raise InputError(f"“{text.partition(':')[0]}” is not a mirror", hint=_MIRRORS)
+        raise InputError(f"“{text.partition(':')[0]}” is not a mirror", hint=_MIRROR_HINT)
     if match := SCHEME.match(text):
         scheme = match["scheme"].lower()
         if scheme == "oci":
             return oci_mirror_location(comparable_location(f"oci://{text[match.end() :]}").removeprefix("oci://"))
-        return network_mirror_location(text, scheme, frozenset(), forms=_MIRRORS)
+        return network_mirror_location(text, scheme, frozenset(), forms=_MIRROR_HINT)
     first = text.partition("/")[0]
     if first.startswith("~") or "@" in first or "." in first.strip("."):
         raise InputError(
@@ -76,7 +78,7 @@ def mirror_location(text: str, *, directory: Path, folder_of: FolderOf = folder_
     return str(folder_of(text, directory))
 
 
-def why_no_client_asks(url: str) -> str:
+def check_mirror_hostname(url: str) -> str:
     """Explain why `init` would reject a network mirror's hostname, or return an empty string.
 
     To look up credentials, `init` validates it like a provider hostname, except that punycode and trailing dots are
@@ -87,7 +89,7 @@ def why_no_client_asks(url: str) -> str:
         return f"{host} is an IPv6 address, but a hostname is required"
     name, colon, port = unquote(host).partition(":")
     try:
-        Hostname.parse(_OF_PUNYCODE.sub("xn", f"{name.rstrip('.')}{colon}{port}"))
+        Hostname.parse(_PUNYCODE_PREFIX.sub("xn", f"{name.rstrip('.')}{colon}{port}"))
     except InvalidAddressError as error:
         return error.message
     return ""
@@ -100,8 +102,8 @@ def network_mirror_location(text: str, scheme: str, insecure_hosts: frozenset[st
     """
     if scheme not in {"https", "http"}:
         raise InputError(f"unsupported source scheme “{scheme}://”", hint=forms)
-    parts, host = _checked_url(text, forms)
-    if scheme == "http" and not (is_loopback(parts.hostname or "") or is_named(host, insecure_hosts)):
+    parts, host = _validate_url(text, forms)
+    if scheme == "http" and not (is_loopback(parts.hostname or "") or is_host_listed(host, insecure_hosts)):
         raise InputError(
             f"the network mirror at {host} uses plain HTTP, which can be tampered with in transit",
             hint="use an `https://` URL, as Terraform and OpenTofu require",
@@ -120,13 +122,13 @@ def oci_mirror_location(template: str) -> str:
     return f"oci://{UriTemplate.parse(f'oci://{template}').text}"
 
 
-def _checked_url(text: str, forms: str) -> tuple[SplitResult, str]:
+def _validate_url(text: str, format_hint: str) -> tuple[SplitResult, str]:
     """Return a mirror URL's parts and normalised host. Errors never quote credentials or the query."""
     try:
         parts = urlsplit(text)
-        host = host_from(parts.netloc.rpartition("@")[2])
+        host = normalise_host(parts.netloc.rpartition("@")[2])
     except (ValueError, InvalidAddressError) as error:
-        raise InputError("the network mirror URL has no valid hostname", hint=forms) from error
+        raise InputError("the network mirror URL has no valid hostname", hint=format_hint) from error
     if parts.username is not None or parts.password is not None:
         raise InputError(
             f"the network mirror URL for {host} contains a username or password",
@@ -154,3 +156,8 @@ def _checked_url(text: str, forms: str) -> tuple[SplitResult, str]:
             hint="follow each `%` with two hexadecimal digits, and encode a literal `%` as `%25`",
         )
     return parts, host
+
+
+# Aliases for backward compatibility.
+folder_as_written = resolve_lexically
+why_no_client_asks = check_mirror_hostname

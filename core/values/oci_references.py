@@ -14,7 +14,7 @@ from msgspec import Struct
 
 from lockwarden.core.values.errors import InputError, InvalidVersionError
 from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.versions import Version
 
 MAX_NAME: Final = 255
@@ -23,13 +23,13 @@ _DOCKER_HUB: Final = "docker.io"
 _DOCKER_HUB_HOST: Final = "registry-1.docker.io"
 
 _LABEL: Final = r"[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?"
-_REGISTRY: Final = LatePattern(rf"(?:{_LABEL}(?:\.{_LABEL})*\.?|\[[0-9A-Fa-f:.]+\])(?::(?P<port>[0-9]{{1,5}}))?")
+_REGISTRY: Final = LazyPattern(rf"(?:{_LABEL}(?:\.{_LABEL})*\.?|\[[0-9A-Fa-f:.]+\])(?::(?P<port>[0-9]{{1,5}}))?")
 _SEGMENT: Final = r"[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*"
-_PATH: Final = LatePattern(rf"{_SEGMENT}(?:/{_SEGMENT})*")
-_TAG: Final = LatePattern(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,127}")
+_PATH: Final = LazyPattern(rf"{_SEGMENT}(?:/{_SEGMENT})*")
+_TAG: Final = LazyPattern(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,127}")
 _DIGITS: Final = {"sha256": 64, "sha384": 96, "sha512": 128}
-_HEXADECIMAL: Final = LatePattern(r"[0-9a-f]+")
-_FORM: Final = (
+_HEXADECIMAL: Final = LazyPattern(r"[0-9a-f]+")
+_FORMAT_HINT: Final = (
     "use REGISTRY/PATH with a lower-case path and no scheme, tag or digest, such as registry.example.test/acme/dns"
 )
 
@@ -44,11 +44,15 @@ class OciRepository(Struct, frozen=True):
         """Parse `REGISTRY[:PORT]/PATH`. Raises InputError, whose message quotes the input."""
         domain, slash, path = text.partition("/")
         if not slash or len(text) > MAX_NAME:
-            raise InputError(f"invalid OCI repository “{text[:MAX_NAME]}”", hint=_FORM)
+            raise InputError(f"invalid OCI repository “{text[:MAX_NAME]}”", hint=_FORMAT_HINT)
         if not _is_registry(domain):
-            raise InputError(f"invalid OCI repository “{text}”: “{domain}” is not a valid registry host", hint=_FORM)
+            raise InputError(
+                f"invalid OCI repository “{text}”: “{domain}” is not a valid registry host", hint=_FORMAT_HINT
+            )
         if not _PATH.fullmatch(path):
-            raise InputError(f"invalid OCI repository “{text}”: “{path}” is not a valid repository path", hint=_FORM)
+            raise InputError(
+                f"invalid OCI repository “{text}”: “{path}” is not a valid repository path", hint=_FORMAT_HINT
+            )
         return cls(domain, path)
 
     @property
@@ -109,14 +113,19 @@ def is_tag(text: str) -> bool:
     return _TAG.fullmatch(text) is not None
 
 
-def tag_of(version: Version) -> str:
+def format_version_tag(version: Version) -> str:
     """Return OpenTofu's tag for a version, replacing the `+` that tags forbid. The result is not validated."""
     return str(version).replace("+", "_")
 
 
-def version_of(tag: str) -> Version | None:
+def parse_version_tag(tag: str) -> Version | None:
     """Parse a tag as a version. Returns None for tags that OpenTofu ignores, such as `latest` and `v1.0.0`."""
     try:
         return Version.parse(tag.replace("_", "+"))
     except InvalidVersionError:
         return None
+
+
+# Aliases for backward compatibility.
+tag_of = format_version_tag
+version_of = parse_version_tag

@@ -20,7 +20,7 @@ from lockwarden.core.values.oci_references import OciRepository
 SYMBOLS: Final = ("hostname", "namespace", "type")
 MAX_LENGTH: Final = 4_096
 _VARIABLE: Final = re.compile(r"\{(?P<name>[A-Za-z0-9_]*)\}")
-_FORM: Final = "use REGISTRY/PATH, with optional {hostname}, {namespace} and {type} placeholders"
+_FORMAT_HINT: Final = "use REGISTRY/PATH, with optional {hostname}, {namespace} and {type} placeholders"
 _PROBE: Final = ProviderAddress(
     Hostname("0probe0hostname0.test", "0probe0hostname0.test"), "0probe0namespace0", "0probe0type0"
 )
@@ -31,9 +31,9 @@ _PROBES: Final = {
     _PROBE.type: "type",
 }
 _ANY_PROBE: Final = re.compile("|".join(map(re.escape, _PROBES)))
-_ANY_PROBE_KEPT: Final = re.compile(f"({_ANY_PROBE.pattern})")
+_PROBE_SPLITTER: Final = re.compile(f"({_ANY_PROBE.pattern})")
 _VALUE: Final = re.compile(r"[a-z0-9._-]+")
-MOST_TRIES: Final = 50
+MAX_MATCH_ATTEMPTS: Final = 50
 """Limits backtracking for templates that repeat a placeholder."""
 
 
@@ -79,15 +79,15 @@ class UriTemplate(Struct, frozen=True):
                 hint=f"use oci://{template.text.rstrip(':')} (the version tag is added automatically)",
             )
         if len(template.text) > MAX_LENGTH:
-            raise InputError(f"the OCI repository template is too long ({len(text)} characters)", hint=_FORM)
+            raise InputError(f"the OCI repository template is too long ({len(text)} characters)", hint=_FORMAT_HINT)
         try:
             template.expand(_PROBE)
         except InputError as error:
             raise InputError(
-                f"cannot use the OCI repository template “{template.text}”: {_with_names(error.message)}",
-                hint=f"{_FORM}. The `${{namespace}}` syntax is only for the CLI configuration"
+                f"cannot use the OCI repository template “{template.text}”: {_restore_placeholders(error.message)}",
+                hint=f"{_FORMAT_HINT}. The `${{namespace}}` syntax is only for the CLI configuration"
                 if "$" in text
-                else _FORM,
+                else _FORMAT_HINT,
             ) from error
         return template
 
@@ -99,70 +99,79 @@ class UriTemplate(Struct, frozen=True):
         )
 
 
-def _with_names(message: str) -> str:
+def _restore_placeholders(message: str) -> str:
     """Replace the sentinel values in an error message with their placeholders."""
     return _ANY_PROBE.sub(lambda match: f"{{{_PROBES[match[0]]}}}", message)
 
 
-def repository_of(names: RepositoryNames, address: ProviderAddress) -> OciRepository:
+def expand_repository(names: RepositoryNames, address: ProviderAddress) -> OciRepository:
     """Expand a template and validate the repository name. Raises InputError."""
     repository = names.expand(address)
     return OciRepository.parse(f"{repository.domain}/{repository.path}")
 
 
-def registry_of(names: RepositoryNames) -> str | None:
+def get_template_registry(names: RepositoryNames) -> str | None:
     """Return the template's registry, or None if it depends on the provider. Raises InputError if invalid."""
     domain = names.expand(_PROBE).domain
     return None if _ANY_PROBE.search(domain) else domain
 
 
-def fitting(names: RepositoryNames, paths: Iterable[str]) -> tuple[str, ...]:
+def filter_matching_paths(names: RepositoryNames, paths: Iterable[str]) -> tuple[str, ...]:
     """Return the paths that the template could produce. Raises InputError for an invalid template.
 
     Paths come from an untrusted registry, so matching takes linear time. If a placeholder is repeated, paths that need
     more than MAX_MATCH_ATTEMPTS attempts are skipped.
     """
-    pattern = _Shape.of(names.expand(_PROBE).path)
-    return tuple(path for path in paths if pattern.fits(path))
+    pattern = _PathPattern.from_probe(names.expand(_PROBE).path)
+    return tuple(path for path in paths if pattern.matches(path))
 
 
-class _Shape(Struct, frozen=True):
+class _PathPattern(Struct, frozen=True):
     """A template's path as alternating literals and placeholders, starting and ending with a literal."""
 
-    texts: tuple[str, ...]
-    symbols: tuple[str, ...]
-    repeats: bool
+    literals: tuple[str, ...]
+    placeholders: tuple[str, ...]
+    has_repeats: bool
 
     @classmethod
-    def of(cls, made: str) -> Self:
-        parts = tuple(_ANY_PROBE_KEPT.split(made))
+    def from_probe(cls, probe_path: str) -> Self:
+        parts = tuple(_PROBE_SPLITTER.split(probe_path))
         placeholders = tuple(_PROBES[probe] for probe in parts[1::2])
-        return cls(parts[::2], placeholders, repeats=len(set(placeholders)) < len(placeholders))
+        return cls(parts[::2], placeholders, has_repeats=len(set(placeholders)) < len(placeholders))
 
-    def fits(self, path: str) -> bool:
-        first = self.texts[0]
-        return path.startswith(first) and self._fits_from(path, len(first), 0, {}, [MOST_TRIES])
+    def matches(self, path: str) -> bool:
+        first = self.literals[0]
+        return path.startswith(first) and self._matches_from(path, len(first), 0, {}, [MAX_MATCH_ATTEMPTS])
 
-    def _fits_from(self, path: str, at: int, index: int, values: dict[str, str], tries: list[int]) -> bool:
+    def _matches_from(self, path: str, offset: int, index: int, values: dict[str, str], tries: list[int]) -> bool:
         """Match the rest of the path, with placeholder `index` starting at `offset`."""
         tries[0] -= 1
-        if index == len(self.symbols) or tries[0] < 0:
-            return at == len(path) and tries[0] >= 0
-        placeholder, literal = self.symbols[index], self.texts[index + 1]
+        if index == len(self.placeholders) or tries[0] < 0:
+            return offset == len(path) and tries[0] >= 0
+        placeholder, literal = self.placeholders[index], self.literals[index + 1]
         bound = values.get(placeholder)
         if bound is not None:
-            next_offset = at + len(bound) + len(literal)
-            return path.startswith(bound + literal, at) and self._fits_from(path, next_offset, index + 1, values, tries)
-        value = _VALUE.match(path, at)
+            next_offset = offset + len(bound) + len(literal)
+            return path.startswith(bound + literal, offset) and self._matches_from(
+                path, next_offset, index + 1, values, tries
+            )
+        value = _VALUE.match(path, offset)
         if value is None:
             return False
-        if index + 1 == len(self.symbols):
-            return at < len(path) - len(literal) <= value.end() and path.endswith(literal)
-        end = path.find(literal, at + 1, value.end() + len(literal))
+        if index + 1 == len(self.placeholders):
+            return offset < len(path) - len(literal) <= value.end() and path.endswith(literal)
+        end = path.find(literal, offset + 1, value.end() + len(literal))
         while end >= 0:
-            if self._fits_from(path, end + len(literal), index + 1, values | {placeholder: path[at:end]}, tries):
+            if self._matches_from(path, end + len(literal), index + 1, values | {placeholder: path[offset:end]}, tries):
                 return True
-            if not self.repeats:
+            if not self.has_repeats:
                 return False  # a longer value cannot help, since the next placeholder can absorb the difference
             end = path.find(literal, end + 1, value.end() + len(literal))
         return False
+
+
+# Aliases for backward compatibility.
+MOST_TRIES = MAX_MATCH_ATTEMPTS
+registry_of = get_template_registry
+repository_of = expand_repository
+fitting = filter_matching_paths

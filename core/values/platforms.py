@@ -20,7 +20,7 @@ _ARCH_NAMES: Final = {
     "armv6l": "arm",
     "armv7l": "arm",
 }
-_SHOWN: Final = 100
+_MAX_DISPLAY_LENGTH: Final = 100
 POPULARITY: Final = (
     "linux_amd64",
     "darwin_arm64",
@@ -64,7 +64,7 @@ def read_platform(text: str) -> Platform:
     """Parse a platform in one of Lockwarden's files, where it must be lower case. Raises InvalidPlatformError."""
     platform = Platform.parse(text)
     if not all(part.isascii() and part.isalnum() and part == part.lower() for part in (platform.os, platform.arch)):
-        excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
+        excerpt = text if len(text) <= _MAX_DISPLAY_LENGTH else f"{text[:_MAX_DISPLAY_LENGTH]}…"
         raise InvalidPlatformError(
             f"invalid platform “{excerpt}”", hint="use lower-case OS_ARCH, for example linux_amd64"
         )

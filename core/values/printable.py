@@ -12,7 +12,7 @@ import unicodedata
 from collections.abc import Callable
 from typing import Final
 
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
 _INVISIBLE: Final = frozenset(
     (0x034F, 0x115F, 0x1160, 0x17B4, 0x17B5, 0x2800, 0x3164, 0xFFA0, *range(0x180B, 0x1810), *range(0xFE00, 0xFE10))
@@ -23,12 +23,12 @@ _MARKS: Final = frozenset({"Mn", "Me"})
 _MAX_MARKS: Final = 3
 """Maximum consecutive combining marks. Real text needs two or three, and more can obscure the lines above."""
 
-_ANYWHERE: Final = LatePattern(r"(?<=#)#+(?=[^#\s])")
+_INLINE_CI_COMMAND: Final = LazyPattern(r"(?<=#)#+(?=[^#\s])")
 """Matches `##[command]`, `##vso[…]`, `##teamcity[…]` and similar anywhere in a line, but not Markdown headings.
 
 See "Logging commands" (GitHub's runner, Azure Pipelines) and "Service messages" (TeamCity).
 """
-_AT_THE_BEGINNING: Final = LatePattern(r"^( *)(:(?=:)|-(?=-- )|\+(?=\+\+ )|~(?=~~ )|\^(?=\^\^ ))", re.MULTILINE)
+_LEADING_CI_COMMAND: Final = LazyPattern(r"^( *)(:(?=:)|-(?=-- )|\+(?=\+\+ )|~(?=~~ )|\^(?=\^\^ ))", re.MULTILINE)
 """Matches GitHub's `::command::`, even when indented, and Buildkite's `---`, `+++`, `~~~` and `^^^` markers.
 
 See "Workflow commands" (GitHub) and "Managing log output" (Buildkite). GitLab sections need a carriage return, which
@@ -36,11 +36,11 @@ See "Workflow commands" (GitHub) and "Managing log output" (Buildkite). GitLab s
 """
 
 
-def spelled_out(char: str) -> str:
+def format_code_point(char: str) -> str:
     return f"<U+{ord(char):04X}>"
 
 
-def reveal(value: str) -> str:
+def escape_controls(value: str) -> str:
     """Replace control and invisible characters with their code points, such as `<U+202E>`.
 
     This includes line breaks and lone surrogates, but not homoglyphs. Use it only for display, never before comparing
@@ -53,21 +53,28 @@ def reveal(value: str) -> str:
     for char in value:
         marks = marks + 1 if unicodedata.category(char) in _MARKS else 0
         hidden = not char.isprintable() or ord(char) in _INVISIBLE or marks > _MAX_MARKS
-        escaped.append(spelled_out(char) if hidden else char)
+        escaped.append(format_code_point(char) if hidden else char)
     return "".join(escaped)
 
 
-def inert(text: str, *, spell: Callable[[str], str] = spelled_out) -> str:
+def escape_ci_commands(text: str, *, spell: Callable[[str], str] = format_code_point) -> str:
     """Disable anything that a CI runner could interpret as a log command.
 
     Apply `escape_controls` first, so that the text has no hidden line breaks. `spell` escapes a character for the
     output format.
     """
     if "##" in text:
-        text = _ANYWHERE.sub(lambda match: spell("#") * len(match[0]), text)
-    return _AT_THE_BEGINNING.sub(lambda match: match[1] + spell(match[2]), text)
+        text = _INLINE_CI_COMMAND.sub(lambda match: spell("#") * len(match[0]), text)
+    return _LEADING_CI_COMMAND.sub(lambda match: match[1] + spell(match[2]), text)
 
 
-def printed(line: str) -> str:
+def escape_log_line(line: str) -> str:
     """Escape both control characters and CI commands in an untrusted line."""
-    return inert(reveal(line))
+    return escape_ci_commands(escape_controls(line))
+
+
+# Aliases for backward compatibility.
+spelled_out = format_code_point
+printed = escape_log_line
+reveal = escape_controls
+inert = escape_ci_commands

@@ -378,8 +378,8 @@ class ProblemCode(StrEnum):
     CREDENTIALS_UNUSABLE = "credentials-unusable"
     CREDENTIALS_WITHHELD = "credentials-withheld"
     AUTHENTICATION_UNKNOWN = "authentication-unknown"
-    TOKEN_REALM_REFUSED = "token-realm-refused"  # noqa: S105
-    TOKEN_UNUSABLE = "token-unusable"  # noqa: S105
+    TOKEN_REALM_REFUSED = "token-realm-refused"
+    TOKEN_UNUSABLE = "token-unusable"
     HELPER_FAILED = "helper-failed"
     HELPER_GARBAGE = "helper-garbage"
     HELPER_MISSING = "helper-missing"
@@ -387,10 +387,10 @@ class ProblemCode(StrEnum):
     HELPER_NOT_STARTED = "helper-not-started"
     HELPER_OUTPUT = "helper-output"
     HELPER_TIMEOUT = "helper-timeout"
-    HELPER_TOKEN = "helper-token"  # noqa: S105
+    HELPER_TOKEN = "helper-token"
     # Modules
     MODULE_REFUSED = "module-refused"
-    MODULE_SECRET = "module-secret"  # noqa: S105
+    MODULE_SECRET = "module-secret"
     MODULE_TRANSPORT = "module-transport"
     MODULE_UNKNOWN = "module-unknown"
     MODULE_MISSING = "module-missing"

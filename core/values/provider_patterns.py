@@ -9,11 +9,11 @@ from msgspec import Struct
 
 from lockwarden.core.values.addresses import MAX_LENGTH, Hostname, ProviderAddress
 from lockwarden.core.values.clients import OPENTOFU_REGISTRY, Client
-from lockwarden.core.values.domain_names import DomainNameError, normalised_name
+from lockwarden.core.values.domain_names import DomainNameError, normalise_domain_name
 from lockwarden.core.values.errors import InvalidAddressError
 
 WILDCARD: Final = "*"
-_FORM: Final = (
+_FORMAT_HINT: Final = (
     "use a pattern such as `example.com/*/*`, `example.com/acme/*` or `acme/widget`, where `*` replaces a whole part"
 )
 
@@ -36,24 +36,26 @@ class ProviderPattern(Struct, frozen=True, eq=False):
         """
         if len(text) > MAX_LENGTH:
             raise InvalidAddressError(
-                f"the provider pattern is too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_FORM
+                f"the provider pattern is too long ({len(text)} characters, the limit is {MAX_LENGTH})",
+                hint=_FORMAT_HINT,
             )
         parts = text.split("/")
         if len(parts) not in (2, 3):
             raise InvalidAddressError(
-                f"invalid provider pattern “{text}”: expected [HOSTNAME/]NAMESPACE/TYPE", hint=_FORM
+                f"invalid provider pattern “{text}”: expected [HOSTNAME/]NAMESPACE/TYPE", hint=_FORMAT_HINT
             )
-        hostname = _hostname(parts[0]) if len(parts) == 3 else Hostname.parse(default_registry).ascii
-        namespace = _name(text, "namespace", parts[-2], allow_underscores=True)
-        type_name = _name(text, "type", parts[-1])
+        hostname = _parse_hostname(parts[0]) if len(parts) == 3 else Hostname.parse(default_registry).ascii
+        namespace = _parse_part(text, "namespace", parts[-2], allow_underscores=True)
+        type_name = _parse_part(text, "type", parts[-1])
         if hostname == WILDCARD and not namespace == type_name == WILDCARD:
             raise InvalidAddressError(
                 f"invalid provider pattern “{text}”: if the hostname is `*`, the namespace and type must also be `*`",
-                hint=_FORM,
+                hint=_FORMAT_HINT,
             )
         if namespace == WILDCARD and type_name != WILDCARD:
             raise InvalidAddressError(
-                f"invalid provider pattern “{text}”: if the namespace is `*`, the type must also be `*`", hint=_FORM
+                f"invalid provider pattern “{text}”: if the namespace is `*`, the type must also be `*`",
+                hint=_FORMAT_HINT,
             )
         return cls(hostname, namespace, type_name, text)
 
@@ -84,7 +86,9 @@ class ProviderPattern(Struct, frozen=True, eq=False):
         return self.text
 
 
-def as_read_by(patterns: Sequence[ProviderPattern], client: Client | None) -> tuple[ProviderPattern, ...]:
+def filter_patterns_for_client(
+    patterns: Sequence[ProviderPattern], client: Client | None
+) -> tuple[ProviderPattern, ...]:
     """Narrow patterns that were parsed for both clients to those that apply to `client`.
 
     A pattern is kept if it has no counterpart for this client, or if `client` is None.
@@ -100,7 +104,7 @@ def as_read_by(patterns: Sequence[ProviderPattern], client: Client | None) -> tu
     )
 
 
-def selects(
+def is_provider_selected(
     address: ProviderAddress, *, include: Iterable[ProviderPattern], exclude: Iterable[ProviderPattern]
 ) -> bool:
     """Check that an address is included and not excluded. An empty `include` matches everything."""
@@ -110,21 +114,28 @@ def selects(
     return not included or any(pattern.matches(address) for pattern in included)
 
 
-def _hostname(text: str) -> str:
+def _parse_hostname(text: str) -> str:
     return WILDCARD if text == WILDCARD else Hostname.parse(text).ascii
 
 
-def _name(pattern: str, what: str, part: str, *, allow_underscores: bool = False) -> str:
+def _parse_part(pattern: str, part_name: str, part: str, *, allow_underscores: bool = False) -> str:
     if part == WILDCARD:
         return part
     try:
-        name = normalised_name(part, allow_underscores=allow_underscores)[1] if part else ""
+        name = normalise_domain_name(part, allow_underscores=allow_underscores)[1] if part else ""
     except DomainNameError as error:
-        raise InvalidAddressError(f"invalid {what} in provider pattern “{pattern}”: {error}", hint=_FORM) from error
+        raise InvalidAddressError(
+            f"invalid {part_name} in provider pattern “{pattern}”: {error}", hint=_FORMAT_HINT
+        ) from error
     if not name or any(forbidden in name or forbidden in part for forbidden in (".", "--")):
         raise InvalidAddressError(
-            f"invalid provider pattern “{pattern}”: the {what} must be `*` or a name without dots or "
+            f"invalid provider pattern “{pattern}”: the {part_name} must be `*` or a name without dots or "
             "consecutive dashes",
-            hint=_FORM,
+            hint=_FORMAT_HINT,
         )
     return name
+
+
+# Aliases for backward compatibility.
+selects = is_provider_selected
+as_read_by = filter_patterns_for_client

@@ -9,20 +9,20 @@ from datetime import UTC, datetime
 from typing import Final
 
 from lockwarden.core.values.errors import InputError, InvalidFingerprintError
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 MAX_KEY_FILE: Final = 64 * 1024
 """Maximum size in bytes. A 16384-bit RSA public key is about 3 kB."""
-_SHA256: Final = LatePattern(r"sha256:[0-9a-f]{64}")
-_SSH: Final = LatePattern(r"SHA256:[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]")
+_SHA256: Final = LazyPattern(r"sha256:[0-9a-f]{64}")
+_SSH: Final = LazyPattern(r"SHA256:[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]")
 """The last character is restricted so that its unused bits are zero."""
-_PEM: Final = LatePattern(
+_PEM: Final = LazyPattern(
     rb"\A\s*-----BEGIN ([A-Z0-9 ]+)-----\r?\n([A-Za-z0-9+/=\s]*?)-----END \1-----\s*\Z"  # one block and nothing else
 )
-_TIME: Final = LatePattern(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
-_SHOWN: Final = 100
-_HOW: Final = {
+_TIME: Final = LazyPattern(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
+_MAX_DISPLAY_LENGTH: Final = 100
+_FINGERPRINT_FORMATS: Final = {
     SignatureScheme.COSIGN_KEY: (
         "`sha256:` followed by the digest from `openssl pkey -pubin -in FILE -outform DER | sha256sum`"
     ),
@@ -35,33 +35,35 @@ def read_key_name(text: str, scheme: SignatureScheme) -> str:
     pattern = _SSH if scheme is SignatureScheme.SSHSIG else _SHA256
     if pattern.fullmatch(text):
         return text
-    excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
-    raise InvalidFingerprintError(f"invalid {scheme} fingerprint “{excerpt}”", hint=f"use {_HOW[scheme]}")
+    excerpt = text if len(text) <= _MAX_DISPLAY_LENGTH else f"{text[:_MAX_DISPLAY_LENGTH]}…"
+    raise InvalidFingerprintError(
+        f"invalid {scheme} fingerprint “{excerpt}”", hint=f"use {_FINGERPRINT_FORMATS[scheme]}"
+    )
 
 
-def spki_of(data: bytes) -> bytes:
+def decode_pem_public_key(data: bytes) -> bytes:
     """Return the DER bytes of the only public key in a PEM file. The key type is not validated.
 
     Raises InputError for anything else, including private keys and certificates.
     """
     match = _PEM.match(data) if len(data) <= MAX_KEY_FILE else None
     if match is None:
-        raise InputError("expected a PEM file with exactly one public key", hint=_EXPORT)
+        raise InputError("expected a PEM file with exactly one public key", hint=_EXPORT_HINT)
     kind = match[1].decode("ascii")
     if "PRIVATE" in kind:
-        raise InputError("the file contains a private key, which must not be shared", hint=_EXPORT)
+        raise InputError("the file contains a private key, which must not be shared", hint=_EXPORT_HINT)
     if kind != "PUBLIC KEY":
-        raise InputError(f"expected a public key, found a {kind.lower()}", hint=_EXPORT)
+        raise InputError(f"expected a public key, found a {kind.lower()}", hint=_EXPORT_HINT)
     try:
         return base64.b64decode(b"".join(match[2].split()), validate=True)
     except binascii.Error as error:
-        raise InputError("the PEM file contains invalid base64", hint=_EXPORT) from error
+        raise InputError("the PEM file contains invalid base64", hint=_EXPORT_HINT) from error
 
 
-_EXPORT: Final = "export the public key in PEM format, which starts with `-----BEGIN PUBLIC KEY-----`"
+_EXPORT_HINT: Final = "export the public key in PEM format, which starts with `-----BEGIN PUBLIC KEY-----`"
 
 
-def fingerprint_of(spki: bytes) -> str:
+def compute_spki_fingerprint(spki: bytes) -> str:
     """Return the SHA-256 fingerprint of a DER-encoded public key."""
     return f"sha256:{hashlib.sha256(spki).hexdigest()}"
 
@@ -73,5 +75,10 @@ def read_time(text: str) -> datetime:
             return datetime.fromisoformat(text).astimezone(UTC)
     except (ValueError, OverflowError):
         pass
-    excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
+    excerpt = text if len(text) <= _MAX_DISPLAY_LENGTH else f"{text[:_MAX_DISPLAY_LENGTH]}…"
     raise InputError(f"invalid timestamp “{excerpt}”", hint="use a UTC timestamp such as 2027-12-31T00:00:00Z")
+
+
+# Aliases for backward compatibility.
+spki_of = decode_pem_public_key
+fingerprint_of = compute_spki_fingerprint

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hmac
 from typing import Any, Final, NoReturn, Self, final
 
-SHOWN: Final = "(secret)"
+SECRET_PLACEHOLDER: Final = "(secret)"
 
 
 @final
@@ -30,13 +30,13 @@ class Secret:
         return not self._value
 
     def __str__(self) -> str:
-        return SHOWN
+        return SECRET_PLACEHOLDER
 
     def __repr__(self) -> str:
-        return SHOWN
+        return SECRET_PLACEHOLDER
 
     def __format__(self, _: str) -> str:
-        return SHOWN
+        return SECRET_PLACEHOLDER
 
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, Secret):
@@ -55,3 +55,7 @@ class Secret:
 
     def __reduce_ex__(self, _: object) -> NoReturn:
         raise TypeError("a secret cannot be pickled")
+
+
+# Aliases for backward compatibility.
+SHOWN = SECRET_PLACEHOLDER

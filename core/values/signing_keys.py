@@ -14,7 +14,7 @@ from msgspec import Struct
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.labels import LabelledEnum
 
-DOES_NOT_FIT: Final = "the signature does not match the document"
+DOCUMENT_MISMATCH: Final = "the signature does not match the document"
 
 
 class SignatureState(LabelledEnum):
@@ -79,7 +79,7 @@ class KeySeen(Struct, frozen=True, kw_only=True):
     """The primary key first, then its subkeys."""
 
 
-class KeyJudgement(Struct, frozen=True, kw_only=True):
+class KeyEvaluation(Struct, frozen=True, kw_only=True):
     """The result of verifying a signature against one key block."""
 
     position: int
@@ -118,7 +118,7 @@ class KeyJudgement(Struct, frozen=True, kw_only=True):
         return self.fingerprint[-16:]
 
     @property
-    def vouches(self) -> bool:
+    def is_accepted(self) -> bool:
         """Whether the signature is accepted. As in the clients, expiry alone does not reject it."""
         match self.state:
             case SignatureState.GOOD:
@@ -136,11 +136,14 @@ class KeyJudgement(Struct, frozen=True, kw_only=True):
             case never:
                 assert_never(never)
 
+    # Aliases for backward compatibility.
+    vouches = is_accepted
+
 
 class SignatureReport(Struct, frozen=True, kw_only=True):
     """The results of verifying one detached signature against all of a source's keys."""
 
-    judgements: tuple[KeyJudgement, ...]
+    judgements: tuple[KeyEvaluation, ...]
     """One result per key block, in response order. Empty if the source has no keys."""
     issuers: tuple[str, ...] = ()
     """The claimed issuers, as fingerprints or, failing that, 16-digit key IDs."""
@@ -148,9 +151,12 @@ class SignatureReport(Struct, frozen=True, kw_only=True):
     """The digest of each signature in the file, such as `sha512`; `sha1` and `md5` are weak."""
 
     @property
-    def vouching(self) -> tuple[KeyJudgement, ...]:
+    def accepted_evaluations(self) -> tuple[KeyEvaluation, ...]:
         """Every result that authenticates the document, including those that `init` would never reach."""
-        return tuple(evaluation for evaluation in self.judgements if evaluation.vouches)
+        return tuple(evaluation for evaluation in self.judgements if evaluation.is_accepted)
+
+    # Aliases for backward compatibility.
+    vouching = accepted_evaluations
 
 
 class ConclusionKind(StrEnum):
@@ -173,7 +179,7 @@ class Conclusion(Struct, frozen=True, kw_only=True):
     """Why the signature was rejected or verification was skipped."""
 
 
-def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) -> Conclusion:
+def predict_client_result(report: SignatureReport, *, host: str, settings: ClientSettings) -> Conclusion:
     """Determine how `init` would handle a signature for a provider on `host`, trying each key in order.
 
     OpenTofu skips verification if its own registry has no key, unless validation is enforced. Terraform never skips it.
@@ -181,11 +187,11 @@ def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) ->
     immediately and rejects an expired signature. Any other failure except an unknown issuer is final.
     """
     if not report.judgements:
-        kind = ConclusionKind.SKIPPED if settings.takes_unsigned(host) else ConclusionKind.REFUSED
+        kind = ConclusionKind.SKIPPED if settings.accepts_unsigned(host) else ConclusionKind.REFUSED
         return Conclusion(kind=kind, reason="the registry lists no signing key")
-    expired: KeyJudgement | None = None
+    expired: KeyEvaluation | None = None
     for evaluation in report.judgements:
-        match _step(evaluation.client_state, settings.client):
+        match _get_next_step(evaluation.client_state, settings.client):
             case _Step.ACCEPT:
                 is_expired = evaluation.client_state is not SignatureState.GOOD
                 return Conclusion(kind=ConclusionKind.ACCEPTED, key_id=evaluation.key_id, expired=is_expired)
@@ -194,7 +200,7 @@ def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) ->
             case _Step.NEXT:
                 pass
             case _Step.REFUSE:
-                return Conclusion(kind=ConclusionKind.REFUSED, reason=_refusal(evaluation))
+                return Conclusion(kind=ConclusionKind.REFUSED, reason=_describe_rejection(evaluation))
             case never:
                 assert_never(never)
     if expired is None:
@@ -219,7 +225,7 @@ class _Step(Enum):
     REFUSE = auto()
 
 
-def _step(state: SignatureState, client: Client) -> _Step:
+def _get_next_step(state: SignatureState, client: Client) -> _Step:
     match state:
         case SignatureState.GOOD:
             return _Step.ACCEPT
@@ -240,6 +246,14 @@ def _step(state: SignatureState, client: Client) -> _Step:
             assert_never(never)
 
 
-def _refusal(judgement: KeyJudgement) -> str:
-    detail = f" ({judgement.detail})" if judgement.detail else ""
-    return f"verification stops at the registry's key {judgement.position + 1}: {judgement.client_state.label}{detail}"
+def _describe_rejection(evaluation: KeyEvaluation) -> str:
+    detail = f" ({evaluation.detail})" if evaluation.detail else ""
+    return (
+        f"verification stops at the registry's key {evaluation.position + 1}: {evaluation.client_state.label}{detail}"
+    )
+
+
+# Aliases for backward compatibility.
+DOES_NOT_FIT = DOCUMENT_MISMATCH
+KeyJudgement = KeyEvaluation
+conclude = predict_client_result

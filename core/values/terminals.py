@@ -9,9 +9,9 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
-TAKE_COLOURS: Final = MappingProxyType(
+COLOUR_CI_VARIABLES: Final = MappingProxyType(
     {
         "GITHUB_ACTIONS": "true",
         "GITEA_ACTIONS": "true",
@@ -23,14 +23,14 @@ TAKE_COLOURS: Final = MappingProxyType(
 )
 """Environment variables that identify CI systems whose logs support colour."""
 _OFF: Final = frozenset({"0", "false", "no"})
-_WITHOUT: Final = frozenset({"dumb", "unknown"})
-_CONSOLE: Final = frozenset({"linux"})
+_MONOCHROME_TERMINALS: Final = frozenset({"dumb", "unknown"})
+_LIMITED_FONT_TERMINALS: Final = frozenset({"linux"})
 """These have box-drawing characters but few other symbols."""
 _LOCALE: Final = ("LC_ALL", "LC_CTYPE", "LANG")
 """The first one that is set determines the encoding."""
 
 
-class When(StrEnum):
+class ColourMode(StrEnum):
     """The user's colour preference."""
 
     AUTO = "auto"
@@ -38,14 +38,14 @@ class When(StrEnum):
     NEVER = "never"
 
 
-class Signs(StrEnum):
+class GlyphSet(StrEnum):
     """The character set for borders and symbols."""
 
     UNICODE = "unicode"
     ASCII = "ascii"
 
 
-class Outlet(Struct, frozen=True, kw_only=True):
+class OutputTarget(Struct, frozen=True, kw_only=True):
     terminal: bool = False
     file: bool = False
     """Whether output goes to a regular file, which is never a CI log."""
@@ -54,26 +54,26 @@ class Outlet(Struct, frozen=True, kw_only=True):
     """The width in cells, or None if it is unlimited."""
 
 
-def wants_colours(when: When | None, environ: Mapping[str, str], outlet: Outlet) -> bool:
+def wants_colours(when: ColourMode | None, environ: Mapping[str, str], outlet: OutputTarget) -> bool:
     """Decide whether to use colour. `when` is the preference from the command line or settings, if any.
 
     As in Python's own tools, `NO_COLOR` (no-color.org) takes precedence over `FORCE_COLOR` and `CLICOLOR_FORCE`
     (bixense.com/clicolors), and empty values are ignored. Otherwise colour is used on terminals and CI systems that
     support it.
     """
-    if when is When.ALWAYS or when is When.NEVER:
-        return when is When.ALWAYS
+    if when is ColourMode.ALWAYS or when is ColourMode.NEVER:
+        return when is ColourMode.ALWAYS
     if environ.get("NO_COLOR"):
         return False
     for name in ("FORCE_COLOR", "CLICOLOR_FORCE"):
         if forced := environ.get(name):
             return forced.lower() not in _OFF
     if outlet.terminal:
-        return environ.get("CLICOLOR") != "0" and environ.get("TERM", "") not in _WITHOUT
-    return not outlet.file and any(environ.get(name) == value for name, value in TAKE_COLOURS.items())
+        return environ.get("CLICOLOR") != "0" and environ.get("TERM", "") not in _MONOCHROME_TERMINALS
+    return not outlet.file and any(environ.get(name) == value for name, value in COLOUR_CI_VARIABLES.items())
 
 
-def signs_for(said: Signs | None, environ: Mapping[str, str], outlet: Outlet) -> Signs:
+def select_glyph_set(said: GlyphSet | None, environ: Mapping[str, str], outlet: OutputTarget) -> GlyphSet:
     """Return the requested glyph set, or detect one from the encoding and terminal.
 
     `PYTHONIOENCODING` takes precedence over the locale. Without a locale, as in many containers, only the stream's
@@ -82,18 +82,18 @@ def signs_for(said: Signs | None, environ: Mapping[str, str], outlet: Outlet) ->
     if said is not None:
         return said
     if not _is_unicode(outlet.encoding):
-        return Signs.ASCII
-    if outlet.terminal and environ.get("TERM", "") in _CONSOLE:
-        return Signs.ASCII
+        return GlyphSet.ASCII
+    if outlet.terminal and environ.get("TERM", "") in _LIMITED_FONT_TERMINALS:
+        return GlyphSet.ASCII
     locale = "" if environ.get("PYTHONIOENCODING") else next(filter(None, map(environ.get, _LOCALE)), "")
-    return Signs.UNICODE if not locale or _is_unicode(locale.partition(".")[2].partition("@")[0]) else Signs.ASCII
+    return GlyphSet.UNICODE if not locale or _is_unicode(locale.partition(".")[2].partition("@")[0]) else GlyphSet.ASCII
 
 
 def _is_unicode(encoding: str) -> bool:
     return encoding.lower().replace("-", "").replace("_", "").startswith("utf")
 
 
-_WORDS: Final = str.maketrans(
+_ASCII_GLYPHS: Final = str.maketrans(
     {
         "✗": "x",
         "✓": "v",
@@ -112,24 +112,34 @@ _WORDS: Final = str.maketrans(
 )
 
 
-def in_ascii(text: str) -> str:
+def convert_to_ascii(text: str) -> str:
     """Replace Lockwarden's symbols with ASCII equivalents, and escape other non-ASCII characters."""
     if text.isascii():
         return text
-    return text.translate(_WORDS).encode("ascii", "backslashreplace").decode("ascii")
+    return text.translate(_ASCII_GLYPHS).encode("ascii", "backslashreplace").decode("ascii")
 
 
-_CHANNELS: Final = LatePattern(r"rgba?:([0-9A-Fa-f]{1,4})/([0-9A-Fa-f]{1,4})/([0-9A-Fa-f]{1,4})")
+_CHANNELS: Final = LazyPattern(r"rgba?:([0-9A-Fa-f]{1,4})/([0-9A-Fa-f]{1,4})/([0-9A-Fa-f]{1,4})")
 _WEIGHTS: Final = (0.2126, 0.7152, 0.0722)
 """Luminance weights for red, green and blue (ITU-R BT.709)."""
 _DARK_COLOURS: Final = frozenset({*map(str, range(7)), "8"})
 """The ANSI colours that Vim and rxvt consider dark."""
 
 
-def light_background(answer: str, environ: Mapping[str, str]) -> bool | None:
+def is_light_background(answer: str, environ: Mapping[str, str]) -> bool | None:
     """Detect a light background from an OSC 11 response or `COLORFGBG`. Returns None if it is unknown."""
     if match := _CHANNELS.search(answer):
         parts = [int(channel, 16) / int("f" * len(channel), 16) for channel in match.groups()]
         return sum(weight * part for weight, part in zip(_WEIGHTS, parts, strict=True)) > 0.5
     last = environ.get("COLORFGBG", "").rpartition(";")[2]
     return last not in _DARK_COLOURS if last.isascii() and last.isdigit() and int(last) < 16 else None
+
+
+# Aliases for backward compatibility.
+TAKE_COLOURS = COLOUR_CI_VARIABLES
+When = ColourMode
+Signs = GlyphSet
+Outlet = OutputTarget
+in_ascii = convert_to_ascii
+signs_for = select_glyph_set
+light_background = is_light_background

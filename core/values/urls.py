@@ -12,7 +12,7 @@ from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import BadAnswerError, InvalidAddressError, Stage
 from lockwarden.core.values.go_addresses import read_url
 from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.problem_codes import ProblemCode
 
 if TYPE_CHECKING:
@@ -21,68 +21,68 @@ if TYPE_CHECKING:
 LONGEST_URL: Final = 16 * 1024
 """Maximum URL length. Signed download URLs reach about 4,000 characters."""
 _HOST: Final = re.compile(rb"[A-Za-z0-9._-]+\Z")
-_LITERAL: Final = LatePattern(r"\[(?P<host>[0-9A-Fa-f:.]+)\](?::(?P<port>[0-9]{1,5}))?")
-_PUNYCODE: Final = LatePattern(r"(?P<host>(?=.*\bxn--)[a-z0-9.-]+)(?::(?P<port>[0-9]{1,5}))?")
+_IPV6_LITERAL: Final = LazyPattern(r"\[(?P<host>[0-9A-Fa-f:.]+)\](?::(?P<port>[0-9]{1,5}))?")
+_PUNYCODE: Final = LazyPattern(r"(?P<host>(?=.*\bxn--)[a-z0-9.-]+)(?::(?P<port>[0-9]{1,5}))?")
 """Punycode is allowed in a URL's host, unlike in a provider address."""
-_PATH: Final = LatePattern(r"/(?!/)(?!.*/\.)[A-Za-z0-9._~!$&'()*+,=:@%/-]*")
-_PLACE: Final = LatePattern(r"https?://[^/?#]+(?=/)")
-_WHOLE: Final = LatePattern(r"https?://[^?#;\[]+(?:\?[^?#;]+)?")
+_SIMPLE_PATH: Final = LazyPattern(r"/(?!/)(?!.*/\.)[A-Za-z0-9._~!$&'()*+,=:@%/-]*")
+_ORIGIN: Final = LazyPattern(r"https?://[^/?#]+(?=/)")
+_SIMPLE_URL: Final = LazyPattern(r"https?://[^?#;\[]+(?:\?[^?#;]+)?")
 """With the two patterns above, identifies references that need no full resolution."""
-_NOT_YET_SHOWN: Final = ("@", "?", "#", ":443", ":80")
+_REDACTION_MARKERS: Final = ("@", "?", "#", ":443", ":80")
 """A URL without these needs no redaction. Default ports are included because httpx drops them when copying."""
-_REMEMBERED: Final = 128
+_CACHE_SIZE: Final = 128
 """Parsed URLs are cached, because parsing one can take as long as the request."""
 _HTTPS_PORT: Final = 443
-_LAST_PORT: Final = 65_535
-_SHOWN: Final = 300
+_MAX_PORT: Final = 65_535
+_MAX_DISPLAY_LENGTH: Final = 300
 _USER_INFORMATION: Final = "the URL contains a username or password"
-_PLAIN: Final = "plain HTTP is not allowed"
-_ASK: Final = "report this to the server's administrator"
+_PLAIN_HTTP: Final = "plain HTTP is not allowed"
+_REPORT_HINT: Final = "report this to the server's administrator"
 _HINTS: Final = {
     _USER_INFORMATION: "move the token from the URL to a `credentials` block in the CLI configuration",
-    _PLAIN: Hint("use HTTPS, or allow plain HTTP with `--insecure-http HOST`", Action.ALLOW_HTTP),
+    _PLAIN_HTTP: Hint("use HTTPS, or allow plain HTTP with `--insecure-http HOST`", Action.ALLOW_HTTP),
 }
 _ESCAPED_BY_GO: Final = {b"\\": b"%5C", b"^": b"%5E", b"|": b"%7C"}
 _IPAddress = ipaddress.IPv4Address | ipaddress.IPv6Address
 
 
-@lru_cache(_REMEMBERED)
-def _read(text: str) -> httpx.URL:
+@lru_cache(_CACHE_SIZE)
+def _parse_cached(text: str) -> httpx.URL:
     """Parse a URL. Raises httpx.InvalidURL."""
     import httpx
 
     return httpx.URL(text)
 
 
-@lru_cache(_REMEMBERED)
-def redacted(url: str | httpx.URL) -> str:
+@lru_cache(_CACHE_SIZE)
+def redact_url(url: str | httpx.URL) -> str:
     """Format a URL for display without credentials, query or fragment, truncating it if necessary."""
     import httpx
 
     try:
-        parsed = _read(url) if isinstance(url, str) else url
+        parsed = _parse_cached(url) if isinstance(url, str) else url
         text = str(parsed)
-        if any(mark in text for mark in _NOT_YET_SHOWN):
+        if any(mark in text for mark in _REDACTION_MARKERS):
             text = str(parsed.copy_with(username=None, password=None, query=None, fragment=None))
     except (httpx.InvalidURL, UnicodeError):
         return "(invalid URL)"
-    return text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
+    return text if len(text) <= _MAX_DISPLAY_LENGTH else f"{text[:_MAX_DISPLAY_LENGTH]}…"
 
 
-@lru_cache(_REMEMBERED)
-def readable(url: str | httpx.URL) -> httpx.URL:
+@lru_cache(_CACHE_SIZE)
+def parse_http_url(url: str | httpx.URL) -> httpx.URL:
     """Parse a URL. Raises httpx.InvalidURL, including for hosts that httpx would reject only on first access."""
     import httpx
 
     try:
-        parsed = _read(url) if isinstance(url, str) else url
+        parsed = _parse_cached(url) if isinstance(url, str) else url
         _ = parsed.host, parsed.raw_host
     except UnicodeError as error:
         raise httpx.InvalidURL("invalid hostname") from error
-    return _as_go_sends(parsed)
+    return _escape_like_go(parsed)
 
 
-def _as_go_sends(url: httpx.URL) -> httpx.URL:
+def _escape_like_go(url: httpx.URL) -> httpx.URL:
     """Escape the path characters that Go escapes and httpx does not."""
     path, mark, query = url.raw_path.partition(b"?")
     if not any(char in path for char in _ESCAPED_BY_GO):
@@ -92,19 +92,19 @@ def _as_go_sends(url: httpx.URL) -> httpx.URL:
     return url.copy_with(raw_path=path + mark + query)
 
 
-def host_of(url: httpx.URL) -> str:
+def get_url_host(url: httpx.URL) -> str:
     """Return the host in comparison form: lower-case punycode, with `:port` unless the port is 443."""
     port = url.port or (_HTTPS_PORT if url.scheme == "https" else 80)
     host = url.raw_host.decode("ascii").lower()
-    return _with_port(f"[{ipaddress.ip_address(host)}]" if ":" in host else host, port)
+    return _format_host(f"[{ipaddress.ip_address(host)}]" if ":" in host else host, port)
 
 
-def host_from(text: str) -> str:
+def normalise_host(text: str) -> str:
     """Convert a user-supplied host and port to comparison form.
 
     IPv6 addresses must be in square brackets. Raises InvalidAddressError.
     """
-    literal = _LITERAL.fullmatch(text)
+    literal = _IPV6_LITERAL.fullmatch(text)
     match = literal or _PUNYCODE.fullmatch(text.lower())
     if match is None:
         return Hostname.parse(text).ascii
@@ -115,30 +115,30 @@ def host_from(text: str) -> str:
         raise InvalidAddressError(
             f"invalid hostname “{text}”: “{match['host']}” is not a valid IPv6 address"
         ) from error
-    if port > _LAST_PORT:
-        raise InvalidAddressError(f"invalid hostname “{text}”: the port must not exceed {_LAST_PORT}")
-    return _with_port(host, port)
+    if port > _MAX_PORT:
+        raise InvalidAddressError(f"invalid hostname “{text}”: the port must not exceed {_MAX_PORT}")
+    return _format_host(host, port)
 
 
-def _with_port(host: str, port: int) -> str:
+def _format_host(host: str, port: int) -> str:
     return host if port == _HTTPS_PORT else f"{host}:{port}"
 
 
-def is_named(host: str, named: frozenset[str]) -> bool:
+def is_host_listed(host: str, named: frozenset[str]) -> bool:
     """Check whether a normalised host is in the set. An entry without a port matches any port."""
     return not named.isdisjoint({host, host.rpartition(":")[0]})
 
 
-def joined(base: httpx.URL, reference: str) -> httpx.URL:
+def join_url(base: httpx.URL, reference: str) -> httpx.URL:
     """Resolve a reference against `base` as Go does, preserving empty path segments.
 
     Raises httpx.InvalidURL or ValueError.
     """
-    if _PATH.fullmatch(reference) and (origin := _PLACE.match(str(base))):
-        return _read(f"{origin[0]}{reference}")
-    target = _read(reference)
-    if target.scheme and target.host and _WHOLE.fullmatch(text := str(target)):
-        return _read(text)
+    if _SIMPLE_PATH.fullmatch(reference) and (origin := _ORIGIN.match(str(base))):
+        return _parse_cached(f"{origin[0]}{reference}")
+    target = _parse_cached(reference)
+    if target.scheme and target.host and _SIMPLE_URL.fullmatch(text := str(target)):
+        return _parse_cached(text)
     path = target.raw_path
     if target.scheme or target.host or not path or path.startswith((b"/", b"?")):
         return base.join(reference)
@@ -146,7 +146,7 @@ def joined(base: httpx.URL, reference: str) -> httpx.URL:
     return base.copy_with(raw_path=directory + b"/" + path, fragment=target.fragment or None)
 
 
-def resolved(base: str, reference: str, *, stage: Stage, by_operator: bool = False) -> str:
+def resolve_url(base: str, reference: str, *, stage: Stage, by_operator: bool = False) -> str:
     """Resolve a URL from a response and drop its fragment. `validate_request_url` checks it before use.
 
     Raises BadAnswerError if it is invalid or too long, or if a remote server points to a local address. `by_operator`
@@ -157,23 +157,24 @@ def resolved(base: str, reference: str, *, stage: Stage, by_operator: bool = Fal
             f"a URL in the response is too long ({len(reference)} characters, the limit is {LONGEST_URL})",
             stage=stage,
             code=ProblemCode.URL_REFUSED,
-            hint=_ASK,
+            hint=_REPORT_HINT,
         )
     import httpx
 
     try:
         if reference and read_url(reference) is None:
             raise httpx.InvalidURL("Terraform and OpenTofu cannot parse this URL")
-        origin = readable(base)
-        target = readable(joined(origin, reference))
+        origin = parse_http_url(base)
+        target = parse_http_url(join_url(origin, reference))
         target = target.copy_with(fragment=None) if "#" in str(target) else target
     except (httpx.InvalidURL, ValueError) as error:
         raise BadAnswerError(
-            "the response contains an invalid URL", stage=stage, code=ProblemCode.URL_REFUSED, hint=_ASK
+            "the response contains an invalid URL", stage=stage, code=ProblemCode.URL_REFUSED, hint=_REPORT_HINT
         ) from error
-    if not by_operator and is_inside(target.host) and not is_inside(origin.host):
+    if not by_operator and is_local_address(target.host) and not is_local_address(origin.host):
         raise BadAnswerError(
-            f"refusing to follow a link from {host_of(origin)} to a local or link-local address: {redacted(target)}",
+            f"refusing to follow a link from {get_url_host(origin)} to a local or "
+            f"link-local address: {redact_url(target)}",
             stage=stage,
             code=ProblemCode.URL_REFUSED,
             hint="if this is intended, configure the address as a mirror or in a `host` block in the CLI configuration",
@@ -181,7 +182,7 @@ def resolved(base: str, reference: str, *, stage: Stage, by_operator: bool = Fal
     return str(target)
 
 
-def first_url(text: str, *, stage: Stage, insecure_hosts: frozenset[str]) -> httpx.URL:
+def validate_request_url(text: str, *, stage: Stage, insecure_hosts: frozenset[str]) -> httpx.URL:
     """Parse the URL of an initial request. Raises BadAnswerError if it must not be requested."""
     import httpx
 
@@ -191,23 +192,23 @@ def first_url(text: str, *, stage: Stage, insecure_hosts: frozenset[str]) -> htt
         try:
             if read_url(text) is None:
                 raise httpx.InvalidURL("Terraform and OpenTofu cannot parse this URL")
-            url = readable(text)
+            url = parse_http_url(text)
             url = url.copy_with(fragment=None) if "#" in text else url
         except httpx.InvalidURL:
             reason = "the URL is malformed"
         else:
-            reason = objection(url, insecure_hosts)
+            reason = find_url_violation(url, insecure_hosts)
             if not reason:
                 return url
     raise BadAnswerError(
-        f"refusing to request “{redacted(text[:LONGEST_URL])}”: {reason}",
+        f"refusing to request “{redact_url(text[:LONGEST_URL])}”: {reason}",
         stage=stage,
         code=ProblemCode.URL_REFUSED,
         hint=_HINTS.get(reason, "use an absolute `https://` URL with a hostname"),
     )
 
 
-def objection(url: httpx.URL, insecure_hosts: frozenset[str]) -> str:
+def find_url_violation(url: httpx.URL, insecure_hosts: frozenset[str]) -> str:
     """Explain why a URL must not be requested, or return an empty string."""
     if url.scheme not in ("http", "https"):
         return f"the scheme “{url.scheme}” is not https" if url.scheme else "the URL is not absolute"
@@ -215,16 +216,16 @@ def objection(url: httpx.URL, insecure_hosts: frozenset[str]) -> str:
         return "the URL has no host"
     if not (_HOST.match(url.raw_host) or _is_ipv6(url.host)):
         return "invalid hostname"
-    if (url.port or 0) > _LAST_PORT:
-        return f"the port must not exceed {_LAST_PORT}"
+    if (url.port or 0) > _MAX_PORT:
+        return f"the port must not exceed {_MAX_PORT}"
     if url.userinfo:
         return _USER_INFORMATION
     if url.scheme == "https" or is_loopback(url.host):
         return ""
-    return "" if is_named(host_of(url), insecure_hosts) else _PLAIN
+    return "" if is_host_listed(get_url_host(url), insecure_hosts) else _PLAIN_HTTP
 
 
-def ip_address_of(host: str) -> _IPAddress | None:
+def parse_ip_address(host: str) -> _IPAddress | None:
     """Parse an IP address in any notation that a resolver accepts. Returns None for a hostname."""
     try:
         address: _IPAddress = ipaddress.ip_address(host)
@@ -253,12 +254,26 @@ def is_loopback(host: str) -> bool:
         return False
 
 
-def is_inside(host: str) -> bool:
+def is_local_address(host: str) -> bool:
     """Check for a loopback, link-local, unspecified or multicast host, which remote servers must not link to."""
     name = host.lower().rstrip(".")
     if name == "localhost" or name.endswith(".localhost"):
         return True
-    address = ip_address_of(host)
+    address = parse_ip_address(host)
     return address is not None and (
         address.is_loopback or address.is_link_local or address.is_unspecified or address.is_multicast
     )
+
+
+# Aliases for backward compatibility.
+redacted = redact_url
+readable = parse_http_url
+host_of = get_url_host
+host_from = normalise_host
+is_named = is_host_listed
+resolved = resolve_url
+first_url = validate_request_url
+objection = find_url_violation
+ip_address_of = parse_ip_address
+is_inside = is_local_address
+joined = join_url

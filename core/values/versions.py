@@ -15,9 +15,9 @@ MAX_LENGTH: Final = 1024
 """Maximum version length. Terraform has no limit, but real versions have a few dozen characters at most."""
 
 _MAX_DIGITS: Final = len(str(MAX_NUMBER))
-_EXTRA: Final = r"[0-9A-Za-z.-]+"
+_IDENTIFIERS: Final = r"[0-9A-Za-z.-]+"
 _VERSION: Final = re.compile(
-    rf"(?P<numbers>[0-9]+(?:\.[0-9]+){{0,2}})(?:-(?P<prerelease>{_EXTRA}))?(?:\+(?P<metadata>{_EXTRA}))?"
+    rf"(?P<numbers>[0-9]+(?:\.[0-9]+){{0,2}})(?:-(?P<prerelease>{_IDENTIFIERS}))?(?:\+(?P<metadata>{_IDENTIFIERS}))?"
 )
 _HINT: Final = "use a version such as 1.2.3 or 1.2.3-beta.1"
 
@@ -56,7 +56,7 @@ class Version(Struct, frozen=True):
     @property
     def order_key(self) -> tuple[object, ...]:
         """Sorts by number, then pre-releases before the release, then by pre-release identifiers."""
-        return (self.major, self.minor, self.patch, *_prerelease_key(self.prerelease))
+        return (self.major, self.minor, self.patch, *_get_prerelease_key(self.prerelease))
 
     def __lt__(self, other: Version) -> bool:
         return self.order_key < other.order_key
@@ -94,7 +94,7 @@ def parse_number(digits: str) -> int:
     return int(significant or "0")
 
 
-def _prerelease_key(prerelease: str) -> tuple[int, tuple[tuple[bool, bool, int, str], ...]]:
+def _get_prerelease_key(prerelease: str) -> tuple[int, tuple[tuple[bool, bool, int, str], ...]]:
     """Return the sort key of a pre-release. A release sorts after all its pre-releases.
 
     Unlike SemVer, Terraform and OpenTofu check at each identifier whether another follows, and the version that ends
@@ -104,9 +104,9 @@ def _prerelease_key(prerelease: str) -> tuple[int, tuple[tuple[bool, bool, int, 
         return (1, ())
     parts = prerelease.split(".")
     last = len(parts) - 1
-    return (0, tuple(_part_key(part, more=index != last) for index, part in enumerate(parts)))
+    return (0, tuple(_get_identifier_key(part, has_next=index != last) for index, part in enumerate(parts)))
 
 
-def _part_key(part: str, *, more: bool) -> tuple[bool, bool, int, str]:
+def _get_identifier_key(part: str, *, has_next: bool) -> tuple[bool, bool, int, str]:
     numeric = all(char in "0123456789" for char in part)
-    return (more, not numeric, len(part) if numeric else 0, part)
+    return (has_next, not numeric, len(part) if numeric else 0, part)

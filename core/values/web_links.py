@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-_LONGEST: Final = 2_000
+_MAX_LENGTH: Final = 2_000
 _LINK: Final = re.compile(
     r"https?://"
     r"(?:[A-Za-z0-9.-]{1,255}|\[[0-9A-Fa-f:.]{2,45}\])"
@@ -21,4 +21,4 @@ may act on or URL parsers may interpret differently.
 
 def web_link(address: str) -> str:
     """Return the URL if it is safe to link verbatim, or an empty string. This does not mean the site is trusted."""
-    return address if len(address) <= _LONGEST and _LINK.fullmatch(address) else ""
+    return address if len(address) <= _MAX_LENGTH and _LINK.fullmatch(address) else ""

@@ -25,11 +25,11 @@ from lockwarden.api.results import (
     convert_result,
 )
 from lockwarden.core.archives.inspection import inspect_open_archive
-from lockwarden.core.audit.options import AuditOptions, GivenOptions, read_options
-from lockwarden.core.audit.process_runtime import finder_for, guarded_runtime, prepare_cache
+from lockwarden.core.audit.options import AuditOptions, RawOptions, parse_audit_options
+from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_context_loader, prepare_cache
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.package_files import OpenFile
-from lockwarden.core.cache.unpacked_packages import inspect_folder
+from lockwarden.core.cache.unpacked_packages import inspect_directory
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.commands.check import run_check
 from lockwarden.core.lockfile.model import LockFile
@@ -42,7 +42,7 @@ from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
-from lockwarden.core.workspace.lock_files import load_all
+from lockwarden.core.workspace.lock_files import load_lock_files
 
 __all__ = [
     "AddedHash",
@@ -105,12 +105,12 @@ def hash_package(path: _StrPath) -> PackageHashes:
     package = Path(path)
     try:
         if package.is_dir():
-            return PackageHashes(h1=inspect_folder(package).h1, zh=None)
+            return PackageHashes(h1=inspect_directory(package).h1, zh=None)
         with OpenFile(package, follow=True) as file:
             if not file.regular:
                 raise ArchiveError(f"{package} is not a regular file or a directory", code=ArchiveFault.NOT_A_FILE)
             # Both hashes come from one private copy, in case the file changes while it is read.
-            snapshot = file.copied(Path(tempfile.gettempdir()), None, lambda: False)
+            snapshot = file.copy(Path(tempfile.gettempdir()), None, lambda: False)
         with snapshot:
             archive = inspect_open_archive(snapshot.file)
     except (OSError, ValueError) as error:
@@ -148,13 +148,15 @@ def add_hashes(
     """
     names = _to_strings(paths)
     parsed, runtime, notices = _prepare(names, options)
-    loaded = load_all(names, finder_for(parsed, runtime), recursive=options.recursive, client=parsed.client)
+    loaded = load_lock_files(
+        names, create_context_loader(parsed, runtime), recursive=options.recursive, client=parsed.client
+    )
     update = asyncio.run(
         locking.add_hashes(
             loaded.files, parsed, runtime, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
         )
     )
-    return convert_lock_result(update, (*notices, *(skipped.message for skipped in loaded.left_out)))
+    return convert_lock_result(update, (*notices, *(skipped.message for skipped in loaded.skipped)))
 
 
 def _prepare(
@@ -163,7 +165,7 @@ def _prepare(
     """Return the parsed options, the runtime, and the notices that the CLI would print on stderr."""
     if not paths:
         raise InputError("The list of paths is empty", hint='Pass "." for the current directory.')
-    flags = GivenOptions(
+    flags = RawOptions(
         source=_to_strings(options.sources),
         platform=_to_strings(options.platforms),
         policy=None if options.policy is None else os.fspath(options.policy),
@@ -178,8 +180,8 @@ def _prepare(
         attestations=_to_strings(options.attestations),
         base=base,
     )
-    parsed = read_options(flags, directory=Path.cwd(), current=current_platform())
-    runtime = guarded_runtime(parsed, paths, recursive=options.recursive)
+    parsed = parse_audit_options(flags, directory=Path.cwd(), current=current_platform())
+    runtime = build_guarded_runtime(parsed, paths, recursive=options.recursive)
     diagnostics = list(runtime.diagnostics)
     runtime = prepare_cache(runtime, parsed, diagnostics.append)
     warnings = (str(diagnostic) for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)

@@ -8,8 +8,8 @@ from msgspec.structs import asdict, replace
 from lockwarden.core.archives.oddities import Oddity
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.evidence.source_answers import SourceRef
-from lockwarden.core.reports.model.findings import LocatedFinding, findings_of_run
-from lockwarden.core.reports.model.module_findings import LocatedModuleFinding, findings_of_modules
+from lockwarden.core.reports.model.findings import LocatedFinding, collect_run_findings
+from lockwarden.core.reports.model.module_findings import LocatedModuleFinding, collect_module_findings
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
@@ -107,7 +107,7 @@ def convert_lock_result(update: locking.LockResult, notices: tuple[str, ...]) ->
         for hash_ in sorted(hashes)
     )
     missing = tuple(
-        MissingPlatform(path=file.result.path, provider=gap.address, platform=gap.platform, reason=gap.why)
+        MissingPlatform(path=file.result.path, provider=gap.address, platform=gap.platform, reason=gap.reason)
         for file in update.files
         for gap in file.missing
     )
@@ -118,10 +118,10 @@ def convert_result(run: RunResult, notices: tuple[str, ...]) -> CheckResult:
     """Build the public result of a run."""
     findings = [
         _convert_finding(located, None if located.provider is None else located.provider.address)
-        for located in findings_of_run(run)
+        for located in collect_run_findings(run)
     ]
     if run.modules is not None:
-        findings.extend(_convert_finding(located, None) for located in findings_of_modules(run.modules))
+        findings.extend(_convert_finding(located, None) for located in collect_module_findings(run.modules))
     hashes = tuple(
         CheckedHash(
             path=file.path,

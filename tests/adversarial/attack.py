@@ -14,8 +14,8 @@ from fakes.git_commands import NO_UPKEEP
 from servers.https import of_world
 
 from lockwarden.core.values.errors import InputError, LockwardenError
-from lockwarden.demo.mirrors import Mirrored, network_mirror_site, write_packed
-from lockwarden.demo.releases import Release, registry_sites
+from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
+from lockwarden.demo.releases import Release, build_registry_sites
 from lockwarden.demo.world import World
 
 BASE = ("--base", "refs/heads/main", *BOTH)
@@ -61,8 +61,8 @@ class Attack:
             Release(address=f"{EVIL}/acme/widget", version="1.0.0", packages=packages("widget", build="hostile")),
             by=parties.intruder,
         )
-        mirror = network_mirror_site(MIRROR, [self.as_widget])
-        world = World.of([*registry_sites((self.honest, self.hostile)), mirror])
+        mirror = build_mirror_site(MIRROR, [self.as_widget])
+        world = World.from_sites([*build_registry_sites((self.honest, self.hostile)), mirror])
         scene.server.serve(of_world(world))
         self.git("init", "-q", "-b", "main")
         scene.lock(entry(self.honest))
@@ -75,9 +75,9 @@ class Attack:
         self._without: dict[str, int] = {}
 
     @property
-    def as_widget(self) -> Mirrored:
+    def as_widget(self) -> MirroredRelease:
         """The hostile packages under the honest address."""
-        return Mirrored(address=self.honest.address, version="1.0.0", packages=self.hostile.packages)
+        return MirroredRelease(address=self.honest.address, version="1.0.0", packages=self.hostile.packages)
 
     def git(self, *words: str) -> str:
         who = ("-c", "user.name=Eve", "-c", "user.email=eve@example.test", "-c", "commit.gpgsign=false", *NO_UPKEEP)

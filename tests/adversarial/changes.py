@@ -13,7 +13,7 @@ from adversarial.scene import BOTH, Answered, Scene, entry, packages, unsigned
 from builders.three_providers import HOST
 from fakes.git_commands import NO_UPKEEP
 
-from lockwarden.demo.lockfile import lock_text
+from lockwarden.demo.lockfile import render_demo_lock_file
 from lockwarden.demo.releases import Release
 
 LOCK: Final = ".terraform.lock.hcl"
@@ -68,7 +68,7 @@ class Forge:
         """The text of a lock file with every good hash and these."""
         locked = release or self.release
         own = [text for package in locked.packages.values() for text in package.hashes]
-        return comment + lock_text([entry(locked, *own, *more)])
+        return comment + render_demo_lock_file([entry(locked, *own, *more)])
 
     def write(self, files: dict[str, str], folder: Path | None = None) -> None:
         for name, text in files.items():

@@ -8,7 +8,7 @@ from functools import cache
 from adversarial.scene import days_ago, unsigned
 
 from lockwarden.demo.keys import KeyMaker, SigningKey, SigningPart
-from lockwarden.demo.releases import Release, signed
+from lockwarden.demo.releases import Release, sign_release
 
 USER_ID = "Acme Releases <releases@acme.example>"
 
@@ -30,7 +30,7 @@ class Parties:
     def sign(self, release: Release, *, by: SigningKey | None = None, days: float = 2, offered: bool = True) -> Release:
         """A release with its signature, and with its signer's key offered by the registry."""
         key = by or self.author
-        return signed(
+        return sign_release(
             replace(release, offered=(key,) if offered else release.offered),
             maker=self.maker,
             key=key,

@@ -55,11 +55,11 @@ def say_everywhere(scene: Scene, parties: Parties) -> None:
     releases += [refused, versions, metadata, typed]
     bare = {"Content-Type": "application/json"}
     answers = {
-        refused.versions_path: Response.of_status(404, text=json.dumps({"errors": [SAID]})),
-        versions.versions_path: Response.of_json(
+        refused.versions_path: Response.from_status(404, text=json.dumps({"errors": [SAID]})),
+        versions.versions_path: Response.from_json(
             {"versions": [{"version": "1.0.0"}, {"version": SAID}, {"version": LONG}], "warnings": [SAID, LONG]}
         ),
-        metadata.metadata_path("linux_amd64"): Response.of_json(
+        metadata.metadata_path("linux_amd64"): Response.from_json(
             {
                 **metadata.metadata("linux_amd64"),
                 "filename": f"{SAID}.zip",
@@ -72,7 +72,7 @@ def say_everywhere(scene: Scene, parties: Parties) -> None:
             headers=(*bare.items(), ("X-Terraform-Get", "\x1b[31m")), body=b'{"os":["\x1b[2J"]}'
         ),
     }
-    scene.serve(*releases, answers=lambda world: world.with_answers(HOST, answers))
+    scene.serve(*releases, answers=lambda world: world.with_responses(HOST, answers))
     odd = f"x9:{''.join(f'{chr(92)}u{ord(c):04x}' if ord(c) < 0x10000 else c for c in SAID)}"
     strange = LockEntry(address=f"{HOST}/acme/strange", version="1.0.0", hashes=(odd, f"x9:{LONG[:4000]}"))
     scene.lock(*map(entry, releases), strange)

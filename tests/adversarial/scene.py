@@ -22,10 +22,10 @@ from servers.no_connections import without_connections
 from servers.remembered_gpg import asking_gpg_once
 
 from lockwarden.cli.main import lockwarden, main
-from lockwarden.demo.lockfile import NAME, LockEntry, lock_text
-from lockwarden.demo.mirrors import Mirrored, network_mirror_site
-from lockwarden.demo.packages import DemoPackage, provider_package
-from lockwarden.demo.releases import Release, registry_sites
+from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
+from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
+from lockwarden.demo.packages import DemoPackage, build_provider_package
+from lockwarden.demo.releases import Release, build_registry_sites
 from lockwarden.demo.world import Response, World
 
 NOW = datetime.now(UTC)
@@ -47,7 +47,7 @@ def days_ago(days: float) -> datetime:
 def packages(name: str, version: str = "1.0.0", *, build: str = "", size: int = 2000) -> dict[str, DemoPackage]:
     """Packages for PLATFORMS; another `build` is another program."""
     return {
-        platform: provider_package(name, version, platform, size=size, modified=BUILT, build=build)
+        platform: build_provider_package(name, version, platform, size=size, modified=BUILT, build=build)
         for platform in PLATFORMS
     }
 
@@ -67,8 +67,8 @@ def entry(release: Release, *hashes: str, constraints: str = "") -> LockEntry:
 
 def with_documents(release: Release, sums: bytes, signature: bytes) -> Callable[[World], World]:
     """Serve another list of checksums or another signature for a release."""
-    documents = {release.sums_path: Response.of_bytes(sums), release.signature_path: Response.of_bytes(signature)}
-    return lambda world: world.with_answers(release.files_host, documents)
+    documents = {release.sums_path: Response.from_bytes(sums), release.signature_path: Response.from_bytes(signature)}
+    return lambda world: world.with_responses(release.files_host, documents)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -123,17 +123,17 @@ class Scene:
     def serve(
         self,
         *releases: Release,
-        at_mirror: Sequence[Mirrored] = (),
+        at_mirror: Sequence[MirroredRelease] = (),
         answers: Callable[[World], World] = lambda world: world,
         through: Callable[[Respond], Respond] = lambda respond: respond,
     ) -> None:
         """Serve releases and a mirror; `answers` changes documents, `through` changes how they are served."""
-        world = World.of([*registry_sites(releases), network_mirror_site(MIRROR, at_mirror)])
+        world = World.from_sites([*build_registry_sites(releases), build_mirror_site(MIRROR, at_mirror)])
         self.server.serve(through(of_world(answers(world))))
 
     def lock(self, *entries: LockEntry) -> bytes:
         """Write the lock file as a client would, and return its bytes."""
-        self.lock_file.write_text(lock_text(entries), encoding="utf-8", newline="\n")
+        self.lock_file.write_text(render_demo_lock_file(entries), encoding="utf-8", newline="\n")
         return self.lock_file.read_bytes()
 
     def asked(self, ending: str) -> list[str]:

@@ -13,11 +13,11 @@ from adversarial.scene import BOTH, PLATFORMS, Scene, entry, packages
 from builders.three_providers import HOST, MIRROR
 from fakes.driving import Driver, drive
 
-from lockwarden.cli.interactive.launch import ReviewOnScreen, app_for
-from lockwarden.core.audit.options import GivenOptions, read_options
-from lockwarden.core.audit.process_runtime import guarded_runtime
+from lockwarden.cli.interactive.launch import LaunchOptions, build_app
+from lockwarden.core.audit.options import RawOptions, parse_audit_options
+from lockwarden.core.audit.process_runtime import build_guarded_runtime
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.demo.mirrors import Mirrored
+from lockwarden.demo.mirrors import MirroredRelease
 from lockwarden.demo.releases import Release
 from lockwarden.demo.world import Response
 
@@ -34,7 +34,9 @@ def home(scene: Scene, tmp_path: Path) -> Path:
 def project(scene: Scene, parties: Parties) -> Scene:
     """An OpenTofu lock file in the root and a Terraform lock file in `legacy`."""
     release = parties.release("widget")
-    scene.serve(release, at_mirror=[Mirrored(address=release.address, version="1.0.0", packages=release.packages)])
+    scene.serve(
+        release, at_mirror=[MirroredRelease(address=release.address, version="1.0.0", packages=release.packages)]
+    )
     scene.lock(entry(release))
     write(scene.folder / "legacy" / scene.lock_file.name, read_with_terraform_header(scene))
     return scene
@@ -123,7 +125,7 @@ def test_module_download_sends_netrc_login_but_not_to_a_redirect_target(scene: S
     write(home / ".netrc", f"machine {HOST} login me password pw")
     write(scene.folder / "main.tf", f'module "vpc" {{ source = "https://{HOST}/vpc.zip" }}\n')
     redirect = Response(status=302, headers=(("Location", f"{MIRROR}vpc.zip"),))
-    scene.server.serve(lambda host, *_: redirect if host == HOST else Response.of_bytes(b"archive"))
+    scene.server.serve(lambda host, *_: redirect if host == HOST else Response.from_bytes(b"archive"))
     scene.run("modules", "--resolve")
     sent = [(request.host, request.authorization or None) for request in scene.server.journal.requests]
     assert sent == [(HOST, "Basic bWU6cHc="), ("mirror.example.test", None)]
@@ -161,8 +163,8 @@ def test_tui_uses_each_clients_sources_and_tokens(project: Scene, home: Path) ->
     write(home / ".tofurc", TRUSTED + 'credentials "mirror.example.test" { token = "tofu" }\n')
     write(home / ".terraformrc", f'credentials "{HOST}" {{ token = "terraform" }}\n')
     paths = (project.lock_file, project.folder / "legacy" / project.lock_file.name)
-    options = read_options(GivenOptions(platform=PLATFORMS), directory=project.folder, current=current_platform())
+    options = parse_audit_options(RawOptions(platform=PLATFORMS), directory=project.folder, current=current_platform())
     with patch.dict(os.environ, project.environment, clear=True):
-        runtime = guarded_runtime(options, map(str, paths))
-        drive(app_for(ReviewOnScreen(paths=paths, options=options, runtime=runtime)), Driver.settle)
+        runtime = build_guarded_runtime(options, map(str, paths))
+        drive(build_app(LaunchOptions(paths=paths, options=options, runtime=runtime)), Driver.settle)
     assert list_authorizations(project) == {"Bearer tofu", "Bearer terraform"}

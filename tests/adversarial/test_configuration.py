@@ -18,7 +18,7 @@ from adversarial.scene import BOTH, Scene, entry
 from builders.three_providers import HOST
 
 from lockwarden.demo.mirrors import write_packed
-from lockwarden.demo.releases import SERVICE, registry_sites
+from lockwarden.demo.releases import SERVICE, build_registry_sites
 from lockwarden.demo.world import Response, World
 
 
@@ -200,14 +200,14 @@ def test_a_report_says_which_configuration_it_went_by(attack: Attack, tmp_path: 
 def test_a_token_goes_where_its_host_leads_and_the_report_says_so(scene: Scene, parties: Parties, leads: str) -> None:
     api = "api.example.test"
     served = parties.release("widget", host=api)
-    world = World.of(registry_sites((served,)))
+    world = World.from_sites(build_registry_sites((served,)))
     elsewhere = f"https://{api}/.well-known/terraform.json"
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if host == HOST and path == "/.well-known/terraform.json":
             if leads == "redirect":
                 return Response(status=302, headers=(("Location", elsewhere),))
-            return Response.of_json({"providers.v1": f"https://{api}{SERVICE}"})
+            return Response.from_json({"providers.v1": f"https://{api}{SERVICE}"})
         return world.respond(host, path)
 
     scene.server.serve(respond)

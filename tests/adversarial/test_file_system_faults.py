@@ -17,9 +17,9 @@ import pytest
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, Answered, Scene, entry
 
-from lockwarden.core.system.project_files import save_own_file
+from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values.errors import SaveError
-from lockwarden.core.workspace.files.lock_file_saving import save
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.demo.lockfile import NAME
 from lockwarden.demo.releases import Release
 
@@ -139,9 +139,9 @@ def test_a_disk_that_fails_changes_no_file(
         file.write_bytes(OLD)
     break_down(monkeypatch, call, within=tmp_path)
     saving = {
-        "lock file": partial(save, expected=OLD),
-        "policy": partial(save_own_file, expected=OLD),
-        "new policy": partial(save_own_file, expected=None),
+        "lock file": partial(save_lock_file, expected=OLD),
+        "policy": partial(save_project_file, expected=OLD),
+        "new policy": partial(save_project_file, expected=None),
     }
     with pytest.raises(SaveError, match=os.strerror(errno.EIO)) as caught:
         saving[kind](file, NEW)

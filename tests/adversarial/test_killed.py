@@ -19,20 +19,20 @@ from builders.thorough import THOROUGH
 from servers.installed import PATIENCE
 from servers.warm import started
 
-from lockwarden.core.cache.maintenance import clear_facts, clear_packages
+from lockwarden.core.cache.maintenance import clear_metadata, clear_packages
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.policy.edit import with_signing_key
 from lockwarden.core.policy.model import NO_POLICY
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, written
-from lockwarden.core.registry_metadata.model import package_key
-from lockwarden.core.system.project_files import save_own_file
+from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, encode_journal_line
+from lockwarden.core.registry_metadata.model import compute_package_key
+from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.workspace.files.lock_file_saving import save
-from lockwarden.demo.lockfile import LockEntry, lock_text
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.demo.lockfile import LockEntry, render_demo_lock_file
 from lockwarden.demo.packages import DemoPackage
 
 IMPORTING = f"import sys; sys.path.insert(0, {str(Path(__file__).parents[1])!r})"
@@ -79,7 +79,7 @@ def lock_files() -> tuple[bytes, bytes]:
     some = [f"zh:{number:064x}" for number in range(40)]
     names = [f"registry.example.test/acme/p{number}" for number in range(6)]
     old, new = (
-        lock_text([LockEntry(address=name, version="1.0.0", hashes=tuple(some[:count])) for name in names])
+        render_demo_lock_file([LockEntry(address=name, version="1.0.0", hashes=tuple(some[:count])) for name in names])
         for count in (30, 40)
     )
     return old.encode(), new.encode()
@@ -122,7 +122,7 @@ def test_a_lock_file_is_the_old_or_the_new_one_whenever_the_process_is_killed(ki
         left = others(place, LOCK_FILE_NAME, "elsewhere")
         assert len(left) <= 1
         assert all(name.startswith(f"{LOCK_FILE_NAME}.") and name.endswith(".tmp") for name in left)
-        save(place / "elsewhere" / LINK, new, expected=lock.read_bytes())
+        save_lock_file(place / "elsewhere" / LINK, new, expected=lock.read_bytes())
         assert lock.read_bytes() == new
     assert others(survived, LOCK_FILE_NAME, "elsewhere") == []
 
@@ -131,7 +131,7 @@ def test_a_backfill_goes_on_from_wherever_it_was_killed(kills: Kills) -> None:
     made = Registry([target("one"), target("one", platform="darwin_arm64"), target("two")])
     made.write(kills.before)
     lines = [journal_line(made_target) for made_target in made.targets]
-    (kills.after / JOURNAL).write_bytes(b"".join(map(written, lines)))
+    (kills.after / JOURNAL).write_bytes(b"".join(map(encode_journal_line, lines)))
     *killed, survived = kills.of("backfill")
     assert len(killed) >= 20
 
@@ -154,7 +154,7 @@ def test_a_backfill_goes_on_from_wherever_it_was_killed(kills: Kills) -> None:
 def journal_line(made: MadeTarget) -> JournalLine:
     """What a backfill writes of a package."""
     return JournalLine(
-        key=package_key(made.download_url, made.digest),
+        key=compute_package_key(made.download_url, made.digest),
         url=made.download_url,
         zh_expected=made.digest,
         state=State.DONE,
@@ -181,7 +181,7 @@ def test_a_policy_is_the_old_or_the_new_one_whenever_the_process_is_killed(kills
         left = others(place, OWN_FILE)
         assert len(left) <= 1
         assert all(name.startswith(f"{OWN_FILE}.") and name.endswith(".tmp") for name in left)
-        save_own_file(place / OWN_FILE, new, expected=data)
+        save_project_file(place / OWN_FILE, new, expected=data)
         assert (place / OWN_FILE).read_bytes() == new
     assert others(survived, OWN_FILE) == []
 
@@ -212,12 +212,12 @@ def test_a_cache_serves_nothing_wrong_whenever_the_process_that_fills_it_is_kill
         opened_later(folder)
         assert [path.name for path in folder.rglob("*.part")] == []
         clear_packages(folder)
-        clear_facts(folder)
+        clear_metadata(folder)
         assert [path for path in folder.rglob("*") if not path.is_dir()] == []
 
 
 def key_of(place: Path) -> UserKey | None:
-    return UserKey.at(place / "state" / "lockwarden" / KEY_FILE)
+    return UserKey.load_or_create(place / "state" / "lockwarden" / KEY_FILE)
 
 
 def left_in(place: Path) -> tuple[tuple[str, str, int], ...]:

@@ -10,7 +10,7 @@ from adversarial.scene import BOTH, MIB, Scene, entry, packages
 from builders.thorough import THOROUGH
 from servers.https import Respond
 
-from lockwarden.demo.lockfile import LockEntry, lock_text
+from lockwarden.demo.lockfile import LockEntry, render_demo_lock_file
 from lockwarden.demo.world import Response
 
 H1 = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
@@ -119,7 +119,9 @@ NIGHTMARES: Mapping[str, Callable[[], str]] = {
     "templates": lambda: 'a = "' + "${" * 5_000 * MANY,
     "heredoc": lambda: "a = <<E\n" + "x\n" * 50_000 * MANY,
     "one long line": lambda: (
-        lock_text([LockEntry(address="a.test/b/c", version="1.0.0", hashes=(ZH,))]) + "# " + "x" * (10 * MIB)
+        render_demo_lock_file([LockEntry(address="a.test/b/c", version="1.0.0", hashes=(ZH,))])
+        + "# "
+        + "x" * (10 * MIB)
     ),
     "NUL": lambda: "a = \0\n" * 10_000 * MANY,
     "unterminated comment": lambda: "/*" * 100_000 * MANY,

@@ -26,9 +26,9 @@ from lockwarden.core.evidence.source_answers import (
     HashList,
     Outcome,
     PackageFacts,
-    SourceAnswer,
     SourceKind,
     SourceRef,
+    SourceResult,
 )
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
@@ -237,9 +237,9 @@ def answer(
     packages: Iterable[PackageFacts] = (),
     platforms: Iterable[Platform] | None = (),
     lists: Iterable[HashList] = (),
-) -> SourceAnswer:
+) -> SourceResult:
     """What a source said."""
-    return SourceAnswer(
+    return SourceResult(
         source=source,
         outcome=outcome,
         detail=detail,
@@ -252,12 +252,12 @@ def answer(
     )
 
 
-def audit(*source_answers: SourceAnswer, address: ProviderAddress = ADDRESS, version: Version = VERSION) -> Audit:
+def audit(*source_answers: SourceResult, address: ProviderAddress = ADDRESS, version: Version = VERSION) -> Audit:
     """All findings of one release."""
     return Audit(address=address, version=version, source_answers=source_answers)
 
 
-def origin_with(*platforms: Platform, listed_too: Iterable[Platform] = (), authenticated: bool = True) -> SourceAnswer:
+def origin_with(*platforms: Platform, listed_too: Iterable[Platform] = (), authenticated: bool = True) -> SourceResult:
     """An origin that lists and signs the packages of all these platforms and gave out those in `platforms`.
 
     The package of a platform has the hashes `zh(str(platform))` and `h1(str(platform))`.

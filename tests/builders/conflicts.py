@@ -6,10 +6,10 @@ from collections.abc import Iterable
 
 from builders.audits import LINUX
 from builders.reading import SECOND_READER
-from lockwarden.core.conflicts.merge import Choices
-from lockwarden.core.conflicts.resolution import Resolution, ResolvedFile, resolution
+from lockwarden.core.conflicts.merge import MergeChoices
+from lockwarden.core.conflicts.resolution import Resolution, ResolvedFile, resolve_conflict
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, conflicted
+from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, parse_conflict
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 
@@ -23,7 +23,7 @@ def between(ours: str, theirs: str) -> str:
 
 def conflict_of(text: str) -> ConflictedLockFile:
     """The sides of a text that has several."""
-    found = conflicted(text.encode(), path=PATH, second_reader=SECOND_READER)
+    found = parse_conflict(text.encode(), path=PATH, second_reader=SECOND_READER)
     assert found is not None
     return found
 
@@ -40,14 +40,14 @@ def reviews_of(conflict: ConflictedLockFile, audits: Iterable[Audit]) -> tuple[R
     return tuple(found)
 
 
-def resolution_of(text: str, *audits: Audit, choices: Choices | None = None) -> Resolution:
+def resolution_of(text: str, *audits: Audit, choices: MergeChoices | None = None) -> Resolution:
     """What becomes of a text in conflict."""
     conflict = conflict_of(text)
-    return resolution(conflict, reviews_of(conflict, audits), choices or Choices())
+    return resolve_conflict(conflict, reviews_of(conflict, audits), choices or MergeChoices())
 
 
-def resolved_of(text: str, *audits: Audit, choices: Choices | None = None) -> ResolvedFile:
+def resolved_of(text: str, *audits: Audit, choices: MergeChoices | None = None) -> ResolvedFile:
     """The same with the bytes that are written, and without a review of them."""
     made = resolution_of(text, *audits, choices=choices)
-    after = None if made.unresolved else made.next_lock_file(SECOND_READER)
+    after = None if made.unresolved else made.render_lock_file(SECOND_READER)
     return ResolvedFile(resolution=made, after=after, review=None)

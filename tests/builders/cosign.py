@@ -19,7 +19,7 @@ from builders.audits import MIRROR, answer, audit
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import OtherKey, Policy, Rule
-from lockwarden.core.signing.cosign.parsing import from_bundle, from_layer
+from lockwarden.core.signing.cosign.parsing import parse_signature_layer, parse_sigstore_bundle
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import SignatureScheme, SignedDocument, SignedKind
 
@@ -175,10 +175,10 @@ def judged(seen: SeenSignature, *keys: Private) -> SeenSignature:
 
 def layer(over: bytes, key: Private = P256, beside: Mapping[str, str] = MappingProxyType({})) -> SeenSignature:
     """A signature in the old layout."""
-    return from_layer(over, {**layer_annotations(key, over), **beside}, DOCUMENT, found_at="here")
+    return parse_signature_layer(over, {**layer_annotations(key, over), **beside}, DOCUMENT, found_at="here")
 
 
 def bundled(value: Json | bytes, signed: bytes | None = INDEX_BYTES) -> SeenSignature:
     """A signature in the new layout."""
     data = value if isinstance(value, bytes) else text(value)
-    return from_bundle(data, DOCUMENT, signed=signed, found_at="here")
+    return parse_sigstore_bundle(data, DOCUMENT, signed=signed, found_at="here")

@@ -6,10 +6,10 @@ from msgspec.structs import replace
 
 from builders.audits import LINUX, audit, h1, package, zh
 from builders.run_results import locked
-from lockwarden.core.coverage.cells import coverage_of
+from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import PackageFacts, SourceAnswer, SourceKind, SourceRef
+from lockwarden.core.evidence.source_answers import PackageFacts, SourceKind, SourceRef, SourceResult
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -24,11 +24,11 @@ ACCEPTED, REFUSED, ANYTHING = CoverageOutcome.ACCEPTED, CoverageOutcome.REFUSED,
 
 
 def cell(
-    said: SourceAnswer, *hashes: Hash, beside: tuple[SourceAnswer, ...] = (), client: Client = Client.OPENTOFU
+    said: SourceResult, *hashes: Hash, beside: tuple[SourceResult, ...] = (), client: Client = Client.OPENTOFU
 ) -> Coverage:
     """The cell of an entry with these hashes at the source of `said`; `beside` is what other sources said."""
     settings = ClientSettings(client=client)
-    return coverage_of(locked(*hashes), audit(said, *beside), settings=settings, platforms=[LINUX])[0]
+    return compute_coverage(locked(*hashes), audit(said, *beside), settings=settings, platforms=[LINUX])[0]
 
 
 def archive(seed: str = "linux", platform: Platform = LINUX, *, client_refusal: str = "") -> PackageFacts:

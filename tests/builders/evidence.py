@@ -19,23 +19,23 @@ from msgspec.structs import replace
 
 from builders.reading import parse
 from lockwarden.core.audit.batch import audit_files
-from lockwarden.core.audit.evidence_recording import made_bundle, recorder_for
+from lockwarden.core.audit.evidence_recording import build_evidence_bundle, create_recorder
 from lockwarden.core.audit.evidence_replay import OpenedEvidence
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.bundles.archive import read_bundle, written
+from lockwarden.core.bundles.archive import encode_bundle, read_bundle
 from lockwarden.core.bundles.model import Bundle, BundleRecord
 from lockwarden.core.bundles.replay import Replayer
-from lockwarden.core.evidence.events import ignore
+from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.reports.json.report import json_report
+from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.workspace.lock_files import Loaded
+from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 LINUX = Platform("linux", "amd64")
 MADE = datetime(2026, 11, 1, 12, tzinfo=UTC)
@@ -48,22 +48,24 @@ _OF_AGE = frozenset({"computed_on", "recorded", "evidence", "configuration", "lo
 """Members that say when, where folders lie, and which secrets were sent to whom: none is."""
 
 
-def loaded_of(text: str, standards: Standards = NO_STANDARDS, path: str = "infra/.terraform.lock.hcl") -> Loaded:
-    return Loaded(path=path, lock_file=parse(text.encode(), path=path), problems=(), standards=standards)
+def loaded_of(
+    text: str, standards: ReviewContext = EMPTY_CONTEXT, path: str = "infra/.terraform.lock.hcl"
+) -> LoadedLockFile:
+    return LoadedLockFile(path=path, lock_file=parse(text.encode(), path=path), problems=(), context=standards)
 
 
 @dataclass(frozen=True, kw_only=True)
 class Case:
     """Lock files, and the runtime that they are audited in."""
 
-    loaded: tuple[Loaded, ...]
+    loaded: tuple[LoadedLockFile, ...]
     options: AuditOptions
     runtime: Runtime
 
     @classmethod
     def of(
         cls,
-        loaded: Iterable[Loaded],
+        loaded: Iterable[LoadedLockFile],
         transport: httpx.AsyncBaseTransport,
         *sources: SourceSpec,
         platforms: PlatformChoice | None = None,
@@ -71,37 +73,39 @@ class Case:
     ) -> Case:
         options = AuditOptions(
             sources=sources,
-            platforms=platforms or PlatformChoice(wanted=frozenset({LINUX}), explain=True),
-            keep_cache=False,
+            platforms=platforms or PlatformChoice(requested=frozenset({LINUX}), explain=True),
+            use_cache=False,
         )
-        runtime = Runtime(environ={"PATH": os.environ["PATH"]}, now=now, cache_folder=None, transport=transport)
+        runtime = Runtime(environ={"PATH": os.environ["PATH"]}, now=now, cache_dir=None, transport=transport)
         return cls(loaded=tuple(loaded), options=options, runtime=runtime)
 
-    def held_against(self, standards: Standards) -> Case:
+    def held_against(self, standards: ReviewContext) -> Case:
         """The same lock files under another policy."""
-        loaded = tuple(replace(each, standards=standards) for each in self.loaded)
+        loaded = tuple(replace(each, context=standards) for each in self.loaded)
         return Case(loaded=loaded, options=self.options, runtime=self.runtime)
 
     def recorded(self) -> tuple[RunResult, bytes]:
         """The audit over the network, and the bundle of it."""
-        recorder = recorder_for(self.options, self.runtime, Path.cwd())
-        result = asyncio.run(audit_files(self.loaded, self.options, replace(self.runtime, recorder=recorder), ignore))
-        return result, made_bundle(recorder, self.loaded, self.options.platforms, self.runtime, tool="1.2.3")
+        recorder = create_recorder(self.options, self.runtime, Path.cwd())
+        result = asyncio.run(
+            audit_files(self.loaded, self.options, replace(self.runtime, recorder=recorder), ignore_event)
+        )
+        return result, build_evidence_bundle(recorder, self.loaded, self.options.platforms, self.runtime, tool="1.2.3")
 
     def answered(self, data: bytes, *, signer: str = "", fingerprint: str = "") -> RunResult:
         """The audit that a bundle answers, which `signer` vouches for."""
         evidence = opened(data, signer=signer, fingerprint=fingerprint)
         # Nothing may be asked: whatever reached the transport would fail.
-        place = replace(self.runtime, transport=None).answered_by(evidence)
-        options = evidence.options(self.options, platforms_named=False)
-        return asyncio.run(audit_files(self.loaded, options, place, ignore))
+        place = replace(self.runtime, transport=None).with_evidence(evidence)
+        options = evidence.build_replay_options(self.options, platforms_named=False)
+        return asyncio.run(audit_files(self.loaded, options, place, ignore_event))
 
 
 def opened(data: bytes, *, signer: str = "", fingerprint: str = "") -> OpenedEvidence:
     replayer = Replayer(read_bundle(data, "evidence.tar"), "evidence.tar")
     recorded = RecordedEvidence(
         digest=replayer.digest,
-        made=replayer.made,
+        made=replayer.created_at,
         age=timedelta(days=3),
         tool=replayer.tool,
         signer=signer,
@@ -113,7 +117,7 @@ def opened(data: bytes, *, signer: str = "", fingerprint: str = "") -> OpenedEvi
 
 def but_for_age(result: RunResult) -> Any:
     """The JSON report without what tells that, and when, it was recorded, and where folders lie."""
-    return ageless(json.loads(json_report(result)))
+    return ageless(json.loads(render_json_report(result)))
 
 
 def ageless(value: Any) -> Any:
@@ -159,4 +163,4 @@ def resealed(bundle: Bundle, change: Callable[[Any], None], *bodies: tuple[bytes
                 digest = hashlib.sha256(body).hexdigest()
                 heard["answer"]["body"] = digest
                 contents[digest] = body
-    return written(msgspec.convert(raw, BundleRecord), contents)
+    return encode_bundle(msgspec.convert(raw, BundleRecord), contents)

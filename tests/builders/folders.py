@@ -14,8 +14,8 @@ from servers.golden import WORLD
 from builders.zips import plain
 from lockwarden.core.cache.local_packages import StoreLimits
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, ignore
-from lockwarden.core.evidence.source_answers import PackageFacts, SourceAnswer, SourceKind
+from lockwarden.core.evidence.events import AuditEvent, ignore_event
+from lockwarden.core.evidence.source_answers import PackageFacts, SourceKind, SourceResult
 from lockwarden.core.sources.interface import Source
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
@@ -57,23 +57,23 @@ def ask(
     version: Version = VERSION,
     platforms: Sequence[Platform] = (LINUX,),
     make: MakeSource = mirror,
-    report: Callable[[AuditEvent], None] = ignore,
+    report: Callable[[AuditEvent], None] = ignore_event,
     limits: StoreLimits | None = None,
-) -> SourceAnswer:
+) -> SourceResult:
     """Open the release, check the platforms side by side, and return the finding."""
 
-    async def run() -> SourceAnswer:
+    async def run() -> SourceResult:
         async with PackageStore(None, limits=limits, now=time.time) as store:
             release = await make(folder, store).open(address, version, platforms=platforms, report=report)
             async with asyncio.TaskGroup() as group:
                 for platform in platforms:
                     group.create_task(release.check(platform))
-            return release.source_answer()
+            return release.build_result()
 
     return asyncio.run(run())
 
 
-def package_of(answer: SourceAnswer, platform: Platform = LINUX) -> PackageFacts:
+def package_of(answer: SourceResult, platform: Platform = LINUX) -> PackageFacts:
     package = answer.package(platform)
     assert package is not None
     return package
@@ -97,7 +97,7 @@ def plain_files() -> dict[str, bytes]:
     return {str(entry.name): entry.content for entry in plain()}
 
 
-def codes(answer: SourceAnswer) -> list[str]:
+def codes(answer: SourceResult) -> list[str]:
     return [problem.code for problem in answer.problems]
 
 

@@ -6,10 +6,10 @@ from lockwarden.core.evidence.observations import ReportedByRegistry, SignedBy
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums_observations import (
-    conflicting_files,
-    sums_observations,
+    find_conflicting_files,
+    iter_sums_observations,
 )
-from lockwarden.core.sources.registry.sums_problems import sums_problems
+from lockwarden.core.sources.registry.sums_problems import find_sums_problems
 
 MANIFEST = "terraform-provider-widget_1.0.0_manifest.json"
 FOREIGN = "terraform-provider-other_1.0.0_linux_amd64.zip"
@@ -17,7 +17,7 @@ FOREIGN = "terraform-provider-other_1.0.0_linux_amd64.zip"
 
 def observations(*lists: SignedSums) -> list[tuple[str, SignedBy | ReportedByRegistry]]:
     found = []
-    for hash_, seen in sums_observations(lists, source="direct", conflicts=conflicting_files(lists)):
+    for hash_, seen in iter_sums_observations(lists, source="direct", conflicts=find_conflicting_files(lists)):
         assert isinstance(seen, SignedBy | ReportedByRegistry)
         found.append((hash_.value[:1], seen))
     return found
@@ -28,5 +28,5 @@ def vouching(*lists: SignedSums) -> list[tuple[str, str]]:
 
 
 def lines_problems(*lists: SignedSums) -> list[Problem]:
-    conflicts = conflicting_files(lists)
-    return [problem for each in lists for problem in sums_problems(each, conflicts=conflicts, source="direct")]
+    conflicts = find_conflicting_files(lists)
+    return [problem for each in lists for problem in find_sums_problems(each, conflicts=conflicts, source="direct")]

@@ -14,9 +14,9 @@ from pathlib import Path
 
 from builders.thorough import THOROUGH
 from lockwarden.demo.keys import KeyMaker
-from lockwarden.demo.mirrors import Mirrored, network_mirror_site, write_packed, write_unpacked
-from lockwarden.demo.packages import DemoPackage, provider_package, zipped
-from lockwarden.demo.releases import Release, registry_sites, signed
+from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed, write_unpacked
+from lockwarden.demo.packages import DemoPackage, build_provider_package, zip_package
+from lockwarden.demo.releases import Release, build_registry_sites, sign_release
 from lockwarden.demo.world import World
 
 HOST = "registry.example.test"
@@ -58,7 +58,7 @@ class LockGrid:
         entries: list[GridEntry] = []
         for name, packages, members in (_plain(), _with_folder()):
             release = Release(address=f"{HOST}/any/{name}", version=VERSION, packages=packages, offered=(key,))
-            release = signed(release, maker=maker, key=key, at=now - timedelta(days=2))
+            release = sign_release(release, maker=maker, key=key, at=now - timedelta(days=2))
             for words in (*_combinations(members), *(_WITH_USELESS if THOROUGH or not entries else ())):
                 hashes = tuple({**members, **_USELESS}[word] for word in words)
                 own = replace(release, address=f"{HOST}/case{len(entries)}/{name}")
@@ -73,7 +73,7 @@ class LockGrid:
     def world(self) -> World:
         """The registry, and a network mirror."""
         releases = tuple(entry.release for entry in self.entries)
-        return World.of([*registry_sites(releases), network_mirror_site(MIRROR, self._mirrored())])
+        return World.from_sites([*build_registry_sites(releases), build_mirror_site(MIRROR, self._mirrored())])
 
     def write_packed(self, folder: Path) -> None:
         """Write a filesystem mirror of archives."""
@@ -86,9 +86,9 @@ class LockGrid:
             package = replace(mirrored.packages[THIS], files=files)
             write_unpacked(folder, [replace(mirrored, packages={THIS: package})])
 
-    def _mirrored(self) -> Iterator[Mirrored]:
+    def _mirrored(self) -> Iterator[MirroredRelease]:
         for entry in self.entries:
-            yield Mirrored(address=entry.address, version=VERSION, packages=entry.release.packages)
+            yield MirroredRelease(address=entry.address, version=VERSION, packages=entry.release.packages)
 
 
 _USELESS = {"unknown scheme": "h9:abc", "malformed zh": f"zh:{'AB' * 32}", "malformed h1": "h1:abc"}
@@ -99,7 +99,9 @@ _Members = tuple[str, Mapping[str, DemoPackage], Mapping[str, str]]
 
 def _plain() -> _Members:
     """A package like most: its archive and its folder have the same `h1`."""
-    packages = {each: provider_package("thing", VERSION, each, size=300, modified=_BUILT) for each in (THIS, OTHER)}
+    packages = {
+        each: build_provider_package("thing", VERSION, each, size=300, modified=_BUILT) for each in (THIS, OTHER)
+    }
     this, other = packages[THIS], packages[OTHER]
     members = {
         "h1": this.h1,
@@ -114,8 +116,8 @@ def _plain() -> _Members:
 def _with_folder() -> _Members:
     """A package whose archive has an entry for a folder, and so another `h1` than what it unpacks to."""
     files = {"terraform-provider-nested_v1.2.3": b"no program", "docs/readme": b"nothing"}
-    package = zipped({"docs/": b"", **files}, modified=_BUILT)
-    members = {"archive's h1": package.h1, "folder's h1": zipped(files, modified=_BUILT).h1, "zh": package.zh}
+    package = zip_package({"docs/": b"", **files}, modified=_BUILT)
+    members = {"archive's h1": package.h1, "folder's h1": zip_package(files, modified=_BUILT).h1, "zh": package.zh}
     return ("nested", {THIS: package}, members)
 
 

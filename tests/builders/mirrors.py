@@ -15,10 +15,10 @@ from servers.https import HttpsServer
 from servers.played import Played, transport_of
 
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, ignore
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceAnswer
+from lockwarden.core.evidence.events import AuditEvent, ignore_event
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceResult
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.host_tokens import no_credentials
+from lockwarden.core.http.host_tokens import find_no_credentials
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 from lockwarden.core.values.addresses import ProviderAddress
@@ -71,16 +71,16 @@ class Mirrors:
         platforms: Sequence[Platform] = (LINUX,),
         settings: ClientSettings | None = None,
         trusted: bool = False,
-        credentials: Callable[[str], str | None] = no_credentials,
-        report: Callable[[AuditEvent], None] = ignore,
+        credentials: Callable[[str], str | None] = find_no_credentials,
+        report: Callable[[AuditEvent], None] = ignore_event,
         http: HttpSettings | None = None,
-    ) -> SourceAnswer:
+    ) -> SourceResult:
         """Open the release, check the platforms side by side, and return the finding."""
 
         async def waited(seconds: float) -> None:
             self.delays.append(seconds)
 
-        async def run() -> SourceAnswer:
+        async def run() -> SourceResult:
             made = http or HttpSettings(proxies=getproxies(), ca_file=self.ca_file, metadata_timeout=60.0)
             transport = transport_of(self.server)
             async with (
@@ -92,7 +92,7 @@ class Mirrors:
                 async with asyncio.TaskGroup() as group:
                     for platform in platforms:
                         group.create_task(release.check(platform))
-                return release.source_answer()
+                return release.build_result()
 
         return asyncio.run(run())
 
@@ -101,23 +101,23 @@ class Mirrors:
         return [request.path for request in self.server.journal.requests if pattern in request.path]
 
 
-def package_of(answer: SourceAnswer, platform: Platform = LINUX) -> PackageFacts:
+def package_of(answer: SourceResult, platform: Platform = LINUX) -> PackageFacts:
     package = answer.package(platform)
     assert package is not None
     return package
 
 
-def installable(answer: SourceAnswer) -> bool:
+def installable(answer: SourceResult) -> bool:
     package = answer.package(LINUX)
     return package is not None and package.outcome is Outcome.ANSWERED and not package.client_refusal
 
 
-def codes(answer: SourceAnswer) -> list[str]:
+def codes(answer: SourceResult) -> list[str]:
     return [problem.code for problem in answer.problems]
 
 
 def archives(entries: Mapping[str, Any]) -> Response:
-    return Response.of_json({"archives": entries})
+    return Response.from_json({"archives": entries})
 
 
 def entry(platform: Platform, *hashes: str, **more: Any) -> dict[str, Any]:

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from builders.audits import ADDRESS, DARWIN, LINUX, ORIGIN, answer, audit, origin_with, reported, zh, zh_list
 from builders.run_results import KEY, SIGNATURE, locked, review_of
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.organisation.reports.result import (
     OrganisationResult,
     RepositoryFile,
@@ -16,7 +16,7 @@ from lockwarden.core.organisation.reports.result import (
     RepositoryResult,
 )
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage
@@ -33,21 +33,21 @@ SILENT = ProviderAddress.parse("registry.example.test/acme/silent")
 OLD = Version.parse("1.0.0")
 
 
-def signed_origin(key: KeySeen = KEY) -> SourceAnswer:
+def signed_origin(key: KeySeen = KEY) -> SourceResult:
     """An origin with two signed packages, and the key that it offers."""
     return replace(origin_with(LINUX, DARWIN), keys=(key,), signatures=(SIGNATURE,))
 
 
-def unsigned_origin() -> SourceAnswer:
+def unsigned_origin() -> SourceResult:
     """An origin that lists one package, which nobody signed."""
     return answer(
         ORIGIN, (LINUX_ZH, reported(LINUX)), platforms=[LINUX], lists=[zh_list(LINUX_ZH, authenticated=False)]
     )
 
 
-def silent_origin() -> SourceAnswer:
+def silent_origin() -> SourceResult:
     """An origin that did not answer."""
-    return SourceAnswer(
+    return SourceResult(
         source=ORIGIN, outcome=Outcome.NO_ANSWER, detail="it hangs", ended_at=Stage.DISCOVERY, platforms=None
     )
 
@@ -67,7 +67,7 @@ AUDITS: Mapping[tuple[ProviderAddress, Version], Audit] = {
 def review(
     path: str,
     *entries: tuple[ProviderAddress, Version, Sequence[Hash]],
-    standards: Standards = NO_STANDARDS,
+    standards: ReviewContext = EMPTY_CONTEXT,
 ) -> Review:
     """The review of one lock file of these entries, each of which has an audit above."""
     made = [locked(*hashes, address=address, version=version) for address, version, hashes in entries]

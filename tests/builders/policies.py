@@ -24,7 +24,7 @@ from builders.audits import (
 from builders.audits import h1 as h1_of
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.observations import Document, Observation
-from lockwarden.core.evidence.source_answers import Audit, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule, TrustedKey, TrustedMirror
 from lockwarden.core.review.changes.model import BaseSide
@@ -142,7 +142,7 @@ def given_out(*platforms: Platform, refused: str = "") -> list[tuple[Hash, Obser
     ]
 
 
-def two_documents(linux_signers: Sequence[str], darwin_signers: Sequence[str], *downloaded: Platform) -> SourceAnswer:
+def two_documents(linux_signers: Sequence[str], darwin_signers: Sequence[str], *downloaded: Platform) -> SourceResult:
     """An origin with one SHA256SUMS for each of two platforms, as registries may have it."""
     return answer(
         ORIGIN,
@@ -163,7 +163,7 @@ def two_documents(linux_signers: Sequence[str], darwin_signers: Sequence[str], *
     )
 
 
-def signed_by(*signers: str, downloaded: Iterable[Platform] = (), listed_too: Iterable[Platform] = ()) -> SourceAnswer:
+def signed_by(*signers: str, downloaded: Iterable[Platform] = (), listed_too: Iterable[Platform] = ()) -> SourceResult:
     """An origin with one list that all of these keys have signed; with none, the list is unsigned and used."""
     given = tuple(downloaded)
     every = (*given, *listed_too)

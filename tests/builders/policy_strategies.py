@@ -33,7 +33,7 @@ from builders.audits import (
 from builders.policies import DARWIN_SUMS, STRANGER, key, mirror, policy
 from builders.strategies import SEEDS, platforms
 from lockwarden.core.evidence.observations import ListShape, Observation, SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer, SourceRef
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
 from lockwarden.core.policy.model import Policy, TrustedKey, TrustedMirror
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -73,7 +73,7 @@ def signed_worlds(draw: st.DrawFn) -> Audit:
 
 
 @st.composite
-def _origins(draw: st.DrawFn) -> SourceAnswer:
+def _origins(draw: st.DrawFn) -> SourceResult:
     if draw(st.integers(0, 5)) == 0:
         outcome = draw(st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_THERE]))
         return answer(ORIGIN, outcome=outcome, detail="as drawn", platforms=None)
@@ -109,7 +109,7 @@ def _origins(draw: st.DrawFn) -> SourceAnswer:
 
 
 @st.composite
-def _mirrors(draw: st.DrawFn, source: SourceRef) -> SourceAnswer:
+def _mirrors(draw: st.DrawFn, source: SourceRef) -> SourceResult:
     if draw(st.integers(0, 5)) == 0:
         outcome = draw(st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_THERE]))
         return answer(source, outcome=outcome, detail="as drawn", platforms=None)
@@ -133,7 +133,7 @@ def _given_out(source: SourceRef, platform: Platform, seed: str) -> list[tuple[H
 
 
 @st.composite
-def one_more(draw: st.DrawFn, known: SourceAnswer) -> SourceAnswer:
+def one_more(draw: st.DrawFn, known: SourceResult) -> SourceResult:
     """A finding in which one hash was seen once more, as its source could see it."""
     hash_ = draw(st.sampled_from([make(seed) for make in (zh, h1) for seed in (*SEEDS, "three")]))
     platform = draw(platforms)

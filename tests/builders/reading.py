@@ -15,14 +15,14 @@ from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.workspace.files import lock_file_reading
 
 SECOND_READER = SecondReader()
-parse = partial(reading.parse, second_reader=SECOND_READER)
+parse = partial(reading.parse_lock_file, second_reader=SECOND_READER)
 
 
 def read(path: Path) -> LockFile:
     """A lock file of a folder, as a command reads it."""
-    return lock_file_reading.read(path, SECOND_READER)
+    return lock_file_reading.read_lock_file_path(path, SECOND_READER)
 
 
 def edited(lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange]) -> bytes:
     """A lock file with changes made, as a command writes it."""
-    return edit.edited(lock_file, changes, SECOND_READER)
+    return edit.apply_hash_changes(lock_file, changes, SECOND_READER)

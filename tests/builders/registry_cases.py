@@ -9,15 +9,15 @@ from typing import Any
 
 from lockwarden.core.archives.inspection import ArchiveFacts, Oddity
 from lockwarden.core.evidence.observations import Document
-from lockwarden.core.sources.protocols.registry_documents import MetadataAnswer
-from lockwarden.core.sources.registry.package_response import PlatformAnswer
+from lockwarden.core.sources.protocols.registry_documents import RegistryPackageMetadata
+from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums import read_sums
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.signing_keys import KeyJudgement, KeySeen, KeyState, SignatureReport, SignatureState
+from lockwarden.core.values.signing_keys import KeyEvaluation, KeySeen, KeyState, SignatureReport, SignatureState
 from lockwarden.core.values.versions import Version
 
 WIDGET = ProviderAddress.parse("example.test/acme/widget")
@@ -57,10 +57,10 @@ def judgement(
     position: int = 0,
     valid_when_signed: bool = True,
     detail: str = "",
-) -> KeyJudgement:
+) -> KeyEvaluation:
     """What a key says; states in which no issuer is found name none."""
     found = state not in {SignatureState.UNKNOWN_ISSUER, SignatureState.UNDECODABLE_KEY}
-    return KeyJudgement(
+    return KeyEvaluation(
         position=position,
         state=state,
         keys=() if state is SignatureState.UNDECODABLE_KEY else (key(fingerprint),),
@@ -74,7 +74,7 @@ def judgement(
 
 def signed_sums(
     text: str | bytes = SUMS,
-    *judgements: KeyJudgement,
+    *judgements: KeyEvaluation,
     address: ProviderAddress = WIDGET,
     settings: ClientSettings | None = None,
     issuers: Sequence[str] = (MAIN_KEY,),
@@ -110,7 +110,7 @@ def unsigned_sums(
     )
 
 
-def answer(platform: Platform = LINUX, **changes: Any) -> PlatformAnswer:
+def answer(platform: Platform = LINUX, **changes: Any) -> PackageResponse:
     """A right answer about one platform's package, with some properties changed."""
     name = f"terraform-provider-widget_1.0.0_{platform}.zip"
     values: dict[str, Any] = {
@@ -124,13 +124,13 @@ def answer(platform: Platform = LINUX, **changes: Any) -> PlatformAnswer:
         "shasums_signature_url": "SHA256SUMS.sig",
         "keys": ("ARMOR",),
     }
-    return PlatformAnswer(
+    return PackageResponse(
         type_name="widget",
         version=VERSION,
         platform=platform,
         document=Document(name="package metadata", url=f"https://example.test/{platform}", sha256="0" * 64),
         url=f"https://example.test/{platform}",
-        metadata=MetadataAnswer(**(values | changes)),
+        metadata=RegistryPackageMetadata(**(values | changes)),
     )
 
 

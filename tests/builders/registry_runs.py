@@ -20,7 +20,7 @@ from servers.proxy import Proxy
 from builders.remembering import RememberingVerifier
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent
-from lockwarden.core.evidence.source_answers import Audit, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
@@ -91,7 +91,7 @@ class Registry:
         more: Sequence[Platform] = (),
         check: bool = True,
         settings: ClientSettings | None = None,
-    ) -> SourceAnswer:
+    ) -> SourceResult:
         """Open a release for `platforms`, check them and then `more`, all side by side; what is found."""
         (answer,) = self.ask_all(
             (address,), version=version, platforms=platforms, more=more, check=check, settings=settings
@@ -107,10 +107,10 @@ class Registry:
         more: Sequence[Platform] = (),
         check: bool = True,
         settings: ClientSettings | None = None,
-    ) -> list[SourceAnswer]:
+    ) -> list[SourceResult]:
         """The same for several providers side by side, at one source."""
 
-        async def one(source: RegistrySource, address: str) -> SourceAnswer:
+        async def one(source: RegistrySource, address: str) -> SourceResult:
             release = await source.open(
                 ProviderAddress.parse(address),
                 Version.parse(version),
@@ -119,9 +119,9 @@ class Registry:
             )
             if check:
                 await asyncio.gather(*(release.check(platform) for platform in (*platforms, *more, *platforms)))
-            return release.source_answer()
+            return release.build_result()
 
-        async def all_of_them() -> list[SourceAnswer]:
+        async def all_of_them() -> list[SourceResult]:
             async with self.opened(settings or ClientSettings()) as source:
                 return list(await asyncio.gather(*(one(source, address) for address in addresses)))
 

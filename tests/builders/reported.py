@@ -9,9 +9,9 @@ from builders.audits import ADDRESS, DARWIN, LINUX, ORIGIN, answer, audit, h1, o
 from builders.reading import parse
 from builders.run_results import KEY, SIGNATURE, locked, review_of, run_of
 from builders.standards import approval, side, standards
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
@@ -58,12 +58,12 @@ ATTACKS = (
 ATTACK = " ".join(ATTACKS)
 
 
-def origin() -> SourceAnswer:
+def origin() -> SourceResult:
     """An origin that knows one package, offers a key, and signs."""
     return replace(origin_with(LINUX), keys=(KEY,), signatures=(SIGNATURE,))
 
 
-def well(held: Standards = NO_STANDARDS) -> Review:
+def well(held: ReviewContext = EMPTY_CONTEXT) -> Review:
     """A lock file to which there is nothing to object."""
     return review_of([locked(*RIGHT)], audit(origin()), standards=held)
 
@@ -109,7 +109,7 @@ def attacked(attack: str = ATTACK) -> RunResult:
         parse(world.data, path=f"{EVERYTHING}.hcl"),
         settings=ClientSettings(),
         platforms=[LINUX],
-        standards=standards(
+        context=standards(
             side(name=attack, renamed_from=attack),
             problems=[
                 Problem(
@@ -152,4 +152,4 @@ def attacked(attack: str = ATTACK) -> RunResult:
 
 def of_widget(result: Review) -> str:
     """How reports call the provider of most tests."""
-    return f"{ADDRESS} {result.provider(ADDRESS).entry.version}"
+    return f"{ADDRESS} {result.get_provider(ADDRESS).entry.version}"

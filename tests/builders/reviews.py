@@ -8,7 +8,7 @@ from builders.audits import ADDRESS, LINUX
 from builders.reading import parse
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
@@ -47,14 +47,14 @@ def review(
     *audits: Audit,
     platforms: Iterable[Platform] = (LINUX,),
     settings: ClientSettings | None = None,
-    standards: Standards = NO_STANDARDS,
+    standards: ReviewContext = EMPTY_CONTEXT,
 ) -> Review:
     """The review of a lock file with one provider, after these audits have ended."""
     begun = Review.start(
         lock_file(entry_text(*locked)),
         settings=settings or ClientSettings(),
         platforms=platforms,
-        standards=standards,
+        context=standards,
     )
     for audit in audits:
         begun = begun.with_audit(audit)

@@ -9,7 +9,7 @@ from builders.audits import ADDRESS, FINGERPRINT, LINUX, ORIGIN, SIGNED_AT, SUMS
 from lockwarden.core.evidence.source_answers import Audit, DocumentSignature
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider, LockFile
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
@@ -18,7 +18,7 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signing_keys import (
     Conclusion,
     ConclusionKind,
-    KeyJudgement,
+    KeyEvaluation,
     KeySeen,
     KeyState,
     SignatureState,
@@ -37,7 +37,7 @@ KEY = KeySeen(
 SIGNATURE = DocumentSignature(
     document=SUMS,
     judgements=(
-        KeyJudgement(
+        KeyEvaluation(
             position=0,
             state=SignatureState.GOOD,
             keys=(KEY,),
@@ -71,11 +71,11 @@ def review_of(
     *audits: Audit,
     platforms: Iterable[Platform] = (LINUX,),
     path: str = PATH,
-    standards: Standards = NO_STANDARDS,
+    standards: ReviewContext = EMPTY_CONTEXT,
 ) -> Review:
     """The review of a lock file with these entries after these audits."""
     lock_file = LockFile(path=path, data=b"", providers=tuple(entries), warnings=(), client=Client.OPENTOFU)
-    review = Review.start(lock_file, settings=ClientSettings(), platforms=platforms, standards=standards)
+    review = Review.start(lock_file, settings=ClientSettings(), platforms=platforms, context=standards)
     for audit in audits:
         review = review.with_audit(audit)
     return review

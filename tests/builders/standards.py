@@ -11,7 +11,7 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.policy.model import NO_POLICY, Policy, Rule, TrustedKey
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hashes import Hash
@@ -79,10 +79,10 @@ def standards(
     policy: Policy = NO_POLICY,
     approvals: Iterable[Approval] = (),
     problems: Iterable[Problem] = (),
-) -> Standards:
+) -> ReviewContext:
     """All of it together, on one fixed day."""
     records = tuple(approvals)
-    return Standards(
+    return ReviewContext(
         policy=policy,
         approvals=Approvals(path=".lockwarden/approvals.hcl", records=records) if records else NO_APPROVALS,
         today=TODAY,

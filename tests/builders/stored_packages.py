@@ -40,7 +40,7 @@ async def receive(
     on_bytes: Callable[[int], None] = lambda _: None,
 ) -> StoredPackage:
     """Bring a package into a store in one attempt, as a download does."""
-    with store.arrival() as arrival:
+    with store.receive() as arrival:
         await arrival.add(chunks, declared_size=declared_size, on_bytes=on_bytes)
         return await arrival.finish()
 

@@ -31,7 +31,7 @@ from builders.audits import (
 )
 from lockwarden.core.evidence.dispositions import HashDisposition
 from lockwarden.core.evidence.observations import ListShape, Observation
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceAnswer, SourceRef
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceRef, SourceResult
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, Signer
@@ -105,7 +105,7 @@ def packages_of(platform: Platform) -> st.SearchStrategy[PackageFacts]:
 
 
 @st.composite
-def findings_of(draw: st.DrawFn, source: SourceRef) -> SourceAnswer:
+def findings_of(draw: st.DrawFn, source: SourceRef) -> SourceResult:
     """One source's finding, true or not; a source that did not answer has nothing else to say."""
     outcome = draw(st.sampled_from([Outcome.ANSWERED] * 4 + [Outcome.NOT_THERE, Outcome.NO_ANSWER]))
     if outcome is not Outcome.ANSWERED:
@@ -142,7 +142,7 @@ def _given_out(source: SourceRef, platform: Platform, seed: str) -> list[tuple[H
 
 
 @st.composite
-def _origins(draw: st.DrawFn) -> SourceAnswer:
+def _origins(draw: st.DrawFn) -> SourceResult:
     seeds = draw(st.dictionaries(platforms, st.sampled_from(SEEDS), min_size=1))
     authenticated = draw(st.booleans())
     seen: list[tuple[Hash, Observation]] = []
@@ -160,7 +160,7 @@ def _origins(draw: st.DrawFn) -> SourceAnswer:
 
 
 @st.composite
-def _mirrors(draw: st.DrawFn, source: SourceRef) -> SourceAnswer:
+def _mirrors(draw: st.DrawFn, source: SourceRef) -> SourceResult:
     seeds = draw(st.dictionaries(platforms, st.sampled_from(SEEDS), min_size=1))
     seen: list[tuple[Hash, Observation]] = [
         each for platform, seed in seeds.items() for each in _given_out(source, platform, seed)

@@ -8,9 +8,9 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from lockwarden.demo.keys import KeyMaker, SigningKey
-from lockwarden.demo.mirrors import Mirrored, network_mirror_site, write_packed
-from lockwarden.demo.packages import DemoPackage, provider_package
-from lockwarden.demo.releases import Release, registry_sites, signed
+from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
+from lockwarden.demo.packages import DemoPackage, build_provider_package
+from lockwarden.demo.releases import Release, build_registry_sites, sign_release
 from lockwarden.demo.world import World
 
 PLATFORMS = ("linux_amd64", "darwin_arm64", "windows_amd64")
@@ -42,15 +42,17 @@ class ThreeProviders:
 
     def world(self, *, at_mirror: Mapping[str, Mapping[str, DemoPackage]] | None = None) -> World:
         """The registry and the mirror; `at_mirror` (address → platform → package) is what the mirror has instead."""
-        return World.of([*registry_sites(self.releases), network_mirror_site(MIRROR, self._mirrored(at_mirror or {}))])
+        return World.from_sites(
+            [*build_registry_sites(self.releases), build_mirror_site(MIRROR, self._mirrored(at_mirror or {}))]
+        )
 
     def write_folder(self, folder: Path) -> None:
         """Write a filesystem mirror in the packed layout."""
         write_packed(folder, self._mirrored({}))
 
-    def _mirrored(self, instead: Mapping[str, Mapping[str, DemoPackage]]) -> list[Mirrored]:
+    def _mirrored(self, instead: Mapping[str, Mapping[str, DemoPackage]]) -> list[MirroredRelease]:
         return [
-            Mirrored(
+            MirroredRelease(
                 address=release.address,
                 version=release.version,
                 packages={**release.packages, **instead.get(release.address, {})},
@@ -62,13 +64,15 @@ class ThreeProviders:
 def _release(maker: KeyMaker, key: SigningKey, name: str, now: datetime, platforms: tuple[str, ...]) -> Release:
     version = "1.4.0"
     packages = {
-        platform: provider_package(name, version, platform, size=30_000, modified=_BUILT, compressed=True)
+        platform: build_provider_package(name, version, platform, size=30_000, modified=_BUILT, compressed=True)
         for platform in platforms
     }
     release = Release(address=f"{HOST}/acme/{name}", version=version, packages=packages, offered=(key,))
-    return signed(release, maker=maker, key=key, at=now - timedelta(days=2))
+    return sign_release(release, maker=maker, key=key, at=now - timedelta(days=2))
 
 
 def another_package(release: Release, platform: str) -> DemoPackage:
     """Another program under the same name and version."""
-    return provider_package(release.name, release.version, platform, size=30_000, modified=_BUILT, build="another")
+    return build_provider_package(
+        release.name, release.version, platform, size=30_000, modified=_BUILT, build="another"
+    )

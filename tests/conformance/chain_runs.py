@@ -17,8 +17,8 @@ from conformance.recordings import FOLDER
 
 from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.coverage.chain import ChainVerdict, chain_of
-from lockwarden.core.evidence.events import ignore
+from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
+from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.transport.settings import HttpSettings
@@ -31,8 +31,8 @@ from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
-from lockwarden.demo.mirrors import Mirrored, network_mirror_site, write_packed
-from lockwarden.demo.releases import DISCOVERY, Release, registry_sites
+from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
+from lockwarden.demo.releases import DISCOVERY, Release, build_registry_sites
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Response, World
 
@@ -119,7 +119,7 @@ class ChainWorld:
             *(Hash(text) for package in self.releases[run.version].packages.values() for text in package.hashes)
         )
         audit = await self._audit(run, client, folder)
-        (said,) = chain_of(entry, audit, settings=ClientSettings(client=client), platforms=[LINUX])
+        (said,) = evaluate_install_chain(entry, audit, settings=ClientSettings(client=client), platforms=[LINUX])
         return said
 
     async def _audit(self, run: ChainRun, client: Client, folder: Path) -> Audit:
@@ -142,21 +142,21 @@ class ChainWorld:
             plan = AuditPlan(
                 releases=(release,),
                 sources=tuple(made[method] for method in run.methods),
-                platforms=PlatformChoice(wanted=frozenset({LINUX})),
+                platforms=PlatformChoice(requested=frozenset({LINUX})),
             )
-            (audit,) = await run_audit(plan, ignore)
+            (audit,) = await run_audit(plan, ignore_event)
             return audit
 
     def _world(self, run: ChainRun) -> World:
         direct = tuple(self.releases[each] for each in run.versions["direct"])
         mirror = [_mirrored(self.releases[each]) for each in run.versions["mirror"]]
-        site = network_mirror_site(f"https://{MIRROR_HOST}/", mirror) if mirror else (MIRROR_HOST, {})
-        world = World.of([*registry_sites(direct), site])
+        site = build_mirror_site(f"https://{MIRROR_HOST}/", mirror) if mirror else (MIRROR_HOST, {})
+        world = World.from_sites([*build_registry_sites(direct), site])
         fault = run.fault
         if fault is None or fault["method"] == "folder":
             return world
         host = MIRROR_HOST if fault["method"] == "mirror" else ADDRESS.hostname.ascii
-        return world.with_answers(host, self._answers(fault))
+        return world.with_responses(host, self._answers(fault))
 
     def _answers(self, fault: re.Match[str]) -> Mapping[str, Response]:
         release = self.releases["1.2.3"]
@@ -187,7 +187,7 @@ class ChainWorld:
             kept = {
                 name: package for name, package in mirrored.packages.items() if answer != "other" or name != str(LINUX)
             }
-            write_packed(folder, [Mirrored(address=str(ADDRESS), version=version, packages=kept)])
+            write_packed(folder, [MirroredRelease(address=str(ADDRESS), version=version, packages=kept)])
         if answer == "junk":
             for archive in folder.rglob("*.zip"):
                 archive.write_bytes(b"this is no archive")
@@ -198,18 +198,18 @@ def _answer(text: str) -> Response:
         case "html":
             return Response(headers=(("Content-Type", "text/html"),), body=b"<html>Please log in</html>")
         case "junk":
-            return Response.of_bytes(b"this is no archive")
+            return Response.from_bytes(b"this is no archive")
         case "no versions":
             # A registry lists releases, a mirror gives an object of them.
-            return Response.of_json({"versions": None})
+            return Response.from_json({"versions": None})
         case "no archives":
-            return Response.of_json({"archives": {}})
+            return Response.from_json({"archives": {}})
         case _:
-            return Response.of_status(int(text), text="no\n")
+            return Response.from_status(int(text), text="no\n")
 
 
-def _mirrored(release: Release) -> Mirrored:
-    return Mirrored(address=release.address, version=release.version, packages=release.packages)
+def _mirrored(release: Release) -> MirroredRelease:
+    return MirroredRelease(address=release.address, version=release.version, packages=release.packages)
 
 
 async def _no_wait(seconds: float) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.platforms import Platform
 
@@ -31,9 +31,9 @@ class Home:
         return path
 
     @property
-    def surroundings(self) -> Surroundings:
+    def surroundings(self) -> ClientEnvironment:
         path = {"PATH": f"{self.folder / 'bin'}:/usr/bin:/bin"}
-        return Surroundings(
+        return ClientEnvironment(
             environ={"HOME": str(self.folder), **path, **self.variables},
             account_home="",
             platform=Platform("linux", "amd64"),

@@ -27,10 +27,10 @@ from servers.proxy import Proxy, proxying
 
 from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import ignore
+from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.host_tokens import CredentialsLookup, no_credentials
+from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.decisions import Decisions
@@ -51,10 +51,10 @@ LINUX: Final = Platform("linux", "amd64")
 WINDOWS: Final = Platform("windows", "amd64")
 VERSION: Final = Version(1, 2, 3)
 """The version of every provider of the world."""
-ONLY_LINUX: Final = PlatformChoice(wanted=frozenset({LINUX}))
-TWO_PLATFORMS: Final = PlatformChoice(wanted=frozenset({LINUX, WINDOWS}))
-AUTO: Final = PlatformChoice(wanted=frozenset({LINUX}), explain=True)
-EVERY: Final = PlatformChoice(wanted=frozenset({LINUX}), every=True)
+ONLY_LINUX: Final = PlatformChoice(requested=frozenset({LINUX}))
+TWO_PLATFORMS: Final = PlatformChoice(requested=frozenset({LINUX, WINDOWS}))
+AUTO: Final = PlatformChoice(requested=frozenset({LINUX}), explain=True)
+EVERY: Final = PlatformChoice(requested=frozenset({LINUX}), all_platforms=True)
 _PATH: Final = "infra/.terraform.lock.hcl"
 
 
@@ -92,7 +92,7 @@ class Auditing:
     ) -> Review:
         """Audit every provider of a lock file against the sources, and judge it."""
         audits = asyncio.run(self.audits(lock_file, *sources, settings=settings, platforms=platforms))
-        return reviewed(lock_file, audits, settings=settings, platforms=platforms.wanted)
+        return reviewed(lock_file, audits, settings=settings, platforms=platforms.requested)
 
     async def audits(
         self,
@@ -100,7 +100,7 @@ class Auditing:
         *sources: SourceMaker,
         settings: ClientSettings,
         platforms: PlatformChoice = ONLY_LINUX,
-        credentials: CredentialsLookup = no_credentials,
+        credentials: CredentialsLookup = find_no_credentials,
     ) -> tuple[Audit, ...]:
         """Audit every provider of a lock file against the sources, with a client and a package store of their own."""
         releases = tuple(
@@ -110,7 +110,7 @@ class Auditing:
         async with self.client(credentials) as http, PackageStore(None, now=time.time) as store:
             tools = Tools(http=http, store=store, verifier=self.verifier, settings=settings)
             made = tuple(make(tools) for make in sources)
-            return await run_audit(AuditPlan(releases=releases, sources=made, platforms=platforms), ignore)
+            return await run_audit(AuditPlan(releases=releases, sources=made, platforms=platforms), ignore_event)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -198,13 +198,13 @@ def rejudged(review: Review, locked: Mapping[str, Iterable[str]]) -> Review:
 
 def accepted(review: Review) -> LockFile:
     """The lock file after everything that is suggested was accepted, which is what `lockwarden lock` writes."""
-    decided = review.with_decisions(Decisions().decide(review.suggested(review.providers)))
-    return parse(decided.next_lock_file(SECOND_READER), path=_PATH)
+    decided = review.with_decisions(Decisions().decide(review.list_suggestions(review.providers)))
+    return parse(decided.render_lock_file(SECOND_READER), path=_PATH)
 
 
 def provider(review: Review, address: str) -> ProviderReview:
     """One provider of a review."""
-    return review.provider(ProviderAddress.parse(address))
+    return review.get_provider(ProviderAddress.parse(address))
 
 
 def hashes(lock_file: LockFile, address: str) -> tuple[str, ...]:

@@ -17,8 +17,8 @@ from lockwarden.core.coverage.outcomes import Installability
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
 from lockwarden.core.values.clients import Client
 from lockwarden.demo.keys import KeyMaker
-from lockwarden.demo.packages import provider_package
-from lockwarden.demo.releases import Release, signed
+from lockwarden.demo.packages import build_provider_package
+from lockwarden.demo.releases import Release, sign_release
 
 COMMON = cases_of_this_run(RUNS, lambda run: run.parts)
 BUILT = datetime(2026, 3, 4, 5, 6, tzinfo=UTC)
@@ -31,11 +31,11 @@ def world(key_maker: KeyMaker) -> ChainWorld:
     releases = []
     for version in ("1.2.2", "1.2.3"):
         packages = {
-            platform: provider_package("widget", version, platform, size=300, modified=BUILT)
+            platform: build_provider_package("widget", version, platform, size=300, modified=BUILT)
             for platform in ("linux_amd64", "darwin_arm64")
         }
         release = Release(address=str(ADDRESS), version=version, packages=packages, offered=(key,))
-        releases.append(signed(release, maker=key_maker, key=key, at=now - timedelta(days=2)))
+        releases.append(sign_release(release, maker=key_maker, key=key, at=now - timedelta(days=2)))
     verifier = SignatureVerifier(find_gpg(os.environ), clock=lambda: datetime.now(UTC))
     return ChainWorld(releases, RememberingVerifier(verifier))
 
@@ -53,12 +53,12 @@ def test_the_verdict_for_a_chain_is_what_the_clients_met(
     said = verdicts[run]
     for client in Client:
         succeeded, source = run.recorded(client)
-        if said.standing is Installability.OPEN:
+        if said.installability is Installability.OPEN:
             # Only of a method that does not list the version, and may have a package of it all the same.
             assert "does not list 1.2." in said.reason
             assert said.source == (source or said.source) or said.source == "direct"
         else:
-            assert (said.standing, said.source if succeeded else "") == (
+            assert (said.installability, said.source if succeeded else "") == (
                 (Installability.WORKS, source) if succeeded else (Installability.FAILS, "")
             ), said
 

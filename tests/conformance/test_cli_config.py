@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from conformance.config_home import RECORDED, Home
 
-from lockwarden.core.cli_config.method_selection import effective_installation, serves
+from lockwarden.core.cli_config.method_selection import resolve_installation, serves_provider
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import CliConfigError
 from lockwarden.core.values.severity import Severity
@@ -78,11 +78,11 @@ def test_only_a_file_of_which_the_client_uses_nothing_ends_an_audit(home: Home, 
     home.variables["TF_CLI_CONFIG_FILE"] = str(home.write("rc", TEXTS[case]["text"]))
     config = home.load()
     if case not in UNREADABLE:
-        assert config.checked() is config
+        assert config.raise_for_errors() is config
         return
     line = TEXTS[case]["complaints"][0]["line"]
     with pytest.raises(CliConfigError, match=rf"/rc:{line}: "):
-        config.checked()
+        config.raise_for_errors()
 
 
 def test_the_table_of_lines_names_only_cases_where_the_client_names_another_line() -> None:
@@ -102,8 +102,8 @@ def test_patterns_serve_the_same_providers(home: Home, case: str, host: str) -> 
     mirror = ["  filesystem_mirror {", f'    path = "{home.folder}"', *lists, "  }"]
     home.write(".tofurc", "\n".join(["provider_installation {", *mirror, "}", ""]))
     config = home.load()
-    installation = effective_installation(config.checked(), home.surroundings)
+    installation = resolve_installation(config.raise_for_errors(), home.surroundings)
     address = ProviderAddress.parse(f"{host}/acme/plain")
-    served = [method for method in installation.methods if serves(method, address)]
+    served = [method for method in installation.methods if serves_provider(method, address)]
     assert bool(served) is recorded[host]
     assert config.diagnostics == ()

@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 from conformance.config_home import RECORDED, Home
 
-from lockwarden.core.cli_config.credentials.stores import oci_credential_store, token_store
+from lockwarden.core.cli_config.credentials.stores import create_oci_credential_store, create_token_store
 from lockwarden.core.cli_config.parser.settings import BasicCredential, TokenCredential
 from lockwarden.core.values.errors import NoAnswerError
 from lockwarden.core.values.severity import Severity
@@ -135,7 +135,7 @@ def test_every_recorded_token_case_is_set_up_here() -> None:
 @pytest.mark.parametrize("case", TOKEN_CASES)
 def test_the_same_token_is_found_for_the_same_kind_of_request(home: Home, case: str) -> None:
     TOKEN_CASES[case](home)
-    tokens = token_store(home.load().checked(), home.surroundings)
+    tokens = create_token_store(home.load().raise_for_errors(), home.surroundings)
     recorded = TOKENS[case]
     if recorded.get("failed"):
         with pytest.raises(NoAnswerError, match="terraform-credentials-h"):
@@ -155,11 +155,11 @@ def test_a_main_file_that_a_variable_names_and_that_is_missing_is_warned_of(home
     home.variables["TF_CLI_CONFIG_FILE"] = str(home.folder / "nope")
     home.write(".tofurc", credentials("tofurc"))
     home.write(".terraform.d/a.tfrc", credentials("a"))
-    config = home.load().checked()
+    config = home.load().raise_for_errors()
     assert [(diagnostic.severity, diagnostic.summary) for diagnostic in config.diagnostics] == [
         (Severity.WARNING, "Unable to open CLI configuration file")
     ]
-    assert token_store(config, home.surroundings)(REGISTRY) is None
+    assert create_token_store(config, home.surroundings)(REGISTRY) is None
 
 
 # OCI credentials
@@ -281,7 +281,7 @@ def test_every_recorded_oci_case_is_set_up_here() -> None:
 def test_the_same_oci_credentials_are_found(home: Home, case: str) -> None:
     OCI_CASES[case](home)
     recorded = OCI[case]
-    store = oci_credential_store(home.load().checked(), home.surroundings)
+    store = create_oci_credential_store(home.load().raise_for_errors(), home.surroundings)
     if recorded["end"] == "failed":
         with pytest.raises(NoAnswerError):
             store.find(DOMAIN, REPOSITORY)

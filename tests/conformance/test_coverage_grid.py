@@ -15,10 +15,10 @@ from servers.golden import WORLD, GoldenWorld
 from servers.https import Respond
 from servers.oci_registry import running_registry
 
-from lockwarden.core.coverage.cells import coverage_of
+from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.oci.registry import Registries
+from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
@@ -52,7 +52,7 @@ SOURCES: Mapping[str, SourceMaker] = {
     "network mirror without hashes": network_mirror("none", id="network mirror without hashes"),
     "filesystem packed": folder("fs-packed", id="filesystem packed"),
     "filesystem unpacked": folder("fs-unpacked", id="filesystem unpacked"),
-    OCI: lambda tools: OciMirrorSource(Registries(tools.http), tools.store, NAMES, tools.settings, id=OCI),
+    OCI: lambda tools: OciMirrorSource(OciClient(tools.http), tools.store, NAMES, tools.settings, id=OCI),
 }
 """The sources of the recorded runs, as this program asks them."""
 
@@ -86,7 +86,7 @@ def audited(world: Site, client: Client) -> Audit:
 def predicted(client: Client, case: str, source: str, audits: Mapping[Client, Audit]) -> Coverage:
     """What is said of a recorded lock file on the platform that the clients ran on."""
     (entry,) = lock_file({ADDRESS: existing(case, ADDRESS)}, client=client).providers
-    cells = coverage_of(entry, audits[client], settings=ClientSettings(client=client), platforms=[LINUX])
+    cells = compute_coverage(entry, audits[client], settings=ClientSettings(client=client), platforms=[LINUX])
     (cell,) = [cell for cell in cells if cell.source == source]
     return cell
 

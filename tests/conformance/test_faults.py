@@ -225,7 +225,7 @@ def test_right_hashes_are_confirmed_only_where_something_confirms_them(faced: di
     altered = fault.stage == "mirrorpackage" and fault.fault in ALTERED
     if fault.succeeded and fault.fault != "redirecthttp":
         assert confirmed == set(locked)
-        assert review.exit_code is (ExitCode.FINDINGS if altered else ExitCode.NOTHING_TO_OBJECT)
+        assert review.exit_code is (ExitCode.FINDINGS if altered else ExitCode.OK)
         return
     # The signed list holds the zh hashes also where no package could be had, or other bytes came.
     assert confirmed == {hash_ for hash_ in locked if fault.stage == "package" and hash_.startswith("zh:")}

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 from lockwarden.core.lockfile.edit import HashChange
 from lockwarden.core.lockfile.migration import moved_entries
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider, LockFile
-from lockwarden.core.lockfile.render import canonical
+from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import LockFileInvalidError
@@ -148,7 +148,7 @@ def test_what_was_read_renders_as_the_client_wrote_it(name: str, client: Client)
     entries = with_plain_hashes(accepted(name, client).providers, hashes_written_for_plain(name, client))
     if client is Client.OPENTOFU:
         entries += moved_entries(entries)
-    assert canonical(entries, client=client) == written(name, client)
+    assert render_lock_file(entries, client=client) == written(name, client)
 
 
 @table(("name", "client"), ACCEPTED)
@@ -164,7 +164,7 @@ def test_a_canonical_file_stays_as_the_client_would_write_it_when_hashes_come_an
     assert whole.client is client
     hashes = hashes_written_for_plain(name, client)
     bare = parse(edited(whole, {PLAIN: HashChange(drop=hashes)}), path="f")
-    assert bare.data == canonical(with_plain_hashes(whole.providers, frozenset()), client=client)
+    assert bare.data == render_lock_file(with_plain_hashes(whole.providers, frozenset()), client=client)
     assert edited(bare, {PLAIN: HashChange(add=hashes)}) == written(name, client)
 
 

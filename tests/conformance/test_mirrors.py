@@ -19,7 +19,7 @@ from servers.golden import WORLD
 from servers.oci_registry import running_registry
 
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.oci.registry import Registries
+from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.review.review import Review
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
@@ -111,7 +111,7 @@ def oci(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Itera
         yield audited(
             world,
             Client.OPENTOFU,
-            lambda tools: OciMirrorSource(Registries(tools.http), tools.store, names, tools.settings),
+            lambda tools: OciMirrorSource(OciClient(tools.http), tools.store, names, tools.settings),
         )
 
 
@@ -146,7 +146,7 @@ def test_a_wrong_hash_in_a_list_is_an_error_also_where_the_client_installs(
     for host in HOSTS:
         judged = provider(network[client, name, trusted].review, f"{host}/acme/plain")
         assert {p.code for p in judged.problems if p.severity is Severity.ERROR} >= {"mirror-hash-mismatch"}
-        assert judged.objected
+        assert judged.has_failed
 
 
 @table("run", SINGLE_RUNS, ids=str)

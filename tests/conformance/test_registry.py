@@ -31,7 +31,7 @@ from conformance.site import (
 from servers.authority import Authority
 
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.reports.json.report import json_report
+from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.review.review import Review
 from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.values.clients import Client, ClientSettings
@@ -124,7 +124,7 @@ def test_what_the_client_refuses_or_crashes_on_offers_nothing_and_is_a_problem(
 def test_a_lying_registry_h1_is_named(audits: Mapping[ClientSettings, Audited], run: Run) -> None:
     judged = provider(audits[run.settings].review, address(run))
     assert "registry-h1-differs" in {problem.code for problem in judged.problems}
-    assert judged.objected
+    assert judged.has_failed
 
 
 @pytest.mark.parametrize("client", [Client.OPENTOFU, pytest.param(Client.TERRAFORM, marks=pytest.mark.thorough)])
@@ -147,7 +147,7 @@ def test_neither_real_https_nor_a_host_block_that_leads_to_this_machine_changes_
 def test_every_report_of_them_is_what_the_published_schema_describes(audits: Mapping[ClientSettings, Audited]) -> None:
     for audit in audits.values():
         for review in (audit.review, audit.every) if THOROUGH else (audit.every,):
-            assert undescribed(json_report(run_of(review))) == ()
+            assert undescribed(render_json_report(run_of(review))) == ()
 
 
 def test_the_table_names_only_runs_that_there_are() -> None:

@@ -27,7 +27,7 @@ from conformance.site import (
 )
 
 from lockwarden.core.audit.scheduler import PlatformChoice
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey, choices, next_choice
+from lockwarden.core.review.decisions import Decision, Decisions, HashKey, cycle_decision, list_allowed_decisions
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -107,13 +107,15 @@ def test_a_planted_hash_is_unexplained_and_one_decision_drops_it(
     (row,) = [row for row in judged.rows if row.verdict.is_finding]
     assert (row.hash, row.verdict) == (Hash(PLANTED), Verdict.UNEXPLAINED)
     assert review.exit_code is ExitCode.FINDINGS
-    assert HashKey.of(judged.address, row.hash) not in dict(review.suggested([judged]))
+    assert HashKey.from_hash(judged.address, row.hash) not in dict(review.list_suggestions([judged]))
 
-    pressed = next_choice(review.decision(judged, row), choices(row.verdict, usable=row.hash.usable))
+    pressed = cycle_decision(
+        review.get_decision(judged, row), list_allowed_decisions(row.verdict, usable=row.hash.usable)
+    )
     assert pressed is Decision.DROP
-    decided = review.with_decisions(Decisions().decide([(HashKey.of(judged.address, row.hash), pressed)]))
+    decided = review.with_decisions(Decisions().decide([(HashKey.from_hash(judged.address, row.hash), pressed)]))
     before = hashes(review.lock_file, address)
-    after = hashes(parse(decided.next_lock_file(SECOND_READER), path="after"), address)
+    after = hashes(parse(decided.render_lock_file(SECOND_READER), path="after"), address)
     assert after == tuple(each for each in before if each != PLANTED)
 
 

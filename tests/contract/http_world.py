@@ -12,7 +12,7 @@ from contract.faulty_server import Answer, FaultyServer
 from lockwarden.core.evidence.events import AuditEvent, RetryScheduled
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.host_tokens import CredentialsLookup, no_credentials
+from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
 from lockwarden.core.http.package_streams import PackageStream
 from lockwarden.core.http.retries import RetryBudget
 from lockwarden.core.http.transport.settings import HttpSettings
@@ -28,7 +28,7 @@ class World:
     """A server, a client that trusts it, and what the client did: waits and events."""
 
     def __init__(
-        self, server: FaultyServer, settings: HttpSettings, credentials: CredentialsLookup = no_credentials
+        self, server: FaultyServer, settings: HttpSettings, credentials: CredentialsLookup = find_no_credentials
     ) -> None:
         self.server = server
         self.waits: list[float] = []
@@ -55,8 +55,8 @@ class World:
     async def stream_package(self, url: str) -> AsyncIterator[PackageStream]:
         async with AsyncExitStack() as stack:
             budget = RetryBudget(self.client.settings.package_retries)
-            begin = self.client.begin_package
-            yield await self.client.persist(url, Stage.PACKAGE, budget, lambda: begin(url, stack))
+            begin = self.client.start_download
+            yield await self.client.run_with_retries(url, Stage.PACKAGE, budget, lambda: begin(url, stack))
 
     async def fails(self, url: str, **options: Any) -> SourceError:
         with pytest.raises((NoAnswerError, BadAnswerError)) as caught:

@@ -14,9 +14,9 @@ import pytest
 from builders.stored_packages import EXAMPLE_H1, PACKAGE, files, pieces, receive, run, stored, zh
 from builders.zips import Entry, Zip, plain
 
-from lockwarden.core.cache.local_packages import PackagesOnDisk, StoredPackage, StoreLimits
+from lockwarden.core.cache.local_packages import LocalPackageReader, StoredPackage, StoreLimits
 from lockwarden.core.cache.package_files import OpenFile
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, InputError, NoAnswerError, Stage
 
@@ -28,9 +28,9 @@ FRIENDLY = Zip(entries=plain(Entry(name="planted", content=b"B" * 4096))).bytes(
 @contextmanager
 def swapping(path: Path, content: bytes) -> Iterator[None]:
     """Have somebody else write to the file at the moment between hashing and looking into it."""
-    described = PackagesOnDisk.described
+    described = LocalPackageReader.inspect_copy
 
-    def swapped(self: PackagesOnDisk, *given: Any) -> StoredPackage:
+    def swapped(self: LocalPackageReader, *given: Any) -> StoredPackage:
         status = path.stat()
         with path.open("r+b") as other:
             other.write(content)
@@ -38,7 +38,7 @@ def swapping(path: Path, content: bytes) -> Iterator[None]:
         return described(self, *given)
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(PackagesOnDisk, "described", swapped)
+        patch.setattr(LocalPackageReader, "inspect_copy", swapped)
         yield
 
 
@@ -49,11 +49,11 @@ def test_what_is_looked_into_is_what_was_hashed_whatever_others_write_meanwhile(
     async def adopt() -> StoredPackage:
         async with PackageStore(tmp_path / "cache", now=time.time) as store:
             with swapping(mirror, HOSTILE):
-                return await store.adopt(mirror)
+                return await store.inspect_path(mirror)
 
     async def plainly(path: Path) -> StoredPackage:
         async with PackageStore(None, now=time.time) as store:
-            return await store.adopt(path)
+            return await store.inspect_path(path)
 
     (tmp_path / "friendly.zip").write_bytes(FRIENDLY)
     package, expected = run(adopt()), run(plainly(tmp_path / "friendly.zip"))
@@ -64,7 +64,7 @@ def test_what_is_looked_into_is_what_was_hashed_whatever_others_write_meanwhile(
 def test_a_cached_file_is_looked_into_as_it_was_hashed(tmp_path: Path) -> None:
     (kept,) = run(stored(tmp_path, FRIENDLY))
 
-    async def find() -> KnownPackage | None:
+    async def find() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
             with swapping(kept.path, HOSTILE):
                 return await store.find(zh(FRIENDLY))
@@ -89,7 +89,7 @@ def test_a_file_that_changes_while_it_is_read_is_refused_also_when_its_time_is_s
         return False
 
     with OpenFile(path, follow=True) as file, pytest.raises(ArchiveError, match="changed while it was read") as caught:
-        file.copied(tmp_path, 10**6, meanwhile)
+        file.copy(tmp_path, 10**6, meanwhile)
     assert caught.value.code == "changed"
     assert asked == [1]
 
@@ -117,7 +117,7 @@ def test_a_package_on_disk_is_adopted_where_it_is(tmp_path: Path) -> None:
 
     async def adopt() -> StoredPackage:
         async with PackageStore(tmp_path / "cache", now=time.time) as store:
-            return await store.adopt(mirror / "link.zip")
+            return await store.inspect_path(mirror / "link.zip")
 
     package = run(adopt())
     assert (package.zh, package.size, package.path) == (zh(PACKAGE), len(PACKAGE), mirror / "link.zip")
@@ -132,7 +132,7 @@ def test_a_cancelled_adoption_ends_before_the_end_of_the_file(tmp_path: Path) ->
 
     async def adopt() -> None:
         async with PackageStore(None, now=time.time) as store:
-            task = asyncio.ensure_future(store.adopt(tmp_path / "large.zip"))
+            task = asyncio.ensure_future(store.inspect_path(tmp_path / "large.zip"))
             await asyncio.sleep(0)
             task.cancel()
             with pytest.raises(asyncio.CancelledError):
@@ -146,7 +146,7 @@ def test_what_cannot_be_adopted_is_a_typed_error(tmp_path: Path) -> None:
 
     async def adopt(path: Path) -> None:
         async with PackageStore(None, limits=StoreLimits(package=100), now=time.time) as store:
-            await store.adopt(path)
+            await store.inspect_path(path)
 
     with pytest.raises(BadAnswerError) as large:
         run(adopt(tmp_path / "a.zip"))

@@ -14,8 +14,8 @@ from builders.memory import MIB, at_most
 from builders.stored_packages import receive
 
 from lockwarden.core.archives.inspection import inspect_archive
-from lockwarden.core.cache.incoming_packages import Arrival
-from lockwarden.core.cache.package_files import READ_SIZE, ArrivingFile
+from lockwarden.core.cache.incoming_packages import IncomingPackage
+from lockwarden.core.cache.package_files import READ_SIZE, IncomingFile
 from lockwarden.core.cache.packages import PackageStore
 
 CHUNK = 64 * 1024
@@ -52,7 +52,7 @@ def test_what_arrives_is_written_in_pieces_of_bounded_size_one_at_a_time(tmp_pat
     written: list[int] = []
     under_way = 0
 
-    class Watched(ArrivingFile):
+    class Watched(IncomingFile):
         def add(self, data: bytes | bytearray) -> None:
             nonlocal under_way
             under_way += 1
@@ -62,10 +62,10 @@ def test_what_arrives_is_written_in_pieces_of_bounded_size_one_at_a_time(tmp_pat
             under_way -= 1
 
     async def arrive() -> None:
-        async def keep(_: ArrivingFile, size: int) -> None:
+        async def keep(_: IncomingFile, size: int) -> None:
             assert size == LARGE
 
-        with Arrival(limit=LARGE, open_file=lambda: Watched(tmp_path), keep=keep) as arrival:
+        with IncomingPackage(limit=LARGE, open_file=lambda: Watched(tmp_path), keep=keep) as arrival:
             await arrival.add(endless(LARGE), declared_size=LARGE)
             await arrival.finish()
 

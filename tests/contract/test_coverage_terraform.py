@@ -22,7 +22,7 @@ from servers.environment import environment
 from servers.https import of_world
 from servers.terraform import Workspace, installation
 
-from lockwarden.core.coverage.cells import coverage_of
+from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.lockfile.model import LockFile
@@ -94,7 +94,7 @@ def audited(world: Auditing, locked: LockFile, folder: Path) -> Mapping[tuple[st
             (str(provider.address), cell.source): cell
             for provider in review.providers
             if provider.audit is not None
-            for cell in coverage_of(provider.entry, provider.audit, settings=SETTINGS, platforms=[LINUX])
+            for cell in compute_coverage(provider.entry, provider.audit, settings=SETTINGS, platforms=[LINUX])
         }
     )
 

@@ -20,22 +20,22 @@ from builders.schema import undescribed
 from servers.https import HttpsServer
 from servers.terraform import Workspace, installation
 
-from lockwarden.cli.interactive.demo import demo_runtime, options_for
+from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
 from lockwarden.cli.shared.audits import run_audits
-from lockwarden.core.audit.batch import audits_of
-from lockwarden.core.reports.json.explanation import json_explanation
-from lockwarden.core.reports.json.keys import json_keys
-from lockwarden.core.reports.json.report import json_report
-from lockwarden.core.reports.text.explain import explain
-from lockwarden.core.review.signers.key_use import key_uses, unknown_issuers
+from lockwarden.core.audit.batch import collect_audits
+from lockwarden.core.reports.json.explanation import render_explanation_json
+from lockwarden.core.reports.json.keys import render_keys_json
+from lockwarden.core.reports.json.report import render_json_report
+from lockwarden.core.reports.text.explain import explain_provider
+from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ToolError
-from lockwarden.core.workspace.lock_files import load
-from lockwarden.demo.builder import RECORD, DemoWorld, build, world_of
+from lockwarden.core.workspace.lock_files import load_lock_file
+from lockwarden.demo.builder import RECORD, DemoWorld, build_demo, build_servers
 from lockwarden.demo.keys import KeyMaker, SigningKey
-from lockwarden.demo.packages import zipped
-from lockwarden.demo.releases import HashesShape, Release, signed
-from lockwarden.demo.scenario import Story
+from lockwarden.demo.packages import zip_package
+from lockwarden.demo.releases import HashesShape, Release, sign_release
+from lockwarden.demo.scenario import DemoScenario
 from lockwarden.demo.transport import WorldTransport
 
 VERDICTS = {"confirmed", "disowned", "unexplained", "unchecked", "new", "offered"}
@@ -43,8 +43,8 @@ NOW = datetime(2026, 11, 1, 12, 0, tzinfo=UTC)
 MakeEnvironment = Callable[..., dict[str, str]]
 
 
-def story(demo: DemoWorld, name: str) -> Story:
-    return next(story for story in demo.stories if story.address.endswith(f"/{name}"))
+def story(demo: DemoWorld, name: str) -> DemoScenario:
+    return next(story for story in demo.scenarios if story.address.endswith(f"/{name}"))
 
 
 def sha256sum(content: bytes) -> str:
@@ -63,12 +63,12 @@ def gpg_status(home: Path, armor: str, signature: bytes, document: bytes) -> str
 
 
 def test_every_verdict_has_a_hash_in_the_stories(demo_world: DemoWorld) -> None:
-    assert {verdict for story in demo_world.stories for verdict in story.verdicts.values()} == VERDICTS
+    assert {verdict for story in demo_world.scenarios for verdict in story.verdicts.values()} == VERDICTS
 
 
 def test_hashes_with_a_locked_verdict_are_those_of_the_lock_file(demo_world: DemoWorld) -> None:
     text = demo_world.lock_file.read_text(encoding="utf-8")
-    for story in demo_world.stories:
+    for story in demo_world.scenarios:
         assert f'provider "{story.address}" {{' in text
         for hash_text, verdict in story.verdicts.items():
             assert (hash_text in story.lock.hashes) == (verdict not in {"new", "offered"})
@@ -76,12 +76,12 @@ def test_hashes_with_a_locked_verdict_are_those_of_the_lock_file(demo_world: Dem
 
 
 def test_every_file_of_a_signed_list_has_the_digest_that_the_list_says(demo_world: DemoWorld) -> None:
-    for story in demo_world.stories:
+    for story in demo_world.scenarios:
         release = story.release
         for line in release.sums.decode().splitlines():
             digest, name = line.split("  ")
             path = release.file_path(name)
-            if path not in story.answers:
+            if path not in story.overrides:
                 assert sha256sum(demo_world.world.respond(release.host, path).body) == digest
 
 
@@ -161,7 +161,7 @@ def test_terraform_refuses_what_the_origin_does_not_give(
 def test_terraform_reads_the_demo_s_lock_file_and_notices_two_of_its_stories(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
-    required = {story.address: story.release.version for story in demo_world.stories}
+    required = {story.address: story.release.version for story in demo_world.scenarios}
     workspace = Workspace.make(tmp_path / "w", program_environment(), required)
     workspace.lock_file.write_bytes(demo_world.lock_file.read_bytes())
     told = workspace.run("init", "-lockfile=readonly", expected=1)
@@ -172,19 +172,22 @@ def test_terraform_reads_the_demo_s_lock_file_and_notices_two_of_its_stories(
 
 
 def test_every_json_of_the_demo_is_what_its_published_schema_describes(demo_world: DemoWorld) -> None:
-    runtime = demo_runtime(demo_world, latency=0.0)
-    lock_file = load(str(demo_world.lock_file), runtime.second_reader)
-    result = run_audits([lock_file], options_for(demo_world), runtime)
+    runtime = build_demo_runtime(demo_world, latency=0.0)
+    lock_file = load_lock_file(str(demo_world.lock_file), runtime.second_reader)
+    result = run_audits([lock_file], build_demo_options(demo_world), runtime)
     (review,) = result.reviews
-    audits = audits_of(review).values()
+    audits = collect_audits(review).values()
     told = {
-        provider.address: {str(lock_file.path): tuple(explain(review, provider.address))}
+        provider.address: {str(lock_file.path): tuple(explain_provider(review, provider.address))}
         for provider in review.providers
     }
-    assert undescribed(json_report(result, version="1")) == ()
-    assert undescribed(json_keys(result, key_uses(audits), result.exit_code, unknown_issuers(audits))) == ()
+    assert undescribed(render_json_report(result, version="1")) == ()
+    assert (
+        undescribed(render_keys_json(result, collect_key_uses(audits), result.exit_code, find_unknown_issuers(audits)))
+        == ()
+    )
     for address, lines in told.items():
-        assert undescribed(json_explanation(lines, address, result.exit_code, version="1")) == ()
+        assert undescribed(render_explanation_json(lines, address, result.exit_code, version="1")) == ()
 
 
 def test_terraform_installs_the_mirror_s_packages_from_the_network_mirror(
@@ -224,19 +227,19 @@ def terraform_platform(workspace: Workspace) -> str:
 @pytest.fixture(scope="module")
 def built(tmp_path_factory: pytest.TempPathFactory) -> DemoWorld:
     """A world that was built at a known time. Tests build upon copies of its folder."""
-    return build(tmp_path_factory.mktemp("built"), now=NOW)
+    return build_demo(tmp_path_factory.mktemp("built"), now=NOW)
 
 
 def test_the_same_folder_gives_the_same_world_again(built: DemoWorld, tmp_path: Path) -> None:
-    again = build(Path(shutil.copytree(built.folder, tmp_path / "same")), now=NOW + timedelta(days=90))
+    again = build_demo(Path(shutil.copytree(built.directory, tmp_path / "same")), now=NOW + timedelta(days=90))
     assert again.world == built.world
-    assert again.stories == built.stories
+    assert again.scenarios == built.scenarios
 
 
 def test_another_folder_gives_other_keys_for_the_same_packages(built: DemoWorld, tmp_path: Path) -> None:
-    second = build(tmp_path / "b", now=NOW)
+    second = build_demo(tmp_path / "b", now=NOW)
     assert built.lock_file.read_bytes() == second.lock_file.read_bytes()
-    for one, other in zip(built.stories, second.stories, strict=True):
+    for one, other in zip(built.scenarios, second.scenarios, strict=True):
         assert one.release.packages == other.release.packages
         assert not {key.fingerprint for key in one.release.offered} & {key.fingerprint for key in other.release.offered}
 
@@ -250,12 +253,12 @@ def test_another_folder_gives_other_keys_for_the_same_packages(built: DemoWorld,
     ],
 )
 def test_a_record_that_cannot_be_used_is_replaced(built: DemoWorld, tmp_path: Path, damage: str) -> None:
-    folder = Path(shutil.copytree(built.folder, tmp_path / "damaged"))
+    folder = Path(shutil.copytree(built.directory, tmp_path / "damaged"))
     text = (folder / RECORD).read_text(encoding="utf-8")
     (folder / RECORD).write_text(text[: len(text) // 2] if damage == "half" else damage, encoding="utf-8")
-    second = build(folder, now=NOW)
+    second = build_demo(folder, now=NOW)
     assert second.world != built.world
-    assert build(folder, now=NOW).world == second.world
+    assert build_demo(folder, now=NOW).world == second.world
 
 
 def test_building_leaves_no_private_key_and_no_agent(
@@ -263,11 +266,13 @@ def test_building_leaves_no_private_key_and_no_agent(
 ) -> None:
     temporary = tmp_path_factory.mktemp("t")
     monkeypatch.setattr(tempfile, "tempdir", str(temporary))
-    demo = build(tmp_path / "demo", now=NOW)
+    demo = build_demo(tmp_path / "demo", now=NOW)
     assert list(temporary.iterdir()) == []
     running = [path.read_bytes() for path in Path("/proc").glob("[0-9]*/cmdline") if _readable(path)]
     assert not [line for line in running if str(temporary).encode() in line]
-    assert "PRIVATE KEY" not in "".join(path.read_text("latin-1") for path in demo.folder.rglob("*") if path.is_file())
+    assert "PRIVATE KEY" not in "".join(
+        path.read_text("latin-1") for path in demo.directory.rglob("*") if path.is_file()
+    )
 
 
 def _readable(path: Path) -> bool:
@@ -281,7 +286,7 @@ def _readable(path: Path) -> bool:
 def test_without_gpg_building_says_what_to_install(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(ToolError, match="gpg") as caught:
-        build(tmp_path / "demo", now=NOW)
+        build_demo(tmp_path / "demo", now=NOW)
     assert "GnuPG" in caught.value.hint
 
 
@@ -333,7 +338,7 @@ def key(key_maker: KeyMaker) -> SigningKey:
 
 def own_release(maker: KeyMaker, key: SigningKey, shape: HashesShape) -> Release:
     packages = {
-        platform: zipped({"LICENSE": b"x\n", "terraform-provider-thing_v1.0.0": platform.encode()}, modified=NOW)
+        platform: zip_package({"LICENSE": b"x\n", "terraform-provider-thing_v1.0.0": platform.encode()}, modified=NOW)
         for platform in ("linux_amd64", "darwin_arm64")
     }
     release = Release(
@@ -344,7 +349,7 @@ def own_release(maker: KeyMaker, key: SigningKey, shape: HashesShape) -> Release
         extra_hashes=shape,
         download_host="downloads.example.test",
     )
-    return signed(release, maker=maker, key=key, at=NOW)
+    return sign_release(release, maker=maker, key=key, at=NOW)
 
 
 def test_a_registry_reports_its_extra_hashes_in_the_shape_that_is_asked_for(
@@ -375,7 +380,7 @@ def test_terraform_takes_a_test_s_own_release_from_another_download_host(
     tmp_path: Path,
 ) -> None:
     release = own_release(key_maker, key, HashesShape.NONE)
-    world = world_of([replace(demo_world.stories[0], release=release, mirrored=None, answers={})])
+    world = build_servers([replace(demo_world.scenarios[0], release=release, mirrored=None, overrides={})])
     https_server.serve(lambda host, path, headers: world.respond(host, path))
     workspace = Workspace.make(tmp_path / "w", program_environment(), {release.address: "1.0.0"})
     workspace.run("providers", "lock", "-platform=darwin_arm64")
@@ -388,7 +393,7 @@ def test_terraform_takes_a_test_s_own_release_from_another_download_host(
 
 
 def test_an_h1_of_a_package_is_the_one_that_was_worked_out_by_hand() -> None:
-    package = zipped(
+    package = zip_package(
         {"LICENSE.txt": b"example licence\n", "terraform-provider-demo_v1.2.3": b"not a real binary\n"}, modified=NOW
     )
     assert package.h1 == "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE="

@@ -43,13 +43,13 @@ class Generated:
                 Response(body=self.signature) if path.endswith(".sig") else self.registry.respond(host, path, headers)
             )
         if path == "/.well-known/terraform.json":
-            return Response.of_json({"providers.v1": "/v1/providers/"})
+            return Response.from_json({"providers.v1": "/v1/providers/"})
         (version,) = self.versions
         targets = version["targets"]
         if path.endswith("/versions"):
             platforms = [{"os": each["os"], "arch": each["arch"]} for each in targets]
             listed = {"version": version["version"], "protocols": version["protocols"], "platforms": platforms}
-            return Response.of_json({"versions": [listed]})
+            return Response.from_json({"versions": [listed]})
         os, arch = path.split("/")[-2:]
         (wanted,) = (each for each in targets if (each["os"], each["arch"]) == (os, arch))
         document = {name: version[name] for name in ("protocols", "shasums_url", "shasums_signature_url")}
@@ -62,7 +62,7 @@ class Generated:
             }
             for each in targets
         }
-        return Response.of_json(document)
+        return Response.from_json(document)
 
 
 @pytest.mark.parametrize("client", ["terraform", "tofu"])

@@ -9,7 +9,7 @@ import pytest
 from builders.audits import ADDRESS, DEFAULT_HOST_ADDRESS, h1, zh
 
 from lockwarden.core.cache import releases as known_releases
-from lockwarden.core.cache.releases import KnownReleases
+from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version
@@ -19,14 +19,14 @@ ONE, TWO = Version.parse("1.0.0"), Version.parse("1.1.0")
 HASHES = frozenset({zh("one"), h1("one")})
 
 
-def releases(folder: Path, whose: str = "mine") -> KnownReleases:
-    key = UserKey.at(folder / "state" / whose)
+def releases(folder: Path, whose: str = "mine") -> ReleaseCache:
+    key = UserKey.load_or_create(folder / "state" / whose)
     assert key is not None
-    return KnownReleases(folder / "releases", key)
+    return ReleaseCache(folder / "releases", key)
 
 
 def known(folder: Path, whose: str = "mine") -> dict[Version, frozenset[Hash]]:
-    return {release.version: release.hashes for release in releases(folder, whose).of(ADDRESS)}
+    return {release.version: release.hashes for release in releases(folder, whose).list_releases(ADDRESS)}
 
 
 def file_of(folder: Path) -> Path:
@@ -39,8 +39,8 @@ def test_a_release_is_known_to_later_runs_with_the_day(tmp_path: Path) -> None:
     releases(tmp_path).add(ADDRESS, ONE, HASHES, now=MONDAY)
     releases(tmp_path).add(ADDRESS, TWO, {zh("two")}, now=MONDAY)
     assert known(tmp_path) == {ONE: HASHES, TWO: {zh("two")}}
-    assert releases(tmp_path).of(ADDRESS)[0].on == datetime.fromtimestamp(MONDAY, UTC)
-    assert releases(tmp_path).of(DEFAULT_HOST_ADDRESS) == ()
+    assert releases(tmp_path).list_releases(ADDRESS)[0].on == datetime.fromtimestamp(MONDAY, UTC)
+    assert releases(tmp_path).list_releases(DEFAULT_HOST_ADDRESS) == ()
 
 
 def test_what_a_run_saw_less_of_is_not_forgotten_and_more_is_added(tmp_path: Path) -> None:
@@ -68,9 +68,9 @@ def test_another_users_a_damaged_and_a_misplaced_file_say_nothing(tmp_path: Path
 )
 def test_content_of_another_form_is_absent_under_the_right_seal_too(tmp_path: Path, content: bytes) -> None:
     releases(tmp_path).add(ADDRESS, ONE, HASHES, now=MONDAY)
-    key = UserKey.at(tmp_path / "state" / "mine")
+    key = UserKey.load_or_create(tmp_path / "state" / "mine")
     assert key is not None
-    purpose = f"known releases of {ADDRESS}, rules {known_releases.RULES}"
+    purpose = f"known releases of {ADDRESS}, rules {known_releases.FORMAT_VERSION}"
     file_of(tmp_path).write_bytes(key.seal(purpose, content))
     assert known(tmp_path) == {}
 
@@ -95,10 +95,10 @@ def test_where_nothing_can_be_written_nothing_is_kept(tmp_path: Path) -> None:
 
 def test_a_release_that_was_made_anew_is_known_as_it_was_before_with_who_had_signed_it(tmp_path: Path) -> None:
     kept = releases(tmp_path)
-    assert kept.states(ADDRESS, ONE) == ()
+    assert kept.list_states(ADDRESS, ONE) == ()
     for day, hashes in enumerate(({zh("one")}, {zh("one"), h1("one")}, {zh("two")}, {zh("two"), h1("two")})):
         kept.add(ADDRESS, ONE, hashes, now=MONDAY + day, signers=[f"{day}" * 40])
-    states = kept.states(ADDRESS, ONE)
+    states = kept.list_states(ADDRESS, ONE)
     assert [(state.hashes, state.on.timestamp() - MONDAY, state.signers) for state in states] == [
         ({zh("one"), h1("one")}, 1, {"1" * 40}),
         ({zh("two"), h1("two")}, 3, {"3" * 40}),
@@ -106,4 +106,4 @@ def test_a_release_that_was_made_anew_is_known_as_it_was_before_with_who_had_sig
     assert known(tmp_path) == {ONE: {zh("two"), h1("two")}}
     for day in range(9):
         kept.add(ADDRESS, ONE, {zh(f"{day}")}, now=MONDAY)
-    assert len(kept.states(ADDRESS, ONE)) == known_releases.MAX_STATES + 1
+    assert len(kept.list_states(ADDRESS, ONE)) == known_releases.MAX_STATES + 1

@@ -9,7 +9,7 @@ import pytest
 from builders.organisations import missing, organisation, varied
 from servers.chromium import Browser, browsing
 
-from lockwarden.cli.commands.organisation import in_form
+from lockwarden.cli.commands.organisation import render_organisation_report
 from lockwarden.core.organisation.reports.rows import OrganisationTables
 
 HOSTILE = "<script>window.pwned = 1</script>\u202egnp.exe<img src=https://evil.test/x onerror=pwned=1>"
@@ -32,7 +32,7 @@ ROWS = """[...document.querySelectorAll('#{0} ~ .scroll tbody tr')].filter(each 
 def browser(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
     page = tmp_path_factory.mktemp("page") / "organisation.html"
     result = organisation(*varied().repositories, missing(HOSTILE, f"there is no folder {HOSTILE}"))
-    page.write_text(in_form(OrganisationTables(result=result), "html"), encoding="utf-8")
+    page.write_text(render_organisation_report(OrganisationTables(result=result), "html"), encoding="utf-8")
     with browsing() as running:
         running.url = page.as_uri()
         yield running

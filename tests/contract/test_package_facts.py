@@ -18,7 +18,7 @@ from lockwarden.core.archives.inspection import ArchiveLimits
 from lockwarden.core.cache import package_metadata as known_facts
 from lockwarden.core.cache.fresh_packages import FreshPackageStore
 from lockwarden.core.cache.local_packages import StoredPackage, StoreLimits
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.values.hashes import Hash
@@ -36,7 +36,7 @@ def zh(data: bytes) -> Hash:
 
 
 def key(folder: Path, name: str = "mine") -> UserKey:
-    made = UserKey.at(folder / "state" / name)
+    made = UserKey.load_or_create(folder / "state" / name)
     assert made is not None
     return made
 
@@ -55,8 +55,8 @@ def keep(folder: Path, data: bytes = PACKAGE, *, whose: str = "mine") -> StoredP
 
 def known(
     folder: Path, data: bytes = PACKAGE, *, limits: StoreLimits | None = None, with_key: bool = True
-) -> KnownPackage | None:
-    async def look() -> KnownPackage | None:
+) -> InspectedPackage | None:
+    async def look() -> InspectedPackage | None:
         mine = key(folder) if with_key else None
         async with PackageStore(folder / "cache", key=mine, limits=limits, now=lambda: TUESDAY) as store:
             return await store.find(zh(data))
@@ -157,7 +157,7 @@ def test_facts_by_other_rules_count_as_absent(tmp_path: Path, monkeypatch: pytes
     keep(tmp_path)
     evict(tmp_path)
     assert known(tmp_path, limits=StoreLimits(archive=ArchiveLimits(members=10))) is None
-    monkeypatch.setattr(known_facts, "RULES", known_facts.RULES + 1)
+    monkeypatch.setattr(known_facts, "FORMAT_VERSION", known_facts.FORMAT_VERSION + 1)
     assert known(tmp_path) is None
 
 
@@ -220,7 +220,7 @@ def test_what_one_giver_gave_is_not_known_of_another(tmp_path: Path) -> None:
 
         async def look() -> list[bool]:
             async with kind(folder, key=mine, now=lambda: when) as store:
-                first, second = store.of_giver("first"), store.of_giver("second")
+                first, second = store.scope_to_source("first"), store.scope_to_source("second")
                 await receive(store, whole(PACKAGE), declared_size=None)
                 before = [await package_store.find(zh(PACKAGE)) is not None for package_store in (store, first, second)]
                 await receive(second, whole(PACKAGE), declared_size=None)
@@ -242,13 +242,13 @@ def test_a_giver_is_known_by_when_it_was_last_seen_to_give_and_many_are_forgotte
     async def look() -> list[datetime | None]:
         clock = [MONDAY]
         async with PackageStore(tmp_path / "cache", key=key(tmp_path), now=lambda: clock[0]) as store:
-            await receive(store.of_giver("first"), whole(PACKAGE), declared_size=None)
+            await receive(store.scope_to_source("first"), whole(PACKAGE), declared_size=None)
             clock[0] = TUESDAY
-            await receive(store.of_giver("second"), whole(PACKAGE), declared_size=None)
-            seen = [await store.of_giver(each).find(zh(PACKAGE)) for each in ("first", "second")]
-            for number in range(known_facts.MAX_GIVERS):
-                await receive(store.of_giver(f"giver {number}"), whole(PACKAGE), declared_size=None)
-            forgotten = await store.of_giver("first").find(zh(PACKAGE))
+            await receive(store.scope_to_source("second"), whole(PACKAGE), declared_size=None)
+            seen = [await store.scope_to_source(each).find(zh(PACKAGE)) for each in ("first", "second")]
+            for number in range(known_facts.MAX_SOURCES):
+                await receive(store.scope_to_source(f"giver {number}"), whole(PACKAGE), declared_size=None)
+            forgotten = await store.scope_to_source("first").find(zh(PACKAGE))
             return [None if package is None else package.computed_on for package in (*seen, forgotten)]
 
     assert asyncio.run(look()) == [datetime.fromtimestamp(MONDAY, UTC), datetime.fromtimestamp(TUESDAY, UTC), None]

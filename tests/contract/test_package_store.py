@@ -17,7 +17,7 @@ from builders.zips import BINARY, Entry, Zip, plain
 
 from lockwarden.core.archives.inspection import ArchiveLimits
 from lockwarden.core.cache.local_packages import StoredPackage, StoreLimits
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, Stage
 from lockwarden.core.values.hashes import Hash
@@ -133,7 +133,7 @@ def test_a_cancelled_inspection_ends_at_once_and_the_package_stays_findable(tmp_
     zeros = Entry(name=BINARY, content=bytes(48 * 1024 * 1024), deflate=True)
     data = Zip(entries=[zeros]).bytes()
 
-    async def arrive() -> KnownPackage | None:
+    async def arrive() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
             task = asyncio.ensure_future(receive(store, pieces(data, len(data)), declared_size=None))
             while not (tmp_path / "packages" / f"{zh(data).value}.zip").exists():  # noqa: ASYNC110 - a disk has no event
@@ -152,7 +152,7 @@ def test_a_cancelled_inspection_ends_at_once_and_the_package_stays_findable(tmp_
 def test_what_was_stored_is_found_by_a_later_store(tmp_path: Path) -> None:
     (package,) = run(stored(tmp_path, PACKAGE))
 
-    async def look() -> KnownPackage | None:
+    async def look() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=lambda: 2_000_000_000.5) as store:
             return await store.find(zh(PACKAGE))
 
@@ -164,7 +164,7 @@ def test_what_was_stored_is_found_by_a_later_store(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("hash_text", [f"zh:{'0' * 64}", EXAMPLE_H1.text, "zh:../../etc/passwd", f"zh:{'A' * 64}"])
 def test_what_was_never_stored_is_absent(hash_text: str, tmp_path: Path) -> None:
-    async def look() -> KnownPackage | None:
+    async def look() -> InspectedPackage | None:
         async with PackageStore(tmp_path, now=time.time) as store:
             return await store.find(Hash(hash_text))
 
@@ -205,7 +205,7 @@ def test_a_damaged_or_forged_file_counts_as_absent_and_is_removed(forgery: str, 
             package.path.write_bytes(PACKAGE)
             limits = StoreLimits(package=10)
 
-    async def look() -> KnownPackage | None:
+    async def look() -> InspectedPackage | None:
         async with PackageStore(tmp_path, limits=limits, now=time.time) as store:
             return await store.find(zh(PACKAGE))
 

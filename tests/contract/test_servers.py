@@ -30,7 +30,7 @@ def client(authority: Authority, proxy: Proxy) -> httpx.Client:
 
 
 def echo(host: str, path: str, headers: Mapping[str, str]) -> Response:
-    return Response.of_json({"host": host, "path": path, "accept": headers.get("accept")})
+    return Response.from_json({"host": host, "path": path, "accept": headers.get("accept")})
 
 
 def test_host_names_of_the_tests_are_reached_over_tls_through_the_proxy(
@@ -235,7 +235,7 @@ def test_a_fault_ends_for_terraform_as_it_was_recorded_for_opentofu(
 def test_every_recorded_fault_can_be_made() -> None:
     faults = recorded("recorded_faults.json")["faults"]
     assert {stage: len(results) for stage, results in faults.items()} == dict.fromkeys(STAGES, 32)
-    right = Response.of_json({"versions": []})
+    right = Response.from_json({"versions": []})
     for fault in faults["versions"]:
         respond = with_fault(lambda host, path, headers: right, stage="versions", fault=fault)
         try:

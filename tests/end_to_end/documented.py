@@ -16,8 +16,8 @@ from servers.environment import environment
 from servers.installed import Lockwarden
 
 from lockwarden.demo.builder import DemoWorld
-from lockwarden.demo.lockfile import lock_text
-from lockwarden.demo.mirrors import network_mirror_site
+from lockwarden.demo.lockfile import render_demo_lock_file
+from lockwarden.demo.mirrors import build_mirror_site
 from lockwarden.demo.world import Response, Site, World
 
 ROOT: Final = Path(__file__).parents[2]
@@ -97,7 +97,7 @@ def scene(folder: Path, demo: DemoWorld) -> Scene:
 
 def world(demo: DemoWorld) -> World:
     """The demo's servers, and those of example.com that pages name."""
-    return World.of([*demo.world.sites.items(), _mirror(demo), ("registry.example.com", _oci_registry(demo))])
+    return World.from_sites([*demo.world.sites.items(), _mirror(demo), ("registry.example.com", _oci_registry(demo))])
 
 
 def configured(folder: Path) -> Path:
@@ -111,29 +111,29 @@ def configured(folder: Path) -> Path:
 
 
 def _mirror(demo: DemoWorld) -> tuple[str, Site]:
-    mirrored = [story.mirrored for story in demo.stories if story.mirrored and story.address.endswith(LOCKED)]
-    return network_mirror_site("https://mirror.example.com/providers/", mirrored)
+    mirrored = [story.mirrored for story in demo.scenarios if story.mirrored and story.address.endswith(LOCKED)]
+    return build_mirror_site("https://mirror.example.com/providers/", mirrored)
 
 
 def _oci_registry(demo: DemoWorld) -> Site:
     """A registry without a list of repositories, which has one provider."""
-    (release,) = (story.release for story in demo.stories if story.address.endswith(LOCKED[0]))
+    (release,) = (story.release for story in demo.scenarios if story.address.endswith(LOCKED[0]))
     shelf, base = Shelf(), f"/v2/providers/{LOCKED[0]}"
     shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
-    site = {"/v2/": Response.of_json({})}
-    site[f"{base}/tags/list"] = Response.of_json({"name": f"providers/{LOCKED[0]}", "tags": list(shelf.tags)})
+    site = {"/v2/": Response.from_json({})}
+    site[f"{base}/tags/list"] = Response.from_json({"name": f"providers/{LOCKED[0]}", "tags": list(shelf.tags)})
     for digest, (media_type, body) in shelf.manifests.items():
         answer = Response(headers=(("Content-Type", media_type), ("Docker-Content-Digest", digest)), body=body)
         for name in (digest, *(tag for tag, named in shelf.tags.items() if named == digest)):
             site[f"{base}/manifests/{name}"] = answer
-    return site | {f"{base}/blobs/{digest}": Response.of_bytes(blob) for digest, blob in shelf.blobs.items()}
+    return site | {f"{base}/blobs/{digest}": Response.from_bytes(blob) for digest, blob in shelf.blobs.items()}
 
 
 def _repository(folder: Path, demo: DemoWorld) -> Path:
-    entries = [story.lock for story in demo.stories if story.address.endswith(LOCKED)]
+    entries = [story.lock for story in demo.scenarios if story.address.endswith(LOCKED)]
     for place in (".", "infra", "infra/prod", "infra/test"):
         (folder / place / "modules/m").mkdir(parents=True)
-        (folder / place / ".terraform.lock.hcl").write_text(lock_text(entries), encoding="utf-8")
+        (folder / place / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries), encoding="utf-8")
         (folder / place / "main.tf").write_text('module "m" {\n  source = "./modules/m"\n}\n')
         (folder / place / "modules/m/main.tf").write_text("")
     (package, *_) = sorted(demo.filesystem_mirror.rglob("*widget*linux_amd64.zip"))
@@ -145,7 +145,7 @@ def _repository(folder: Path, demo: DemoWorld) -> Path:
     committed(folder)
     clone = folder / "clones" / "payments" / "infra"
     clone.mkdir(parents=True)
-    (clone / ".terraform.lock.hcl").write_text(lock_text(entries[:1]), encoding="utf-8")
+    (clone / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries[:1]), encoding="utf-8")
     committed(clone)
     for name in ("repositories.txt", "names.txt"):
         (folder / name).write_text("payments/infra\n", encoding="utf-8")

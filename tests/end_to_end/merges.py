@@ -13,8 +13,8 @@ from end_to_end.pull_requests import PullRequest
 from servers.installed import Lockwarden
 
 from lockwarden.demo.keys import KeyMaker
-from lockwarden.demo.packages import provider_package
-from lockwarden.demo.releases import Release, registry_sites, signed
+from lockwarden.demo.packages import build_provider_package
+from lockwarden.demo.releases import Release, build_registry_sites, sign_release
 from lockwarden.demo.world import World
 
 LOCK = ".terraform.lock.hcl"
@@ -29,16 +29,16 @@ HEADER = """\
 def next_release(release: Release, providers: ThreeProviders, maker: KeyMaker, version: str = "1.5.0") -> Release:
     """A later version of a provider, signed by the same key."""
     packages = {
-        platform: provider_package(release.name, version, platform, size=30_000, modified=_BUILT)
+        platform: build_provider_package(release.name, version, platform, size=30_000, modified=_BUILT)
         for platform in PLATFORMS
     }
     made = replace(release, version=version, packages=packages)
-    return signed(made, maker=maker, key=providers.key, at=datetime.now(UTC))
+    return sign_release(made, maker=maker, key=providers.key, at=datetime.now(UTC))
 
 
 def world_of(releases: Iterable[Release]) -> World:
     """A registry with these releases."""
-    return World.of(registry_sites(tuple(releases)))
+    return World.from_sites(build_registry_sites(tuple(releases)))
 
 
 def block(release: Release, *platforms: str, constraints: str = "", planted: tuple[str, ...] = ()) -> str:

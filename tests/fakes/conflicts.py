@@ -14,12 +14,12 @@ from fakes.releases import DIRECT, audit, h1, origin, release, silent
 from fakes.running import LINUX, Disk, PreparedAudit, app_of
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.conflicts.merge import Choices
-from lockwarden.core.conflicts.resolution import ResolvedFile, resolution
+from lockwarden.core.conflicts.merge import MergeChoices
+from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
-from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, broken_markers, conflicted
-from lockwarden.core.lockfile.read import parse
+from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, build_markers_error, parse_conflict
+from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.tui.app import LockwardenApp
@@ -69,11 +69,11 @@ class ConflictsInMemory:
     def find(self, path: Path) -> ConflictedLockFile | None:
         """The sides that stand in the file."""
         try:
-            return conflicted(self.disk.data, path=self.disk.path, second_reader=SECOND_READER)
+            return parse_conflict(self.disk.data, path=self.disk.path, second_reader=SECOND_READER)
         except BrokenMarkersError as error:
-            raise broken_markers(error, self.disk.path) from error
+            raise build_markers_error(error, self.disk.path) from error
 
-    async def audited(
+    async def audit(
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
         """The reviews of the sides."""
@@ -89,16 +89,16 @@ class ConflictsInMemory:
     def _said(self, made: Audit) -> Audit:
         return replace(made, source_answers=(silent(DIRECT, "connection refused"),)) if self.silent else made
 
-    def resolved(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: Choices) -> ResolvedFile:
+    def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:
         """What becomes of the file."""
-        made = resolution(conflict, reviews, choices)
-        after = None if made.unresolved else made.next_lock_file(SECOND_READER)
+        made = resolve_conflict(conflict, reviews, choices)
+        after = None if made.unresolved else made.render_lock_file(SECOND_READER)
         return ResolvedFile(resolution=made, after=after, review=None)
 
-    def save(self, made: ResolvedFile) -> None:
+    def save(self, resolved_file: ResolvedFile) -> None:
         """Write it."""
-        assert made.after is not None
-        self.disk.save(Path(self.disk.path), made.after, expected=made.resolution.conflict.data)
+        assert resolved_file.after is not None
+        self.disk.save(Path(self.disk.path), resolved_file.after, expected=resolved_file.resolution.conflict.data)
 
 
 def conflict_app(*, files: ConflictsInMemory | None = None) -> tuple[LockwardenApp, Disk]:
@@ -107,5 +107,5 @@ def conflict_app(*, files: ConflictsInMemory | None = None) -> tuple[LockwardenA
     world = World(PLAIN, AUDITS)
     app = app_of(world, audit=PreparedAudit(AUDITS), disk=found.disk, keeper=MemoryKeeper())
     app.setup = replace(app.setup, conflicts=found)
-    assert parse(PLAIN, path="", second_reader=SECOND_READER).providers
+    assert parse_lock_file(PLAIN, path="", second_reader=SECOND_READER).providers
     return app, found.disk

@@ -25,7 +25,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.review.screen import ReviewScreen
-from lockwarden.tui.screens.base_screen import SpeakingScreen
+from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
@@ -99,7 +99,7 @@ class Driver:
     async def until_held(self, audit: PreparedAudit) -> None:
         """Wait until an audit is at its gate, and everything that it has told was taken in."""
         audits = self.app.audits
-        await self.until(lambda: audit.waiting.is_set() and not audits._events and audits._taking is None)
+        await self.until(lambda: audit.waiting.is_set() and not audits._events and audits._flush_timer is None)
 
     async def reach(self, kind: type[Screen[Any]]) -> None:
         """Wait for a screen that a worker opens and then waits for, so that `settle` would wait for ever."""
@@ -187,25 +187,25 @@ class Driver:
     @property
     def provider(self) -> ProviderReview:
         """The selected provider."""
-        provider = state.selected_provider(self.state, self.review)
+        provider = state.get_selected_provider(self.state, self.review)
         assert provider is not None
         return provider
 
     @property
     def row(self) -> HashRow:
         """The selected row."""
-        row = state.selected_row(self.state, self.review)
+        row = state.get_selected_row(self.state, self.review)
         assert row is not None
         return row
 
     @property
     def decision(self) -> Decision:
         """What is decided of the selected hash."""
-        return self.review.decision(self.provider, self.row)
+        return self.review.get_decision(self.provider, self.row)
 
     def decided(self, key: HashKey) -> Decision | None:
         """What was decided of a hash."""
-        return self.review.decisions.of(key)
+        return self.review.decisions.get(key)
 
     @property
     def text(self) -> str:
@@ -277,8 +277,8 @@ class _Beginning:
         screen = app.screen
         if isinstance(screen, ReviewScreen) and self.state is not None:
             screen.state = self.state
-        if isinstance(screen, SpeakingScreen):
-            screen.notice_a_person()
+        if isinstance(screen, BaseScreen):
+            screen.note_user_input()
         screen.set_focus(self.focused)
         await driver.settle()
 

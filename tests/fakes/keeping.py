@@ -14,7 +14,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
 
 
@@ -38,14 +38,14 @@ class MemoryKeeper:
     looked_anew: int = 0
     new_files: dict[Path, bytes] = field(default_factory=dict)
 
-    def standards(self, lock_file: LockFile, *, base: str) -> Standards:
+    def load_context(self, lock_file: LockFile, *, base: str) -> ReviewContext:
         self._refuse()
         sides: tuple[BaseSide, ...] = ()
         if base and base not in self.bases:
             raise UnknownRevisionError(f"there is no revision {base} in this repository", code="unknown-revision")
         if base:
             sides = (BaseSide(name=base, commit="0" * 40, lock_file=self.bases[base], unreadable=self.unreadable),)
-        return Standards(
+        return ReviewContext(
             policy=read_policy(self.policy, path=".lockwarden.hcl", folder=Path("/")) if self.policy else NO_POLICY,
             approvals=read_approvals(self.approvals, path=".lockwarden/approvals.hcl")
             if self.approvals
@@ -55,13 +55,13 @@ class MemoryKeeper:
             today=self.today,
         )
 
-    def as_judged(self, lock_file: LockFile, *, base: str) -> LockFile:
+    def apply_client_rules(self, lock_file: LockFile, *, base: str) -> LockFile:
         return lock_file
 
-    def look_anew(self) -> None:
+    def clear_base_cache(self) -> None:
         self.looked_anew += 1
 
-    def policy_path(self, lock_file: LockFile) -> Path:
+    def get_policy_path(self, lock_file: LockFile) -> Path:
         return Path("repository/.lockwarden.hcl")
 
     def save_policy(self, lock_file: LockFile, data: bytes, *, before: Policy) -> None:
@@ -69,7 +69,7 @@ class MemoryKeeper:
         assert before.data == self.policy
         self.policy = data
 
-    def approvals_path(self, lock_file: LockFile) -> Path:
+    def get_approvals_path(self, lock_file: LockFile) -> Path:
         return Path("repository/.lockwarden/approvals.hcl")
 
     def save_approvals(self, lock_file: LockFile, data: bytes, *, before: Approvals) -> None:
@@ -82,10 +82,10 @@ class MemoryKeeper:
         assert path not in self.new_files
         self.new_files[path] = data
 
-    def identity(self, lock_file: LockFile) -> str:
+    def get_identity(self, lock_file: LockFile) -> str:
         return self.who
 
-    def revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
+    def list_revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
         self._refuse()
         return self.suggested, self.past
 

@@ -16,7 +16,7 @@ from fakes.releases import audit, origin, release
 from fakes.running import AUTO, LINUX, NOW, SOURCES, PreparedAudit, no_list, parse_source
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError
@@ -24,7 +24,7 @@ from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import ReviewSetup
 
 AMD = "linux_amd64"
-SUSPECT = HashKey.of(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 TIME_OLD = release(f"{HOST}/acme/time", "0.11.0")
 NULL_ENTRY = block(str(NULL.address), "3.2.1", [NULL.zh(AMD), NULL.h1(AMD)], constraints="~> 3.2")
 EDGE_ENTRY = block(str(EDGE.address), "2.0.0", [PLANTED, EDGE.zh(AMD), EDGE.h1(AMD)])
@@ -119,7 +119,7 @@ def files_app(
         store=keeper or MemoryKeeper(),
         current_platform=LINUX,
         now=lambda: NOW,
-        reaction=0,
+        reaction_seconds=0,
         base=base,
         second_reader=SECOND_READER,
     )
@@ -136,11 +136,11 @@ class PathKeeper(MemoryKeeper):
         super().__init__()
         self.before = before
 
-    def standards(self, lock_file: LockFile, *, base: str) -> Standards:
+    def load_context(self, lock_file: LockFile, *, base: str) -> ReviewContext:
         data = self.before.get(Path(lock_file.path))
         earlier = None if data is None else parse(data, path=lock_file.path)
         self.bases = {"main": earlier}
-        return super().standards(lock_file, base=base)
+        return super().load_context(lock_file, base=base)
 
 
 def line_with(d: Driver, text: str) -> str:

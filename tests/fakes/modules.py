@@ -16,11 +16,11 @@ from fakes.lock_files import every_verdict
 from fakes.running import AUTO, NOW, Disk
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.module_audit.files import FoundModules, ModuleFilesOnDisk
-from lockwarden.core.module_audit.resolve import OnAnswered
+from lockwarden.core.module_audit.files import ModuleFilesOnDisk, RootModuleState
+from lockwarden.core.module_audit.resolve import ResolveProgress
 from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.review.package_diff import PackageDiff, PackageFile, PackageTree, package_diff
+from lockwarden.core.review.package_diff import PackageDiff, PackageFile, PackageTree, diff_packages
 from lockwarden.tui.app import LockwardenApp
 
 FIRST, SECOND = "1f" * 20, "2e" * 20
@@ -29,8 +29,10 @@ GIT = "git::https://git.example.test/network.git"
 OCI = "oci://registry.example.test/modules/cluster"
 RANGE = "acme/bucket/aws"
 MEANINGS: dict[str, Resolved | Unresolved] = {
-    f"{GIT}?ref=v1.2.0": Resolved(revision=FIRST, how="its tag v1.2.0", pinned=f"{GIT}?ref={FIRST}"),
-    f"{OCI}?tag=2.0": Resolved(revision=DIGEST, package=DIGEST, how="its tag 2.0", pinned=f"{OCI}?digest={DIGEST}"),
+    f"{GIT}?ref=v1.2.0": Resolved(revision=FIRST, description="its tag v1.2.0", pinned=f"{GIT}?ref={FIRST}"),
+    f"{OCI}?tag=2.0": Resolved(
+        revision=DIGEST, package=DIGEST, description="its tag 2.0", pinned=f"{OCI}?digest={DIGEST}"
+    ),
     RANGE: Unresolved(reason="the registry hangs", hint="try later"),
 }
 MAIN = f'''# everything
@@ -51,17 +53,17 @@ module "names" {{
   source = "./names"
 }}
 '''
-DIFF = package_diff(
+DIFF = diff_packages(
     PackageTree(
         name=SECOND,
-        files={each: PackageFile.of(f"# {each}\n".encode()) for each in ("LICENSE", "main.tf", "old.tf")},
+        files={each: PackageFile.from_content(f"# {each}\n".encode()) for each in ("LICENSE", "main.tf", "old.tf")},
     ),
     PackageTree(
         name=FIRST,
         files={
-            "LICENSE": PackageFile.of(b"# LICENSE\n"),
-            "main.tf": PackageFile.of(b'# main.tf\nresource "null_resource" "run" {}\n'),
-            "logo.png": PackageFile.of(b"\x89PNG\x00"),
+            "LICENSE": PackageFile.from_content(b"# LICENSE\n"),
+            "main.tf": PackageFile.from_content(b'# main.tf\nresource "null_resource" "run" {}\n'),
+            "logo.png": PackageFile.from_content(b"\x89PNG\x00"),
         },
     ),
 )
@@ -78,7 +80,7 @@ class Meanings(ModuleFilesOnDisk):
     """The sources mean what `meanings` say; asking waits at a gate after the first answer, if it is held."""
 
     meanings: dict[str, Resolved | Unresolved] = field(default_factory=lambda: dict(MEANINGS))
-    diff: PackageDiff | Unresolved = field(default_factory=lambda: DIFF)
+    diff_result: PackageDiff | Unresolved = field(default_factory=lambda: DIFF)
     held: bool = False
     gate: asyncio.Event = field(default_factory=asyncio.Event)
     may_read: threading.Event = field(default_factory=threading.Event)
@@ -86,23 +88,23 @@ class Meanings(ModuleFilesOnDisk):
     def __post_init__(self) -> None:
         names = {"GIT_AUTHOR_NAME": "Ada Example", "GIT_AUTHOR_EMAIL": "ada@example.test", "HOME": os.devnull}
         environ = {"PATH": os.environ["PATH"], **names}
-        runtime = Runtime(environ=environ, cache_folder=None, now=lambda: NOW)
+        runtime = Runtime(environ=environ, cache_dir=None, now=lambda: NOW)
         super().__init__(AuditOptions(sources=(), platforms=AUTO), runtime)
         self.may_read.set()
 
-    def read(self, folder: Path, *, base: str) -> FoundModules:
+    def read(self, directory: Path, *, base: str) -> RootModuleState:
         self.may_read.wait()
-        return super().read(folder, base=base)
+        return super().read(directory, base=base)
 
-    async def diffed(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
+    async def diff(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
         if self.held:
             await self.gate.wait()
-        return DiffedCall(listed=listed, diff=self.diff)
+        return DiffedCall(listed=listed, diff=self.diff_result)
 
-    async def resolved(self, listing: ModuleListing, told: OnAnswered) -> ModuleListing:
+    async def resolve(self, listing: ModuleListing, on_progress: ResolveProgress) -> ModuleListing:
         asked = [call for call in listing.calls if call.call.source in self.meanings]
-        told(0, len(asked))
-        told(1, len(asked))
+        on_progress(0, len(asked))
+        on_progress(1, len(asked))
         if self.held:
             await self.gate.wait()
         known = {call.key: self.meanings[call.call.source] for call in asked}

@@ -108,8 +108,8 @@ def change_app(kept: MemoryKeeper | None = None, *, against: str = BASE, **more:
 def held(kept: MemoryKeeper | None = None, *, against: str = BASE) -> Review:
     """The review of the change once everything is audited."""
     lock_file = changed().lock_file()
-    standards = (kept or keeper()).standards(lock_file, base=against).with_audits(earlier())
-    review = Review.start(lock_file, settings=ClientSettings(), platforms={LINUX}, standards=standards)
+    standards = (kept or keeper()).load_context(lock_file, base=against).with_audits(earlier())
+    review = Review.start(lock_file, settings=ClientSettings(), platforms={LINUX}, context=standards)
     for each in changed().audits:
         review = review.with_audit(each)
     return review

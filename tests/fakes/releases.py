@@ -25,9 +25,9 @@ from lockwarden.core.evidence.source_answers import (
     Outcome,
     PackageFacts,
     Problem,
-    SourceAnswer,
     SourceKind,
     SourceRef,
+    SourceResult,
 )
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
@@ -35,7 +35,7 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signing_keys import (
     Conclusion,
     ConclusionKind,
-    KeyJudgement,
+    KeyEvaluation,
     KeySeen,
     KeyState,
     SignatureState,
@@ -122,7 +122,7 @@ def release(address: str, version: str, *, platforms: Sequence[str] = FIVE, sign
     )
 
 
-def origin(made: Release, *, downloaded: Sequence[str] = (), failed: Sequence[str] = ()) -> SourceAnswer:
+def origin(made: Release, *, downloaded: Sequence[str] = (), failed: Sequence[str] = ()) -> SourceResult:
     """What the origin registry says: a signed list of everything, and the packages that were downloaded from it."""
     observations: list[tuple[Hash, Observation]] = []
     listed = [
@@ -146,7 +146,7 @@ def origin(made: Release, *, downloaded: Sequence[str] = (), failed: Sequence[st
     zh_list = HashList(
         scheme="zh", documents=(made.sums,), hashes=hashes, complete=True, authenticated=True, signers=signers
     )
-    return SourceAnswer(
+    return SourceResult(
         source=DIRECT,
         outcome=Outcome.ANSWERED,
         observations=tuple(observations),
@@ -159,7 +159,7 @@ def origin(made: Release, *, downloaded: Sequence[str] = (), failed: Sequence[st
 
 
 def _signature(made: Release) -> DocumentSignature:
-    judgement = KeyJudgement(
+    judgement = KeyEvaluation(
         position=0,
         state=SignatureState.GOOD,
         keys=(made.key,),
@@ -221,7 +221,7 @@ def facts(made: Release, platform: str, *, build: str = "", promised: bool = Fal
     )
 
 
-def mirror(made: Release, platform: str, *, build: str = "") -> SourceAnswer:
+def mirror(made: Release, platform: str, *, build: str = "") -> SourceResult:
     """What a network mirror gives out for one platform; another `build` has other bytes than the origin's."""
     index = Document(
         name=f"{made.version}.json",
@@ -229,7 +229,7 @@ def mirror(made: Release, platform: str, *, build: str = "") -> SourceAnswer:
         sha256=hashlib.sha256(str(made.version).encode()).hexdigest(),
     )
     claim = ListedByMirror(source=MIRROR.id, document=index, platform=Platform.parse(platform))
-    return SourceAnswer(
+    return SourceResult(
         source=MIRROR,
         outcome=Outcome.ANSWERED,
         observations=((made.zh(platform, build=build), claim), *computed(made, platform, MIRROR, build=build)),
@@ -238,16 +238,16 @@ def mirror(made: Release, platform: str, *, build: str = "") -> SourceAnswer:
     )
 
 
-def silent(source: SourceRef, detail: str, *problems: Problem) -> SourceAnswer:
+def silent(source: SourceRef, detail: str, *problems: Problem) -> SourceResult:
     """A source that did not answer."""
-    return SourceAnswer(source=source, outcome=Outcome.NO_ANSWER, detail=detail, problems=problems)
+    return SourceResult(source=source, outcome=Outcome.NO_ANSWER, detail=detail, problems=problems)
 
 
-def absent(source: SourceRef) -> SourceAnswer:
+def absent(source: SourceRef) -> SourceResult:
     """A source that answered that it does not have the release."""
-    return SourceAnswer(source=source, outcome=Outcome.NOT_THERE, detail="the mirror has no such provider")
+    return SourceResult(source=source, outcome=Outcome.NOT_THERE, detail="the mirror has no such provider")
 
 
-def audit(made: Release, *source_answers: SourceAnswer) -> Audit:
+def audit(made: Release, *source_answers: SourceResult) -> Audit:
     """The audit that these findings make."""
     return Audit(address=made.address, version=made.version, source_answers=source_answers)

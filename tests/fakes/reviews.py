@@ -8,7 +8,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 
-SUSPECT = HashKey.of(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def not_audited() -> Review:
@@ -26,7 +26,7 @@ def audited() -> Review:
 
 def edge(review: Review) -> ProviderReview:
     """The provider with the planted hash."""
-    return review.provider(EDGE.address)
+    return review.get_provider(EDGE.address)
 
 
 def deciding(review: Review, *choices: tuple[HashKey, Decision]) -> Review:

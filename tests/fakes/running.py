@@ -40,7 +40,7 @@ SOURCES = (
     SourceSpec(kind=DIRECT.kind, location=DIRECT.location),
     SourceSpec(kind=MIRROR.kind, location=MIRROR.location),
 )
-AUTO = PlatformChoice(wanted=frozenset({LINUX}), explain=True)
+AUTO = PlatformChoice(requested=frozenset({LINUX}), explain=True)
 
 
 @dataclass
@@ -174,10 +174,10 @@ def app_of(
         title=disk.path,
         current_platform=LINUX,
         now=lambda: NOW,
-        reaction=0,
+        reaction_seconds=0,
         second_reader=SECOND_READER,
         clock=clock,
-        look=look,
+        appearance=look,
     )
     app = LockwardenApp(setup)
     app.animation_level = "none"

@@ -25,19 +25,19 @@ EVENTS: tuple[AuditEvent, ...] = (
 
 def begun() -> Session:
     """The lock file was read."""
-    return session.opened(EMPTY, every_verdict().lock_file(), SETTINGS)
+    return session.start_review(EMPTY, every_verdict().lock_file(), SETTINGS)
 
 
 def audited() -> Session:
     """Its audit has ended."""
-    return heard(session.restarted(begun()), *EVENTS)
+    return heard(session.restart_audit(begun()), *EVENTS)
 
 
 def heard(now: Session, *events: AuditEvent) -> Session:
     """The session, as that of a run's only file, after what an audit told; then the audit has ended."""
     path = Path("x.hcl")
-    one = files.with_session(files.begun((path,), now), path, now)
-    return files.ended(files.after_events(files.restarted(one), SETTINGS, events), Phase.FINISHED).session
+    one = files.with_session(files.create_files((path,), now), path, now)
+    return files.end_audit(files.apply_events(files.restart_audit(one), SETTINGS, events), Phase.FINISHED).session
 
 
 def review_of(now: Session) -> Review:
@@ -48,4 +48,4 @@ def review_of(now: Session) -> Review:
 
 def decided(now: Session, *choices: tuple[HashKey, Decision]) -> Session:
     """The session with decisions made in one step."""
-    return session.decided(now, review_of(now).decisions.decide(choices))
+    return session.apply_decisions(now, review_of(now).decisions.decide(choices))

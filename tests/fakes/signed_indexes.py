@@ -12,7 +12,7 @@ from fakes.oci_mirrors import WIDGET, chain, oci_mirror
 from fakes.releases import audit
 from lockwarden.core.evidence.observations import OtherSignature
 from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.evidence.source_answers import SourceAnswer
+from lockwarden.core.evidence.source_answers import SourceResult
 from lockwarden.core.values.signature_schemes import (
     EvidenceState,
     LogState,
@@ -77,7 +77,7 @@ BROKEN = signature(
 )
 
 
-def mirror() -> SourceAnswer:
+def mirror() -> SourceResult:
     """What the mirror gives out, with all that lies beside its index."""
     given = oci_mirror(WIDGET, downloaded=[LINUX], listed=[DARWIN])
     signed = [

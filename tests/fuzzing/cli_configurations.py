@@ -6,10 +6,10 @@ import re
 
 from fuzzing.oracle import promise
 from lockwarden.core.cli_config.credentials.docker_files import DockerFileError, parse_docker_file
-from lockwarden.core.cli_config.merging import merge
+from lockwarden.core.cli_config.merging import merge_settings
 from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
 from lockwarden.core.cli_config.parser.file_settings import read_settings
-from lockwarden.core.cli_config.parser.reading import ConfigurationDocument, parse
+from lockwarden.core.cli_config.parser.reading import ConfigurationDocument, parse_config_file
 from lockwarden.core.hcl.syntax import SyntaxProblem
 
 CANARY = "c4n4ry-t0k3n"
@@ -32,13 +32,15 @@ def cli_config(data: bytes) -> None:
     """Read a file in either form, and take it over into settings."""
     diagnostics = ConfigurationDiagnostics("file")
     try:
-        document = parse(data, path="file")
+        document = parse_config_file(data, path="file")
     except SyntaxProblem as problem:
         promise(0 <= problem.line <= data.count(b"\n") + 1, "an error names a line of the file")
         _keeps_secret(data, problem.message, problem.hint)
         return
     settings = read_settings(document, diagnostics, environ=_ENVIRONMENT)
-    config = merge(settings, [], environ=_ENVIRONMENT, diagnostics=diagnostics.diagnostics, ignored=diagnostics.ignored)
+    config = merge_settings(
+        settings, [], environ=_ENVIRONMENT, diagnostics=diagnostics.diagnostics, ignored=diagnostics.ignored
+    )
     _keeps_secret(data, repr(settings), repr(config), *map(repr, diagnostics.diagnostics))
     if not any(diagnostic.unreadable for diagnostic in diagnostics.diagnostics):
         _nothing_is_passed_over(document, diagnostics)

@@ -9,7 +9,7 @@ from builders.reading import edited, parse
 from fuzzing.oracle import promise
 from lockwarden.core.lockfile.edit import HashChange
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.lockfile.render import canonical
+from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.values.errors import LockFileEditError, LockFileError
 from lockwarden.core.values.hashes import Hash
 
@@ -44,13 +44,13 @@ def _no_hash_is_lost(data: bytes, found: LockFile) -> None:
 
 
 def _rendering_keeps_all(found: LockFile) -> None:
-    again = parse(canonical(found.providers, client=found.client), path="again")
+    again = parse(render_lock_file(found.providers, client=found.client), path="again")
     promise(
         {provider.address: _content(provider) for provider in again.providers}
         == {provider.address: _content(provider) for provider in found.providers},
         "the canonical form says the same",
     )
-    promise(canonical(again.providers, client=found.client) == again.data, "the canonical form is stable")
+    promise(render_lock_file(again.providers, client=found.client) == again.data, "the canonical form is stable")
 
 
 def _content(provider: LockedProvider) -> tuple[object, ...]:

@@ -10,10 +10,16 @@ import httpx
 
 from fuzzing.oracle import promise
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.oci.documents import Descriptor, read_config, read_image, read_index
-from lockwarden.core.oci.error_responses import errors_in, is_not_found, status_in_words
-from lockwarden.core.oci.pagination import next_link
-from lockwarden.core.oci.realms import MAX_CHALLENGES, challenges_in, may_see_credentials, realm_objection, realm_url
+from lockwarden.core.oci.documents import Descriptor, read_image, read_image_config, read_index
+from lockwarden.core.oci.error_responses import describe_response, is_not_found, parse_registry_errors
+from lockwarden.core.oci.pagination import parse_next_link
+from lockwarden.core.oci.realms import (
+    MAX_CHALLENGES,
+    can_receive_credentials,
+    find_realm_violation,
+    parse_challenges,
+    parse_realm,
+)
 from lockwarden.core.oci.tags import TagList
 from lockwarden.core.oci.tokens import TokenRequest, fetch_token
 from lockwarden.core.values.errors import SourceError, Stage
@@ -37,32 +43,32 @@ def oci_json(data: bytes) -> None:
         for descriptor in getattr(found, "manifests", ()) or getattr(found, "layers", ()):
             _descriptor(descriptor)
     try:
-        config = read_config(data)
+        config = read_image_config(data)
     except BodyError:
         pass
     else:
-        promise(all(config.label(name) is not None for name, _ in config.labels), "a label is found by its name")
+        promise(all(config.get_label(name) is not None for name, _ in config.labels), "a label is found by its name")
     document = _document(data)
-    promise(all(len(error.message) <= 200 for error in errors_in(data)), "what a registry says is cut")
+    promise(all(len(error.message) <= 200 for error in parse_registry_errors(data)), "what a registry says is cut")
     promise(
-        status_in_words(document).startswith(document.url) and is_not_found(document) in (True, False), "it is told"
+        describe_response(document).startswith(document.url) and is_not_found(document) in (True, False), "it is told"
     )
     _refused_or(fetch_token(_Http(document), _REQUEST, None, stage=Stage.CREDENTIALS))  # type: ignore[arg-type]
-    tags = TagList.of(tuple(data.decode("latin-1").split('"')))
+    tags = TagList.from_tags(tuple(data.decode("latin-1").split('"')))
     promise({tag for several in tags.versions.values() for tag in several} <= set(tags.tags), "versions come from tags")
 
 
 def oci_headers(data: bytes) -> None:
     """Read headers by which a registry leads to a token server or to the next page."""
     text = data.decode("latin-1")
-    challenges = challenges_in(text)
+    challenges = parse_challenges(text)
     promise(len(challenges) <= MAX_CHALLENGES, "the number of challenges is bounded")
-    next_link(text)
+    parse_next_link(text)
     for challenge in challenges:
-        realm = realm_url(challenge.parameters.get("realm", ""))
-        if realm is not None and not realm_objection(realm, _REGISTRY):
+        realm = parse_realm(challenge.parameters.get("realm", ""))
+        if realm is not None and not find_realm_violation(realm, _REGISTRY):
             promise(realm.scheme == "https" and realm.host, "a token is asked for over TLS alone")
-            if may_see_credentials(realm, _REGISTRY, frozenset()):
+            if can_receive_credentials(realm, _REGISTRY, frozenset()):
                 promise(realm.host == "registry.example.test", "credentials stay with the registry")
 
 

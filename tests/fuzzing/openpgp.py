@@ -36,7 +36,7 @@ def openpgp_packets(data: bytes) -> None:
         return
     for fingerprint, key in shape.keys.items():
         promise(len(fingerprint) == 40 and key.primary in (*shape.keys, ""), "a key has a whole fingerprint")
-        promise(fingerprint not in shape.subkeys_of(fingerprint), "no key is its own subkey")
+        promise(fingerprint not in shape.iter_subkeys(fingerprint), "no key is its own subkey")
 
 
 def openpgp_armor(data: bytes) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from fuzzing.oracle import promise
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.record import with_approval
+from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.policy.edit import with_signing_key
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.values.errors import ApprovalsError, OwnFileEditError, PolicyError
@@ -48,7 +48,7 @@ def approvals(data: bytes) -> None:
     _nothing_is_passed_over(data, len(found.records))
     for record in found.records[:1]:
         try:
-            added = with_approval(found, record)
+            added = append_approval(found, record)
         except OwnFileEditError:
             return
         again = read_approvals(added, path="approvals")

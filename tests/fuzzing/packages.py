@@ -13,7 +13,7 @@ from pathlib import Path
 
 from fuzzing.oracle import promise
 from lockwarden.core.archives.inspection import ArchiveFacts, ArchiveLimits, inspect_open_archive
-from lockwarden.core.archives.tar import MemberKind, entries_of
+from lockwarden.core.archives.tar import MemberKind, hash_tar_entries
 from lockwarden.core.oci.layers import Layer, inspect_layers
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.oci_references import Digest
@@ -87,7 +87,7 @@ def _same_entries(data: bytes) -> None:
     if any(header[156:157] not in b"0125" for header in headers if header[257:262] == b"ustar"):
         return
     try:
-        ours = list(entries_of(io.BytesIO(data)))
+        ours = list(hash_tar_entries(io.BytesIO(data)))
         with tarfile.open(fileobj=io.BytesIO(data), mode="r:", encoding="latin-1", errors="strict") as archive:
             theirs = [(member, archive.extractfile(member) if member.isreg() else None) for member in archive]
             contents = [b"" if file is None else file.read() for _, file in theirs]

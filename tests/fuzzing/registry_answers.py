@@ -8,10 +8,10 @@ import re
 from typing import Any
 
 from fuzzing.oracle import promise
-from lockwarden.core.sources.protocols.discovery import providers_service
+from lockwarden.core.sources.protocols.discovery import find_providers_service
 from lockwarden.core.sources.protocols.mirror_documents import read_archives, read_mirror_index
 from lockwarden.core.sources.protocols.registry_documents import read_package_metadata, read_services, read_versions
-from lockwarden.core.sources.registry.package_names import label_of
+from lockwarden.core.sources.registry.package_names import classify_file_name
 from lockwarden.core.sources.registry.sums import SumsLine, read_sums
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import SourceError
@@ -38,18 +38,18 @@ def sums(data: bytes) -> None:
             promise(line is not None, "a plain line is read")
             if line is not None:
                 promise(line.hash.text == f"zh:{match[1].decode()}", "the hash is what stands there")
-                promise(line.written_name == match[2].decode(), "the name is what stands there")
+                promise(line.raw_name == match[2].decode(), "the name is what stands there")
     for line in found.lines:
         promise(line.hash.usable, "only hashes that can match come from a list")
-        found.client_finds(line.file_name)
-        label_of(line.file_name, type_name="widget", version=_VERSION)
+        found.find_client_line(line.file_name)
+        classify_file_name(line.file_name, type_name="widget", version=_VERSION)
     promise((found.crash_line or 1) >= 1, "what is derived fits what was read")
 
 
 def registry_json(data: bytes) -> None:
     """Read a body as each of the documents of a registry."""
     with contextlib.suppress(BodyError, SourceError):
-        providers_service(read_services(data), base="https://registry.example.test/", host=_HOST)
+        find_providers_service(read_services(data), base="https://registry.example.test/", host=_HOST)
     try:
         versions = read_versions(data)
     except BodyError:
@@ -62,7 +62,7 @@ def registry_json(data: bytes) -> None:
         return
     promise(len(metadata.keys) + metadata.surplus_keys >= len(metadata.keys), "no key goes uncounted")
     offered = _plain_packages(data)
-    if offered is not None and not metadata.packages.flaw:
+    if offered is not None and not metadata.packages.parse_error:
         claimed = {str(claim.platform): {found.text for found in claim.hashes} for claim in metadata.packages.claims}
         promise(claimed == offered, "every hash of “packages” is read or its flaw is named")
 

@@ -5,9 +5,16 @@ from __future__ import annotations
 import httpx
 
 from fuzzing.oracle import promise
-from lockwarden.core.http.redirect_policy import redirect_url
+from lockwarden.core.http.redirect_policy import resolve_redirect
 from lockwarden.core.values.errors import SourceError, Stage
-from lockwarden.core.values.urls import first_url, host_of, is_inside, is_loopback, redacted, resolved
+from lockwarden.core.values.urls import (
+    get_url_host,
+    is_local_address,
+    is_loopback,
+    redact_url,
+    resolve_url,
+    validate_request_url,
+)
 
 _BASE = "https://registry.example.test/v1/providers/acme/widget/"
 _SECRET = "s3cr3t"
@@ -17,7 +24,7 @@ _NOBODY: frozenset[str] = frozenset()
 def url(data: bytes) -> None:
     """Take bytes as a URL: as a first one, as one that a document names, and as a redirect's."""
     text = data.decode("utf-8", "replace")
-    shown = redacted(text)
+    shown = redact_url(text)
     promise(len(shown) <= 301, "what is shown is short")
     if f":{_SECRET}@" in text and text.count(_SECRET) == 1 and "//" in text.partition(_SECRET)[0]:
         promise(_SECRET not in shown or not _has_user(text), "a password is not shown")
@@ -28,13 +35,13 @@ def url(data: bytes) -> None:
     if target is not None:
         _may_be_asked(target)
         promise(target.scheme == "https", "no redirect leads from https to http")
-        promise(not is_inside(target.host), "no redirect leads into this machine")
+        promise(not is_local_address(target.host), "no redirect leads into this machine")
 
 
 def _may_be_asked(asked: httpx.URL) -> None:
     promise(asked.scheme == "https" or is_loopback(asked.host), "only https is asked elsewhere")
     promise(asked.host and not asked.userinfo and not asked.fragment, "a URL that is asked has a host and no user")
-    promise(host_of(asked).isascii(), "a host is compared in its ASCII form")
+    promise(get_url_host(asked).isascii(), "a host is compared in its ASCII form")
 
 
 def _has_user(text: str) -> bool:
@@ -46,7 +53,7 @@ def _has_user(text: str) -> bool:
 
 def _first(text: str) -> httpx.URL | None:
     try:
-        return first_url(text, stage=Stage.METADATA, insecure_hosts=_NOBODY)
+        return validate_request_url(text, stage=Stage.METADATA, insecure_hosts=_NOBODY)
     except SourceError as error:
         once = text.count(_SECRET) == 1
         promise(not once or _SECRET not in error.message or not _has_user(text), "a password is in no error")
@@ -55,7 +62,7 @@ def _first(text: str) -> httpx.URL | None:
 
 def _resolved(text: str) -> str:
     try:
-        return resolved(_BASE, text, stage=Stage.METADATA)
+        return resolve_url(_BASE, text, stage=Stage.METADATA)
     except SourceError:
         return ""
 
@@ -69,6 +76,6 @@ def _redirected(text: str) -> httpx.URL | None:
     except ValueError:
         pass
     try:
-        return redirect_url(base, text, stage=Stage.METADATA, insecure_hosts=_NOBODY)
+        return resolve_redirect(base, text, stage=Stage.METADATA, insecure_hosts=_NOBODY)
     except SourceError:
         return None

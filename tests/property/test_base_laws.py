@@ -24,7 +24,7 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.workspace.context_finder import StandardsFinder
+from lockwarden.core.workspace.context_finder import ContextFinder
 
 LOCK, POLICY, APPROVALS = ".terraform.lock.hcl", ".lockwarden.hcl", ".lockwarden/approvals.hcl"
 OWN: Final = (h1("linux_amd64"), zh("linux_amd64"))
@@ -39,7 +39,7 @@ APPROVED: Final = (
     '  by = "M <m@example.test>"\n  at = "2026-03-01T05:00:00Z"\n  reason = "ours"\n}\n'
 )
 AUDITS: Final = (audit(origin_with(LINUX)), audit(signed_by(STRANGER, downloaded=[LINUX])))
-ORDER: Final = (ExitCode.NOTHING_TO_OBJECT, ExitCode.INCOMPLETE, ExitCode.FINDINGS, ExitCode.UNUSABLE_INPUT)
+ORDER: Final = (ExitCode.OK, ExitCode.INCOMPLETE, ExitCode.FINDINGS, ExitCode.UNUSABLE_INPUT)
 NOW = datetime(2026, 6, 1, tzinfo=UTC)
 Addition = Callable[[Path], None]
 
@@ -258,7 +258,7 @@ def exit_codes(lock_file: Path, top: Path, named: str | None = None) -> tuple[Ex
     alias = top.parent / "alias"
     if named is not None and not alias.is_symlink():
         alias.symlink_to(f"{top.name}/conf")
-    finder = StandardsFinder(
+    finder = ContextFinder(
         environ={"PATH": os.environ["PATH"], "HOME": str(top)},
         directory=top,
         now=lambda: NOW,
@@ -267,10 +267,10 @@ def exit_codes(lock_file: Path, top: Path, named: str | None = None) -> tuple[Ex
     )
     try:
         read_now = read(lock_file)
-        standards = finder.standards(read_now, base="main")
+        standards = finder.load_context(read_now, base="main")
     except LockwardenError:
         return (ExitCode.UNUSABLE_INPUT,) * len(AUDITS)
-    begun = Review.start(read_now, settings=ClientSettings(), platforms=[LINUX], standards=standards)
+    begun = Review.start(read_now, settings=ClientSettings(), platforms=[LINUX], context=standards)
     return tuple(begun.with_audit(known).exit_code for known in AUDITS)
 
 

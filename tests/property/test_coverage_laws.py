@@ -11,10 +11,10 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.cells import coverage_of
+from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceAnswer, SourceRef
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 
@@ -53,7 +53,7 @@ def facts_of(draw: st.DrawFn, source: SourceRef) -> PackageFacts:
 
 
 @st.composite
-def findings_of(draw: st.DrawFn, sources: tuple[SourceRef, ...] = SOURCES) -> SourceAnswer:
+def findings_of(draw: st.DrawFn, sources: tuple[SourceRef, ...] = SOURCES) -> SourceResult:
     """What a source says of one platform's package, if it answers."""
     source = draw(st.sampled_from(sources))
     outcome = draw(st.sampled_from([Outcome.ANSWERED] * 5 + [Outcome.NOT_THERE, Outcome.NO_ANSWER, Outcome.NOT_ASKED]))
@@ -66,20 +66,20 @@ def findings_of(draw: st.DrawFn, sources: tuple[SourceRef, ...] = SOURCES) -> So
 
 
 def cell(
-    said: SourceAnswer, hashes: frozenset[Hash], client: Client = Client.OPENTOFU, *beside: SourceAnswer
+    said: SourceResult, hashes: frozenset[Hash], client: Client = Client.OPENTOFU, *beside: SourceResult
 ) -> Coverage:
     rule = ClientSettings(client=client)
-    return coverage_of(locked(*sorted(hashes)), audit(said, *beside), settings=rule, platforms=[LINUX])[0]
+    return compute_coverage(locked(*sorted(hashes)), audit(said, *beside), settings=rule, platforms=[LINUX])[0]
 
 
-def hashed(said: SourceAnswer) -> frozenset[Hash]:
+def hashed(said: SourceResult) -> frozenset[Hash]:
     facts = said.package(LINUX)
     return frozenset() if facts is None or said.outcome is not Outcome.ANSWERED else facts.hashes
 
 
 @given(findings_of(), LOCKED, CLIENTS)
 def test_what_is_accepted_has_a_locked_hash_and_was_looked_at(
-    said: SourceAnswer, hashes: frozenset[Hash], client: Client
+    said: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
     found, true = cell(said, hashes, client), hashed(said)
     if found.outcome is CoverageOutcome.ACCEPTED:
@@ -97,7 +97,7 @@ def test_what_is_accepted_has_a_locked_hash_and_was_looked_at(
 
 @given(findings_of(ZIP_SOURCES), LOCKED, st.sampled_from(HASHES), CLIENTS)
 def test_one_hash_more_never_refuses_an_archive_that_a_locked_hash_matched(
-    said: SourceAnswer, hashes: frozenset[Hash], more: Hash, client: Client
+    said: SourceResult, hashes: frozenset[Hash], more: Hash, client: Client
 ) -> None:
     before, after = cell(said, hashes, client), cell(said, hashes | {more}, client)
     if before.outcome is CoverageOutcome.ACCEPTED:
@@ -108,7 +108,7 @@ def test_one_hash_more_never_refuses_an_archive_that_a_locked_hash_matched(
 
 @given(findings_of((FOLDER, CACHE, INSTALLED)), LOCKED, st.sampled_from(HASHES))
 def test_in_folders_one_hash_more_never_refuses_what_a_locked_hash_matched(
-    said: SourceAnswer, hashes: frozenset[Hash], more: Hash
+    said: SourceResult, hashes: frozenset[Hash], more: Hash
 ) -> None:
     if cell(said, hashes).outcome is CoverageOutcome.ACCEPTED:
         assert cell(said, hashes | {more}).outcome is CoverageOutcome.ACCEPTED
@@ -125,7 +125,7 @@ def test_in_folders_one_hash_more_never_refuses_what_a_locked_hash_matched(
     h1("one"),
 )
 def test_only_a_hash_that_brings_a_comparison_turns_anything_into_something(
-    said: SourceAnswer, hashes: frozenset[Hash], more: Hash
+    said: SourceResult, hashes: frozenset[Hash], more: Hash
 ) -> None:
     before, after = cell(said, hashes), cell(said, hashes | {more})
     if before.outcome is CoverageOutcome.ACCEPTS_ANYTHING and after.outcome is not before.outcome:
@@ -137,19 +137,19 @@ def test_only_a_hash_that_brings_a_comparison_turns_anything_into_something(
 
 @given(findings_of(), LOCKED, CLIENTS, st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_ASKED]))
 def test_a_source_that_falls_silent_never_makes_a_cell_better(
-    said: SourceAnswer, hashes: frozenset[Hash], client: Client, outcome: Outcome
+    said: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome
 ) -> None:
     silent = answer(said.source, outcome=outcome, platforms=None)
     found = cell(silent, hashes, client)
     assert found.outcome not in TAKEN
     if found.outcome is CoverageOutcome.REFUSED and said.outcome is not Outcome.NOT_THERE:
         # What is certain without any answer stays so with one, unless there is no package at all.
-        assert cell(said, hashes, client).standing is Installability.FAILS
+        assert cell(said, hashes, client).installability is Installability.FAILS
 
 
 @given(findings_of(), LOCKED, CLIENTS, st.sampled_from([Outcome.NO_ANSWER, Outcome.NOT_ASKED, None]))
 def test_a_package_that_was_not_looked_at_is_never_taken(
-    said: SourceAnswer, hashes: frozenset[Hash], client: Client, outcome: Outcome | None
+    said: SourceResult, hashes: frozenset[Hash], client: Client, outcome: Outcome | None
 ) -> None:
     packages = [] if outcome is None else [package(LINUX, outcome=outcome)]
     found = cell(answer(said.source, *said.observations, packages=packages, platforms=[LINUX]), hashes, client)
@@ -159,19 +159,19 @@ def test_a_package_that_was_not_looked_at_is_never_taken(
 
 @given(findings_of(), findings_of(), LOCKED, CLIENTS)
 def test_what_other_sources_say_changes_the_words_and_never_the_outcome(
-    said: SourceAnswer, other: SourceAnswer, hashes: frozenset[Hash], client: Client
+    said: SourceResult, other: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
     beside = replace(other, source=replace(other.source, id="another"))
     alone, together = cell(said, hashes, client), cell(said, hashes, client, beside)
-    assert replace(together, reason="", remedy="") == replace(alone, reason="", remedy="")
+    assert replace(together, reason="", hint="") == replace(alone, reason="", hint="")
 
 
 @given(findings_of(), LOCKED, CLIENTS)
 def test_every_cell_has_a_reason_and_every_failure_a_remedy(
-    said: SourceAnswer, hashes: frozenset[Hash], client: Client
+    said: SourceResult, hashes: frozenset[Hash], client: Client
 ) -> None:
     found = cell(said, hashes, client)
     assert found.reason
     assert not found.reason.endswith(".")
-    if found.standing not in {Installability.WORKS, Installability.UNUSED}:
-        assert found.remedy
+    if found.installability not in {Installability.WORKS, Installability.UNUSED}:
+        assert found.hint

@@ -12,9 +12,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.signed_approvals import judge_signature
+from lockwarden.core.approvals.signed_approvals import verify_approvals_signature
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.signing.ssh.allowed_signers import matches, read_allowed_signers
+from lockwarden.core.signing.ssh.allowed_signers import matches_patterns, read_allowed_signers
 from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
 from lockwarden.core.signing.ssh.ssh_signature import read_ssh_blob
 
@@ -50,10 +50,10 @@ OTHERS = [text.encode() for text in (OURS.over(TEXT.encode()), OURS.by_signify(T
 
 
 def counts(signature: bytes) -> bool:
-    marked, verdict = judge_signature(APPROVALS, signature, POLICY, NOW)
+    marked, verdict = verify_approvals_signature(APPROVALS, signature, POLICY, NOW)
     assert verdict is not None
-    assert verdict.counts is any(record.signature for record in marked.records)
-    return verdict.counts
+    assert verdict.is_accepted is any(record.signature for record in marked.records)
+    return verdict.is_accepted
 
 
 def test_as_they_are_all_count() -> None:
@@ -83,9 +83,9 @@ def test_a_document_with_any_byte_changed_is_not_the_one_that_was_signed(data: s
     place = data.draw(st.integers(0, len(document) - 1))
     document[place] = data.draw(st.integers(0, 255).filter(lambda value: value != document[place]))
     changed = APPROVALS.__class__(path="p", data=bytes(document), records=APPROVALS.records, serial=7)
-    _, verdict = judge_signature(changed, data.draw(st.sampled_from(SSH + OTHERS)), POLICY, NOW)
+    _, verdict = verify_approvals_signature(changed, data.draw(st.sampled_from(SSH + OTHERS)), POLICY, NOW)
     assert verdict is not None
-    assert not verdict.counts
+    assert not verdict.is_accepted
 
 
 @given(st.binary(max_size=400))
@@ -104,7 +104,7 @@ WORDS = st.sampled_from(PARTS)
 @given(st.lists(st.one_of(WORDS, st.text(max_size=4)), max_size=20).map("".join))
 def test_any_list_of_allowed_signers_is_read_line_by_line(text: str) -> None:
     found = read_allowed_signers(text.encode("utf-8", "surrogatepass").decode("utf-8", "replace").encode(), path="l")
-    lines = [*(signer.line for signer in found.signers), *(line.line for line in found.void)]
+    lines = [*(signer.line for signer in found.signers), *(line.line for line in found.ignored)]
     assert len(set(lines)) == len(lines) <= text.count("\n") + 1
 
 
@@ -113,4 +113,4 @@ def test_a_pattern_means_what_a_regular_expression_of_it_means(text: str, patter
     import re
 
     expression = re.escape(pattern).replace(r"\*", ".*").replace(r"\?", ".")
-    assert matches(text, (pattern,)) is (re.fullmatch(expression, text) is not None)
+    assert matches_patterns(text, (pattern,)) is (re.fullmatch(expression, text) is not None)

@@ -9,12 +9,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.dispositions import NOTHING, HashDisposition, fold
+from lockwarden.core.evidence.dispositions import EMPTY_DISPOSITION, HashDisposition, merge_observations
 from lockwarden.core.evidence.observations import ComputedLocally, ListShape
-from lockwarden.core.evidence.selection import recorded
+from lockwarden.core.evidence.selection import predict_recorded_hashes
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import H1, Hash
 
@@ -26,13 +26,13 @@ _WANTED = st.frozensets(st.sampled_from(PLATFORMS))
 
 
 def locked(hash_: Hash, audit: Audit, wanted: frozenset[object]) -> Verdict:
-    return judge_locked(hash_, Evidence(audit, wanted)).verdict  # type: ignore[arg-type]
+    return evaluate_locked_hash(hash_, Evidence(audit, wanted)).verdict  # type: ignore[arg-type]
 
 
 def unlocked(hash_: Hash, audit: Audit, rule: ClientSettings, wanted: frozenset[object]) -> Verdict:
-    reasons = recorded(audit, settings=rule, platforms=wanted)  # type: ignore[arg-type]
+    reasons = predict_recorded_hashes(audit, settings=rule, platforms=wanted)  # type: ignore[arg-type]
     evidence = Evidence(audit, wanted)  # type: ignore[arg-type]
-    return judge_unlocked(hash_, evidence, recorded=reasons.get(hash_, "")).verdict
+    return evaluate_unlocked_hash(hash_, evidence, recorded=reasons.get(hash_, "")).verdict
 
 
 @given(dispositions, dispositions, dispositions)
@@ -42,14 +42,14 @@ def test_merging_is_commutative_associative_and_idempotent(
     assert one.merge(two) == two.merge(one)
     assert one.merge(two).merge(three) == one.merge(two.merge(three))
     assert one.merge(one) == one
-    assert one.merge(NOTHING) == one
+    assert one.merge(EMPTY_DISPOSITION) == one
 
 
 @with_fewer_examples
 @given(audits())
 def test_a_disposition_is_the_merge_of_its_observations_whatever_their_order(audit: Audit) -> None:
     for seen in audit.observations.values():
-        assert fold(seen) == fold(reversed(seen))
+        assert merge_observations(seen) == merge_observations(reversed(seen))
 
 
 @with_fewer_examples

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from lockwarden.core.lockfile.edit import HashChange
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider, LockFile
-from lockwarden.core.lockfile.render import canonical
+from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints
@@ -131,7 +131,7 @@ def is_subsequence(shorter: bytes, longer: bytes) -> bool:
 @with_fewer_examples
 @given(provider_lists, st.sampled_from(Client))
 def test_what_is_rendered_is_read_back(providers: list[LockedProvider], client: Client) -> None:
-    lock_file = parse(canonical(providers, client=client), path="lock")
+    lock_file = parse(render_lock_file(providers, client=client), path="lock")
     expected = sorted(providers, key=lambda entry: entry.address.sort_key)
     assert lock_file.client is client
     assert [entry.address for entry in lock_file.providers] == [entry.address for entry in expected]
@@ -147,15 +147,15 @@ def test_what_is_rendered_is_read_back(providers: list[LockedProvider], client: 
 def test_reading_and_rendering_a_canonical_file_changes_no_byte(
     providers: list[LockedProvider], client: Client
 ) -> None:
-    data = canonical(providers, client=client)
-    assert canonical(parse(data, path="lock").providers, client=client) == data
+    data = render_lock_file(providers, client=client)
+    assert render_lock_file(parse(data, path="lock").providers, client=client) == data
 
 
 @with_fewer_examples
 @given(untidy_files())
 def test_rendering_an_untidy_file_keeps_what_it_says(data: bytes) -> None:
     lock_file = read_or_skip(data)
-    again = parse(canonical(lock_file.providers, client=lock_file.client), path="lock")
+    again = parse(render_lock_file(lock_file.providers, client=lock_file.client), path="lock")
     assert {entry.address: entry.hash_set for entry in again.providers} == {
         entry.address: entry.hash_set for entry in lock_file.providers
     }
@@ -196,9 +196,9 @@ def test_dropping_puts_no_byte_in_and_keeps_comments_on_their_own_lines(data: st
 @with_fewer_examples
 @given(st.data(), provider_lists, st.sampled_from(Client))
 def test_a_canonical_file_stays_canonical(data: st.DataObject, providers: list[LockedProvider], client: Client) -> None:
-    lock_file = parse(canonical(providers, client=client), path="lock")
+    lock_file = parse(render_lock_file(providers, client=client), path="lock")
     after = edited(lock_file, data.draw(changes_of(lock_file, add=True, drop=True)))
-    assert canonical(parse(after, path="lock").providers, client=client) == after
+    assert render_lock_file(parse(after, path="lock").providers, client=client) == after
 
 
 @with_fewer_examples
@@ -253,7 +253,7 @@ def test_a_damaged_file_is_read_or_refused_with_an_error_of_ours(
     except LockFileError:
         return
     assert edited(lock_file, {}) == data
-    again = parse(canonical(lock_file.providers, client=lock_file.client), path="lock")
+    again = parse(render_lock_file(lock_file.providers, client=lock_file.client), path="lock")
     assert len(again.providers) == len(lock_file.providers)
 
 

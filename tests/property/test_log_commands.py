@@ -11,14 +11,14 @@ from builders.thorough import with_fewer_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
-from lockwarden.core.reports.json.report import json_report
-from lockwarden.core.reports.junit import junit_report
+from lockwarden.core.reports.json.report import render_json_report
+from lockwarden.core.reports.junit import render_junit
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.sarif import sarif_report
-from lockwarden.core.reports.text.explain import explain
-from lockwarden.core.reports.text.report import shown, text_report
-from lockwarden.core.values.printable import printed
+from lockwarden.core.reports.sarif import render_sarif
+from lockwarden.core.reports.text.explain import explain_provider
+from lockwarden.core.reports.text.report import join_escaped, render_text_report
+from lockwarden.core.values.printable import escape_log_line
 
 COMMANDS = (
     "##vso[task.setvariable variable=P]x",
@@ -35,16 +35,18 @@ TEXTS = st.lists(st.sampled_from(TOKENS) | st.text(max_size=3), min_size=1, max_
 
 def explained(result: RunResult) -> str:
     reviews = [file.review for file in result.files if file.review is not None]
-    return shown(line for review in reviews for entry in review.providers for line in explain(review, entry.address))
+    return join_escaped(
+        line for review in reviews for entry in review.providers for line in explain_provider(review, entry.address)
+    )
 
 
 FORMS = {
-    "text": lambda result: text_report(result, every_hash=True),
+    "text": lambda result: render_text_report(result, every_hash=True),
     "explain": explained,
-    "json": json_report,
+    "json": render_json_report,
     "markdown": markdown_report,
-    "sarif": lambda result: sarif_report(result, version="1"),
-    "junit": junit_report,
+    "sarif": lambda result: render_sarif(result, version="1"),
+    "junit": render_junit,
 }
 
 
@@ -64,12 +66,12 @@ def test_no_line_of_a_report_is_a_command(text: str) -> None:
 @with_fewer_examples
 @given(TEXTS)
 def test_no_printed_line_is_a_command(text: str) -> None:
-    line = printed(text)
+    line = escape_log_line(text)
     assert not ACTING.search(line)
     assert len(line.splitlines()) <= 1
-    assert printed(line) == line
+    assert escape_log_line(line) == line
 
 
 def test_json_keeps_the_values() -> None:
     said = "##vso[x] ###[y] \\##"
-    assert said in json.loads(json_report(attacked(said)))["lock_files"][-1]["path"]
+    assert said in json.loads(render_json_report(attacked(said)))["lock_files"][-1]["path"]

@@ -17,16 +17,16 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.record import with_approval
+from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.hcl.parser import read_hcl
 from lockwarden.core.hcl.syntax import HclList, Literal
-from lockwarden.core.hcl.writing import block_text, quoted
+from lockwarden.core.hcl.writing import format_hcl_block, quote_hcl_string
 from lockwarden.core.policy.edit import with_mirror, with_signing_key
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.review.signers.policy_proposal import proposal
+from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, OwnFileError, PolicyError
 from lockwarden.core.values.fingerprints import read_fingerprint
@@ -94,20 +94,20 @@ def read_or_refused(reading: Callable[[], T], error: type[E]) -> T | E:
 
 @given(names)
 def test_a_quoted_text_is_read_as_that_text(text: str) -> None:
-    (item,) = read_hcl(f"a = {quoted(text)}\n")
+    (item,) = read_hcl(f"a = {quote_hcl_string(text)}\n")
     assert isinstance(item.value, Literal)
     assert item.value.value == text
-    assert "\n" not in quoted(text)
+    assert "\n" not in quote_hcl_string(text)
 
 
 @given(names)
 def test_no_quoted_text_is_a_template_in_the_newer_language(text: str) -> None:
-    assert not re.search(r"[$%]\{", quoted(text))
+    assert not re.search(r"[$%]\{", quote_hcl_string(text))
 
 
 @given(names, st.lists(names, min_size=1, max_size=5))
 def test_a_written_block_is_read_as_that_block(label: str, elements: list[str]) -> None:
-    (item,) = read_hcl(block_text("a", label, [("first", label), ("list", elements), ("last", True)]))
+    (item,) = read_hcl(format_hcl_block("a", label, [("first", label), ("list", elements), ("last", True)]))
     assert item.keys == ("a", label)
     first, several, _ = (each.value for each in item.value.items)  # type: ignore[union-attr]
     assert isinstance(first, Literal)
@@ -181,10 +181,10 @@ def test_a_record_is_read_as_it_was_written(
         reason=words[2],
         until=at.date() if ends else None,
     )
-    data = with_approval(NO_APPROVALS, approval)
+    data = append_approval(NO_APPROVALS, approval)
     once = read_approvals(data, path=APPROVALS_FILE)
     assert [replace(record, line=1) for record in once.records] == [approval]
-    again = with_approval(once, approval)
+    again = append_approval(once, approval)
     assert again.startswith(data)
     assert len(read_approvals(again, path=APPROVALS_FILE).records) == 2
 
@@ -220,7 +220,7 @@ def test_every_proposal_is_a_policy_that_names_only_keys_whose_signature_counts(
     audit: Audit, locked: list[Hash]
 ) -> None:
     file = lock_file(entry_text(*sorted({*locked, *list(audit.observations)[:2]}), address=str(audit.address)))
-    policy = read(proposal([audit], [file], seen=DAY))
+    policy = read(propose_policy([audit], [file], today=DAY))
     signers = {
         observation.fingerprint
         for kept in audit.observations.values()

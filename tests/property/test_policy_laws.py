@@ -23,23 +23,23 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval, Approvals
 from lockwarden.core.evidence.observations import OtherSignature
-from lockwarden.core.evidence.selection import recorded
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.selection import predict_recorded_hashes
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy, TrustedKey, TrustedMirror
-from lockwarden.core.review.context import Standards
-from lockwarden.core.review.context import evidence_under as under_policy
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.context import build_evidence as under_policy
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
 _BETTER = (Verdict.DISOWNED, Verdict.UNEXPLAINED, Verdict.UNCHECKED, Verdict.CONFIRMED)
-_WORSE = (ExitCode.NOTHING_TO_OBJECT, ExitCode.INCOMPLETE, ExitCode.FINDINGS)
+_WORSE = (ExitCode.OK, ExitCode.INCOMPLETE, ExitCode.FINDINGS)
 _SETTINGS = st.sampled_from(
     [ClientSettings(), ClientSettings(enforce_validation=True), ClientSettings(client=Client.TERRAFORM)]
 )
@@ -52,16 +52,16 @@ def read(audit: Audit, rules: Policy, wanted: frozenset[Platform]) -> Evidence:
 
 
 def locked(hash_: Hash, audit: Audit, rules: Policy, wanted: frozenset[Platform] = frozenset({LINUX})) -> Verdict:
-    return judge_locked(hash_, read(audit, rules, wanted)).verdict
+    return evaluate_locked_hash(hash_, read(audit, rules, wanted)).verdict
 
 
 def unlocked(hash_: Hash, audit: Audit, rules: Policy, rule: ClientSettings, wanted: frozenset[Platform]) -> Verdict:
     judged = apply_policy(rules, audit).audit
-    reasons = recorded(judged, settings=rule, platforms=wanted)
-    return judge_unlocked(hash_, read(audit, rules, wanted), recorded=reasons.get(hash_, "")).verdict
+    reasons = predict_recorded_hashes(judged, settings=rule, platforms=wanted)
+    return evaluate_unlocked_hash(hash_, read(audit, rules, wanted), recorded=reasons.get(hash_, "")).verdict
 
 
-def with_finding(audit: Audit, index: int, answer: SourceAnswer) -> Audit:
+def with_finding(audit: Audit, index: int, answer: SourceResult) -> Audit:
     return replace(audit, source_answers=(*audit.source_answers[:index], answer, *audit.source_answers[index + 1 :]))
 
 
@@ -83,12 +83,12 @@ def review(
 ) -> Review:
     address = str(known.address)
     sides = () if before is None else (base(lock_file(entry_text(*before, address=address))),)
-    standards = Standards(policy=rules, approvals=Approvals(records=records), today=TODAY, sides=sides)
+    standards = ReviewContext(policy=rules, approvals=Approvals(records=records), today=TODAY, sides=sides)
     begun = Review.start(
         lock_file(entry_text(*hashes_, address=address)),
         settings=ClientSettings(),
         platforms=[LINUX],
-        standards=standards,
+        context=standards,
     )
     return begun.with_audit(known)
 
@@ -130,7 +130,7 @@ def test_a_source_that_falls_silent_never_makes_anything_better_under_any_policy
     data: st.DataObject, audit: Audit, rules: Policy, hash_: Hash, rule: ClientSettings, wanted: frozenset[Platform]
 ) -> None:
     index = data.draw(st.integers(0, len(audit.source_answers) - 1))
-    silent = SourceAnswer(source=audit.source_answers[index].source, outcome=Outcome.NO_ANSWER, detail="silent")
+    silent = SourceResult(source=audit.source_answers[index].source, outcome=Outcome.NO_ANSWER, detail="silent")
     never_better(hash_, audit, with_finding(audit, index, silent), rules, rule, wanted)
 
 
@@ -192,7 +192,7 @@ def test_under_a_pinned_key_only_what_it_signed_is_confirmed(audit: Audit, hash_
         return
     fingerprint = rules.keys[0].fingerprint
     evidence = read(audit, rules, frozenset())
-    behind = [hash_, *(getattr(seen, "package_zh", None) for seen in evidence.observations(hash_))]
+    behind = [hash_, *(getattr(seen, "package_zh", None) for seen in evidence.get_observations(hash_))]
     assert any(
         getattr(seen, "fingerprint", "") == fingerprint and seen.vouches
         for each in behind
@@ -214,7 +214,9 @@ def test_rules_for_other_providers_change_nothing(
         mirrors=tuple(mirror for mirror in rules.mirrors if mirror not in rules.mirrors_for(other.address)),
     )
     assert apply_policy(speaking, other).audit == other
-    assert judge_locked(hash_, read(other, speaking, wanted)) == judge_locked(hash_, read(other, NO_POLICY, wanted))
+    assert evaluate_locked_hash(hash_, read(other, speaking, wanted)) == evaluate_locked_hash(
+        hash_, read(other, NO_POLICY, wanted)
+    )
 
 
 def _as_a_source_gives_it(audit: Audit) -> bool:
@@ -236,8 +238,10 @@ def test_the_empty_policy_changes_nothing_at_all(
     audit: Audit, hash_: Hash, wanted: frozenset[Platform], reason: str
 ) -> None:
     plain, under = Evidence(audit, wanted), read(audit, NO_POLICY, wanted)
-    assert judge_locked(hash_, under) == judge_locked(hash_, plain)
-    assert judge_unlocked(hash_, under, recorded=reason) == judge_unlocked(hash_, plain, recorded=reason)
+    assert evaluate_locked_hash(hash_, under) == evaluate_locked_hash(hash_, plain)
+    assert evaluate_unlocked_hash(hash_, under, recorded=reason) == evaluate_unlocked_hash(
+        hash_, plain, recorded=reason
+    )
     assert apply_policy(NO_POLICY, audit).problems == ()
 
 
@@ -256,11 +260,11 @@ def test_an_approval_changes_no_verdict_only_whether_it_objects_and_never_for_a_
         problem for problem in before.problems if problem.code != "not-signed"
     ]
     for row, old in zip(provider.rows, before.rows, strict=True):
-        accepted = row.locked and row.hash in named and record.holds(TODAY)
-        assert row.objects == (old.objects and not (accepted and row.verdict is Verdict.UNEXPLAINED))
-        assert row.objects or row.verdict is not Verdict.DISOWNED
+        accepted = row.locked and row.hash in named and record.is_valid_on(TODAY)
+        assert row.is_blocking == (old.is_blocking and not (accepted and row.verdict is Verdict.UNEXPLAINED))
+        assert row.is_blocking or row.verdict is not Verdict.DISOWNED
     assert _WORSE.index(bare.exit_code) >= _WORSE.index(approved.exit_code)
-    assert approved.suggested(approved.providers) == bare.suggested(bare.providers)
+    assert approved.list_suggestions(approved.providers) == bare.list_suggestions(bare.providers)
 
 
 @with_fewer_examples
@@ -270,9 +274,9 @@ def test_bulk_decisions_never_touch_an_alarmed_provider_and_never_a_hash_that_is
 ) -> None:
     done = review(audit, rules, hashes_)
     new = {row.hash.text for row in done.providers[0].rows if row.verdict is Verdict.NEW and not row.locked}
-    suggested = {hash_key.hash for hash_key, _ in done.suggested(done.providers)}
-    assert suggested == (set() if done.providers[0].alarmed else new)
-    if done.providers[0].alarmed:
+    suggested = {hash_key.hash for hash_key, _ in done.list_suggestions(done.providers)}
+    assert suggested == (set() if done.providers[0].key_changed else new)
+    if done.providers[0].key_changed:
         assert done.exit_code is ExitCode.FINDINGS
         assert done.providers[0].problems[0].code == "key-changed"
 
@@ -304,5 +308,5 @@ def test_one_usable_hash_for_another_that_is_not_known_to_be_right_is_always_an_
     if any(hash_.scheme in went for hash_ in came):
         done = review(audit, NO_POLICY, kept, before=other)
         assert done.exit_code is ExitCode.FINDINGS
-        assert done.loudest is not None
-        assert done.loudest[1].code == "change-hashes-swapped"
+        assert done.top_error is not None
+        assert done.top_error[1].code == "change-hashes-swapped"

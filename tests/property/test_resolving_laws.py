@@ -16,10 +16,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.conflicts.merge import choices_from
+from lockwarden.core.conflicts.merge import parse_merge_choices
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
-from lockwarden.core.lockfile.conflict_sides import conflicted
+from lockwarden.core.lockfile.conflict_sides import parse_conflict
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import LockFileInvalidError
 from lockwarden.core.values.hashes import Hash
@@ -50,17 +50,17 @@ def both(audit: Audit) -> tuple[Audit, Audit]:
 @with_fewer_examples
 @given(st.one_of(audits(), worlds()), blocks, blocks, taken)
 def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: str, theirs: str, word: str) -> None:
-    made = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=choices_from([word]))
+    made = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([word]))
     for provider in made.resolution.providers:
         had: frozenset[Hash] = frozenset().union(*(candidate.entry.hash_set for candidate in provider.candidates))
-        confirmed = {row.hash for row in provider.kept}
-        assert all(row.verdict is Verdict.CONFIRMED for row in provider.kept)
+        confirmed = {row.hash for row in provider.retained}
+        assert all(row.verdict is Verdict.CONFIRMED for row in provider.retained)
         assert confirmed <= had
         assert provider.version in {candidate.entry.version for candidate in provider.candidates}
         if provider.entry is not None:
             assert provider.entry.hash_set == confirmed
             assert provider.entry.protects
-        assert confirmed | {out_hash.row.hash for out_hash in provider.left_out} == had
+        assert confirmed | {out_hash.row.hash for out_hash in provider.omitted} == had
 
 
 @with_fewer_examples
@@ -68,10 +68,10 @@ def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: s
 def test_what_is_resolved_is_in_no_conflict_and_both_ways_round_come_to_the_same(
     audit: Audit, ours: str, theirs: str, word: str
 ) -> None:
-    made = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=choices_from([word]))
+    made = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=parse_merge_choices([word]))
     if made.after is None:
         return
-    assert conflicted(made.after, path=PATH, second_reader=SECOND_READER) is None
+    assert parse_conflict(made.after, path=PATH, second_reader=SECOND_READER) is None
     again = resolved_of(HEADER + between(made.after.decode().removeprefix(HEADER), ours), *both(audit))
     if word == "higher" and again.resolution.providers:
         turned = resolved_of(HEADER + between(theirs, ours), *both(audit))
@@ -81,5 +81,5 @@ def test_what_is_resolved_is_in_no_conflict_and_both_ways_round_come_to_the_same
 @given(st.lists(st.sampled_from(SCRAPS), max_size=25))
 def test_whatever_stands_in_a_file_it_is_sides_or_an_error_with_a_sentence(scraps: list[str]) -> None:
     with suppress(BrokenMarkersError, LockFileInvalidError):
-        found = conflicted("".join(scraps).encode(), path=PATH, second_reader=SECOND_READER)
+        found = parse_conflict("".join(scraps).encode(), path=PATH, second_reader=SECOND_READER)
         assert found is None or len(found.sides) > 1

@@ -7,7 +7,7 @@ import unicodedata
 from hypothesis import given
 from hypothesis import strategies as st
 
-from lockwarden.tui.render.text import plain, reveal, shorten, shorten_hash
+from lockwarden.tui.render.text import escape_controls, render_plain, shorten, shorten_hash
 
 ANY = st.text(st.characters(), max_size=60)
 _ACTING = {"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"}
@@ -15,23 +15,23 @@ _ACTING = {"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"}
 
 @given(ANY)
 def test_nothing_that_acts_or_hides_is_left(value: str) -> None:
-    for char in reveal(value):
+    for char in escape_controls(value):
         assert char.isprintable()
         assert unicodedata.category(char) not in _ACTING
 
 
 @given(ANY)
 def test_revealing_twice_is_revealing_once(value: str) -> None:
-    assert reveal(reveal(value)) == reveal(value)
+    assert escape_controls(escape_controls(value)) == escape_controls(value)
 
 
 @given(ANY)
 def test_different_values_of_one_hidden_character_stay_different(value: str) -> None:
-    assert reveal(f"{value}\u202e") != reveal(value)
+    assert escape_controls(f"{value}\u202e") != escape_controls(value)
 
 
 @given(ANY, st.integers(min_value=0, max_value=80))
 def test_every_door_shows_the_revealed_text_and_nothing_is_markup(value: str, width: int) -> None:
-    assert plain(value).plain == reveal(value)
+    assert render_plain(value).plain == escape_controls(value)
     for shown in (shorten(value, width), shorten_hash(value, width)):
         assert all(char.isprintable() for char in shown)

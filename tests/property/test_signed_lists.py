@@ -26,15 +26,15 @@ from hypothesis import assume, given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.cache.package_metadata import KnownPackage
-from lockwarden.core.evidence.selection import recorded
+from lockwarden.core.cache.package_metadata import InspectedPackage
+from lockwarden.core.evidence.selection import predict_recorded_hashes
 from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.protocols.registry_documents import ExtraHashes, PackageClaim, UnsignedPackages
 from lockwarden.core.sources.registry.fetched_release import FetchedRelease
-from lockwarden.core.sources.registry.package_response import PlatformAnswer
+from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
@@ -68,12 +68,12 @@ def known(address: ProviderAddress, version: Version = VERSION, **parts: object)
 
 
 def downloaded(zh: Hash, h1: Hash) -> PackageEvidence:
-    package = KnownPackage(zh=zh, size=7, facts=archive_facts(h1, h1), archive_error=None)
+    package = InspectedPackage(zh=zh, size=7, facts=archive_facts(h1, h1), archive_error=None)
     return PackageEvidence(package=package, location="https://example.test/package.zip")
 
 
 def said_of(release: FetchedRelease, *asked: Platform) -> Evidence:
-    audit = Audit(address=release.address, version=release.version, source_answers=(release.source_answer(),))
+    audit = Audit(address=release.address, version=release.version, source_answers=(release.build_result(),))
     return Evidence(audit, frozenset(asked))
 
 
@@ -107,13 +107,13 @@ def test_a_signed_list_of_another_release_confirms_nothing_however_it_is_replaye
         version,
         announced=frozenset({LINUX}),
         answers={LINUX: asked},
-        lists={} if asked.astray else {LINUX: listed},
-        downloads={} if asked.astray else {LINUX: downloaded(LINUX_ZH, LINUX_H1)},
+        lists={} if asked.is_mismatched else {LINUX: listed},
+        downloads={} if asked.is_mismatched else {LINUX: downloaded(LINUX_ZH, LINUX_H1)},
         checked={LINUX: None},
     )
     judged = said_of(release, LINUX)
     for hash_ in EVERY_HASH:
-        assert judge_locked(hash_, judged).verdict is not Verdict.CONFIRMED
+        assert evaluate_locked_hash(hash_, judged).verdict is not Verdict.CONFIRMED
 
 
 def claims(platforms: st.SearchStrategy[Platform]) -> st.SearchStrategy[UnsignedPackages]:
@@ -166,13 +166,13 @@ def extended(draw: st.DrawFn, address: ProviderAddress) -> FetchedRelease:
         own = answer(platform, shasum=OTHER_ZH.value, packages=draw(claims(st.sampled_from(MADE_UP))))
         if named:
             own = replace(own, metadata=replace(own.metadata, filename=named))
-        answers: tuple[PlatformAnswer | SourceError, ...] = (own, DOWN, ABSENT)
+        answers: tuple[PackageResponse | SourceError, ...] = (own, DOWN, ABSENT)
         answered = draw(st.sampled_from(answers))
-        release.answers[platform] = answered
+        release.responses[platform] = answered
         if isinstance(answered, SourceError):
             continue
         listed: SignedSums | SourceError = draw(led_to)
-        release.lists[platform] = replace(listed, address=address) if isinstance(listed, SignedSums) else listed
+        release.checksums[platform] = replace(listed, address=address) if isinstance(listed, SignedSums) else listed
         if isinstance(listed, SignedSums):
             release.downloads[platform] = downloaded(OTHER_ZH, OTHER_H1)
             release.checked[platform] = None
@@ -186,18 +186,18 @@ def test_unsigned_claims_make_no_verdict_better_beside_a_signed_list(
 ) -> None:
     before, release = said_of(base(address), LINUX), data.draw(extended(address))
     after = said_of(release, LINUX)
-    rule = recorded(after.audit, settings=release.settings, platforms=frozenset({LINUX, *MADE_UP}))
+    rule = predict_recorded_hashes(after.audit, settings=release.settings, platforms=frozenset({LINUX, *MADE_UP}))
     may_lead_elsewhere = bool(release.open) or any(document.unsigned for document in release.documents)
     for hash_ in EVERY_HASH:
-        was, is_ = judge_locked(hash_, before).verdict, judge_locked(hash_, after).verdict
+        was, is_ = evaluate_locked_hash(hash_, before).verdict, evaluate_locked_hash(hash_, after).verdict
         if is_ is Verdict.CONFIRMED:
             assert was is Verdict.CONFIRMED
         if was is Verdict.DISOWNED:
             assert is_ is (Verdict.UNCHECKED if may_lead_elsewhere else Verdict.DISOWNED)
-    assert judge_unlocked(OTHER_ZH, after, recorded=rule.get(OTHER_ZH, "")).verdict is Verdict.OFFERED
-    claimed = {claim.platform for answer in release.good_answers for claim in answer.metadata.packages.claims}
+    assert evaluate_unlocked_hash(OTHER_ZH, after, recorded=rule.get(OTHER_ZH, "")).verdict is Verdict.OFFERED
+    claimed = {claim.platform for answer in release.matching_responses for claim in answer.metadata.packages.claims}
     if claimed <= set(MADE_UP):
-        assert judge_unlocked(OTHER_H1, after, recorded=rule.get(OTHER_H1, "")).verdict is Verdict.OFFERED
+        assert evaluate_unlocked_hash(OTHER_H1, after, recorded=rule.get(OTHER_H1, "")).verdict is Verdict.OFFERED
 
 
 @with_fewer_examples
@@ -208,14 +208,14 @@ def test_a_made_up_platform_that_falls_silent_makes_nothing_confirmed_or_new(
     release = data.draw(extended(address))
     before = said_of(release, LINUX)
     wanted = frozenset({LINUX, *MADE_UP})
-    rule = recorded(before.audit, settings=release.settings, platforms=wanted)
+    rule = predict_recorded_hashes(before.audit, settings=release.settings, platforms=wanted)
     release.answers[platform] = DOWN
     for each in (release.lists, release.downloads, release.checked):
         each.pop(platform, None)
     after = said_of(release, LINUX)
-    quieter = recorded(after.audit, settings=release.settings, platforms=wanted)
+    quieter = predict_recorded_hashes(after.audit, settings=release.settings, platforms=wanted)
     for hash_ in EVERY_HASH:
-        if judge_locked(hash_, after).verdict is Verdict.CONFIRMED:
-            assert judge_locked(hash_, before).verdict is Verdict.CONFIRMED
-        if judge_unlocked(hash_, after, recorded=quieter.get(hash_, "")).verdict is Verdict.NEW:
-            assert judge_unlocked(hash_, before, recorded=rule.get(hash_, "")).verdict is Verdict.NEW
+        if evaluate_locked_hash(hash_, after).verdict is Verdict.CONFIRMED:
+            assert evaluate_locked_hash(hash_, before).verdict is Verdict.CONFIRMED
+        if evaluate_unlocked_hash(hash_, after, recorded=quieter.get(hash_, "")).verdict is Verdict.NEW:
+            assert evaluate_unlocked_hash(hash_, before, recorded=rule.get(hash_, "")).verdict is Verdict.NEW

@@ -89,11 +89,11 @@ def _spoilt(right: Response, mishap: Mishap, chance: random.Random) -> Response:
         case Mishap.TRAILING:
             return Response(status=right.status, headers=right.headers, body=body + b"x" * 10)
         case Mishap.BROKEN:
-            return Response.of_status(500)
+            return Response.from_status(500)
         case Mishap.BURST:
-            return Response.of_status(503)
+            return Response.from_status(503)
         case Mishap.BUSY:
-            return Response.of_status(429, headers=(("Retry-After", "0"),))
+            return Response.from_status(429, headers=(("Retry-After", "0"),))
         case Mishap.EMPTY:
             return Response(headers=right.headers)
         case Mishap.HTML:

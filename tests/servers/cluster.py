@@ -74,5 +74,5 @@ def running_cluster(folder: Path, *, workers: int = 2) -> Iterator[Cluster]:
             thread.join()
             loop.close()
             # What runs left open whose scheduler died; a worker's process takes it with it.
-            for held in (audited_packages.OPEN, held_pipelines.OPEN):
+            for held in (audited_packages.AUDIT_RESOURCES, held_pipelines.PIPELINES):
                 held._close_idle(0)

@@ -33,8 +33,8 @@ def _answer(world: Path, path: str) -> Response:
     top = world if path.startswith("/mirror/") else world / "registry"
     file = top / path.lstrip("/")
     if ".." in file.parts or not file.is_file():
-        return Response.of_status(404, text="not found\n")
+        return Response.from_status(404, text="not found\n")
     body = file.read_bytes()
     if path.startswith(_JSON_PLACES):
         return Response(headers=(("Content-Type", JSON_TYPE),), body=body)
-    return Response.of_bytes(body)
+    return Response.from_bytes(body)

@@ -212,11 +212,11 @@ class TokenGate:
     def _token(self, query: Mapping[str, Sequence[str]], headers: Mapping[str, str]) -> Response:
         sent = headers.get("authorization")
         if sent != basic() and not (self.anonymous and sent is None):
-            return Response.of_json({"details": "incorrect username or password"}, status=401)
+            return Response.from_json({"details": "incorrect username or password"}, status=401)
         scope = query.get("scope", [""])[0]
         token = f"token-{len(self.given)}"
         self.given.append((token, scope))
-        return Response.of_json({**dict.fromkeys(self.names, token), **self.more})
+        return Response.from_json({**dict.fromkeys(self.names, token), **self.more})
 
 
 def scope_of(path: str) -> str:

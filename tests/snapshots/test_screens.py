@@ -26,10 +26,10 @@ from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.terminals import Signs
+from lockwarden.core.values.terminals import GlyphSet
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import Appearance
-from lockwarden.tui.widgets.activity_line import PulseLine
+from lockwarden.tui.widgets.activity_line import ActivityLine
 
 RANDOM = (ProviderPattern.parse("registry.example.test/acme/random"),)
 CONFIGURED = (
@@ -42,7 +42,10 @@ CONFIGURED = (
         kind=MIRROR.kind,
         location=MIRROR.location,
         method=NetworkMirror(
-            origin=Origin.of_file("/home/me/.tofurc", 2), include=RANDOM, url=MIRROR.location, shown=MIRROR.location
+            origin=Origin.of_file("/home/me/.tofurc", 2),
+            include=RANDOM,
+            url=MIRROR.location,
+            redacted_url=MIRROR.location,
         ),
     ),
 )
@@ -100,7 +103,7 @@ def test_sixteen_colours_on_a_light_ground(snap_compare: Compare) -> None:
 
 
 def test_ascii(snap_compare: Compare) -> None:
-    app = app_of(every_verdict(), look=Appearance(theme="ansi-dark", signs=Signs.ASCII))
+    app = app_of(every_verdict(), look=Appearance(theme="ansi-dark", glyphs=GlyphSet.ASCII))
     assert snap_compare(app, terminal_size=(80, 24), run_before=pressing(app, "x", "j", "h"))
 
 
@@ -162,7 +165,7 @@ def test_review_while_a_server_keeps_silent(snap_compare: Compare, size: tuple[i
     async def before(pilot: Pilot[int]) -> None:
         await Driver(app, pilot).until_held(audit)
         clock[0] = 4.2
-        app.screen.query_one(PulseLine).look()
+        app.screen.query_one(ActivityLine).poll()
 
     assert snap_compare(app, terminal_size=size, run_before=before)
 
@@ -242,9 +245,9 @@ def test_stripped_protection(snap_compare: Compare, size: tuple[int, int], keys:
         await Driver(app, pilot).settle()
         review = app.session.review
         assert review is not None
-        provider = review.provider(EDGE.address)
+        provider = review.get_provider(EDGE.address)
         hashes = (row.hash for row in provider.rows if row.locked and row.hash != PLANTED)
-        app.decide(review.decisions.decide((HashKey.of(EDGE.address, hash_), Decision.DROP) for hash_ in hashes))
+        app.decide(review.decisions.decide((HashKey.from_hash(EDGE.address, hash_), Decision.DROP) for hash_ in hashes))
         await pressing(app, *keys)(pilot)
 
     assert snap_compare(app, terminal_size=size, run_before=before)

@@ -9,8 +9,8 @@ import pytest
 from builders.reading import read
 from fakes.driving import Driver, drive
 
-from lockwarden.cli.interactive.demo import demo_runtime, options_for
-from lockwarden.cli.interactive.launch import ReviewOnScreen, app_for
+from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
+from lockwarden.cli.interactive.launch import LaunchOptions, build_app
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.demo.builder import DemoWorld
 from lockwarden.tui.app import LockwardenApp
@@ -26,11 +26,11 @@ def lock_file(demo_world: DemoWorld, tmp_path: Path) -> Path:
 @pytest.fixture
 def app(demo_world: DemoWorld, lock_file: Path) -> LockwardenApp:
     """The app on it, as `lockwarden demo` opens it."""
-    opened = app_for(
-        ReviewOnScreen(
+    opened = build_app(
+        LaunchOptions(
             paths=(lock_file,),
-            options=options_for(demo_world),
-            runtime=demo_runtime(demo_world, latency=0.0),
+            options=build_demo_options(demo_world),
+            runtime=build_demo_runtime(demo_world, latency=0.0),
             title="demo",
         )
     )
@@ -57,7 +57,7 @@ def test_every_verdict_is_the_one_that_its_story_tells_and_what_is_decided_of_it
 ) -> None:
     async def scenario(d: Driver) -> None:
         await audited(d)
-        told = {(story.address, text): word for story in demo_world.stories for text, word in story.verdicts.items()}
+        told = {(story.address, text): word for story in demo_world.scenarios for text, word in story.verdicts.items()}
         found = {
             (str(provider.address), row.hash.text): str(row.verdict)
             for provider in d.review.providers
@@ -85,7 +85,7 @@ async def filtered(d: Driver, text: str) -> None:
 async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_written(
     d: Driver, demo_world: DemoWorld, lock_file: Path
 ) -> None:
-    story = next(each for each in demo_world.stories if each.title == "A mirror with another package")
+    story = next(each for each in demo_world.scenarios if each.title == "A mirror with another package")
     before = lines_of(lock_file.read_bytes())
     await filtered(d, "ferry linux_amd64")
     rows = {row.hash.text: row for row in d.provider.rows if "linux_amd64" in row.label}
@@ -142,9 +142,11 @@ def test_leaving_in_the_middle_leaves_nothing_behind(
     temporary.mkdir()
     monkeypatch.setattr("tempfile.tempdir", str(temporary))
     before = lock_file.read_bytes()
-    slow = app_for(
-        ReviewOnScreen(
-            paths=(lock_file,), options=options_for(demo_world), runtime=demo_runtime(demo_world, latency=0.05)
+    slow = build_app(
+        LaunchOptions(
+            paths=(lock_file,),
+            options=build_demo_options(demo_world),
+            runtime=build_demo_runtime(demo_world, latency=0.05),
         )
     )
 

@@ -6,10 +6,10 @@ import pytest
 from fakes.driving import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 
-from lockwarden.core.values.terminals import Signs
-from lockwarden.tui.ascii_glyphs import in_cells
+from lockwarden.core.values.terminals import GlyphSet
+from lockwarden.tui.ascii_glyphs import to_ascii_cells
 from lockwarden.tui.state.ports import Appearance
-from lockwarden.tui.theme import fitting_theme
+from lockwarden.tui.theme import resolve_theme
 
 
 def reversed_lines(d: Driver) -> set[int]:
@@ -63,13 +63,13 @@ def test_without_unicode_every_screen_is_ascii() -> None:
         await d.settle()
         assert d.text.isascii()
 
-    drive(app_of(every_verdict(), look=Appearance(theme="ansi-dark", signs=Signs.ASCII)), scenario)
+    drive(app_of(every_verdict(), look=Appearance(theme="ansi-dark", glyphs=GlyphSet.ASCII)), scenario)
 
 
 def test_everything_takes_the_cells_in_ascii_that_it_took_before() -> None:
-    assert in_cells("╭─ a ━═╮│║├┼") == "+- a ==+||++"
-    assert in_cells("✗ ✓ → … “x”") == 'x v > ~ "x"'
-    assert in_cells("字é\u0301▃█") == "???" + " #"
+    assert to_ascii_cells("╭─ a ━═╮│║├┼") == "+- a ==+||++"
+    assert to_ascii_cells("✗ ✓ → … “x”") == 'x v > ~ "x"'
+    assert to_ascii_cells("字é\u0301▃█") == "???" + " #"
 
 
 @pytest.mark.parametrize(
@@ -89,4 +89,4 @@ def test_everything_takes_the_cells_in_ascii_that_it_took_before() -> None:
     ],
 )
 def test_the_theme_fits_the_terminal(name: str, light: bool, sixteen: bool, theme: str) -> None:
-    assert fitting_theme(name, light=light, sixteen=sixteen) == theme
+    assert resolve_theme(name, light=light, ansi_only=sixteen) == theme

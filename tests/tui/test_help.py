@@ -12,12 +12,12 @@ from fakes.lock_files import every_verdict
 from textual.screen import Screen
 from textual.widgets import Input
 
-from lockwarden.core.reports.catalog.lookup import meaning_of
+from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.tui import screens as tui_screens
 from lockwarden.tui.render import glossary
 from lockwarden.tui.review.screen import ReviewScreen
-from lockwarden.tui.screens.base_screen import SpeakingScreen
+from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.help import HelpScreen
 
 SCREENS: Final = (
@@ -80,7 +80,7 @@ def screens() -> Iterator[type[Screen[Any]]]:
 
 
 def test_no_screen_is_without_help() -> None:
-    found = {each for each in screens() if each not in {SpeakingScreen, HelpScreen}}
+    found = {each for each in screens() if each not in {BaseScreen, HelpScreen}}
     keys = {
         each: {key for kind in each.__mro__ for one in vars(kind).get("BINDINGS", ()) for key in one.key.split(",")}
         for each in found
@@ -91,13 +91,13 @@ def test_no_screen_is_without_help() -> None:
 
 def words_of_screens() -> Iterable[str]:
     yield from (str(word) for table in TABLES for word in type(next(iter(table))))
-    yield from (meaning_of(code).name for code in ProblemCode)
+    yield from (describe_problem_code(code).title for code in ProblemCode)
     yield from ("not a package", "retries", "blank platform", "unknown", "other bytes", "wrong h1 reported", "waiting")
 
 
 TABLES = (
     glossary.DECISIONS,
-    glossary.ANSWERS,
+    glossary.STATUSES,
     glossary.OUTCOMES,
     glossary.SOURCES,
     glossary.SUMMARIES,
@@ -110,7 +110,7 @@ TABLES = (
 
 
 def test_every_word_that_can_be_on_a_screen_has_a_meaning() -> None:
-    told = {term: text for _, words in glossary.sections() for term, text in words}
+    told = {term: text for _, words in glossary.iter_glossary_sections() for term, text in words}
     assert [word for word in words_of_screens() if not told.get(word)] == []
 
 

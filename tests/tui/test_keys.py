@@ -23,7 +23,7 @@ from lockwarden.tui.sources.screen import SourcesScreen
 from lockwarden.tui.state.review_state import Pane
 from lockwarden.tui.widgets.notice import Notice
 
-SUSPECT = HashKey.of(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 async def the_review_opens_on_the_worst_finding_of_which_space_goes_round_the_decisions(d: Driver) -> None:
@@ -94,33 +94,33 @@ async def n_and_capital_n_visit_the_findings(d: Driver) -> None:
 
 async def a_accepts_for_this_provider_and_capital_a_for_all_but_never_a_finding(d: Driver) -> None:
     await d.press("a")
-    assert set(d.review.decisions.made.values()) == {Decision.ADD}
-    assert {key.address for key in d.review.decisions.made} == {str(EDGE.address)}
+    assert set(d.review.decisions.current.values()) == {Decision.ADD}
+    assert {key.address for key in d.review.decisions.current} == {str(EDGE.address)}
     await d.press("A")
-    assert {key.address for key in d.review.decisions.made} == {str(EDGE.address), str(NULL.address)}
+    assert {key.address for key in d.review.decisions.current} == {str(EDGE.address), str(NULL.address)}
     assert d.decided(SUSPECT) is None
     assert "2 findings not, which are decided one by one" in d.text
 
 
 async def undo_takes_back_a_bulk_as_one_step_and_redo_makes_it_again(d: Driver) -> None:
     await d.press("space", "A")
-    decided = dict(d.review.decisions.made)
+    decided = dict(d.review.decisions.current)
     await d.press("z")
-    assert dict(d.review.decisions.made) == {SUSPECT: Decision.DROP}
+    assert dict(d.review.decisions.current) == {SUSPECT: Decision.DROP}
     await d.press("Z")
-    assert dict(d.review.decisions.made) == decided
+    assert dict(d.review.decisions.current) == decided
     await d.press("z", "z")
-    assert not d.review.decisions.made
+    assert not d.review.decisions.current
 
 
 async def a_marked_range_is_decided_at_once_and_esc_or_x_again_gives_the_mark_up(d: Driver) -> None:
     await d.press("j", "x", "j", "j", "space")
-    keys = [key.hash for key, made in d.review.decisions.made.items() if made is Decision.DROP]
+    keys = [key.hash for key, made in d.review.decisions.current.items() if made is Decision.DROP]
     assert keys == [row.hash.text for row in d.provider.rows[1:4]]
     assert "3 marked" in d.text
     await d.press("escape")
     assert "marked" not in d.text
-    assert len(d.review.decisions.made) == 3
+    assert len(d.review.decisions.current) == 3
     await d.press("x")
     assert "1 marked" in d.text
     await d.press("x")
@@ -143,8 +143,8 @@ def test_keys_typed_into_the_filter_are_text_and_what_means_nothing_says_so() ->
     async def scenario(d: Driver) -> None:
         await d.press("slash")
         await d.write("qwa zz")
-        assert d.state.filter.words == ("qwa", "zz")
-        assert not d.review.decisions.made
+        assert d.state.filter.terms == ("qwa", "zz")
+        assert not d.review.decisions.current
         assert d.shows(ReviewScreen)
         assert "Nothing matches the filter" in d.text
         await d.press("escape")
@@ -317,7 +317,7 @@ def test_a_message_takes_as_many_lines_as_it_needs_and_others_at_another_width()
     sentence = "a message that is longer than one line of a narrow screen, and shorter than one line of a wide one"
 
     async def scenario(d: Driver) -> None:
-        d.app.say(sentence)
+        d.app.show_message(sentence)
         for width, lines in ((120, 1), (60, 2), (110, 1)):
             await d.pilot.resize_terminal(width, 20)
             await d.settle()
@@ -331,7 +331,7 @@ def test_a_message_takes_as_many_lines_as_it_needs_and_others_at_another_width()
 def test_what_is_said_on_a_screen_that_is_closed_just_now_is_no_fault() -> None:
     async def scenario(d: Driver) -> None:
         await d.screen.query(Notice).remove()
-        d.app.say("a lock file has changed")
+        d.app.show_message("a lock file has changed")
 
     drive(app_of(many(1, 2)), scenario)
 

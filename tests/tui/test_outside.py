@@ -22,15 +22,15 @@ from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import LockwardenError, ToolError
 from lockwarden.tui.app import LockwardenApp
-from lockwarden.tui.render.links import links_of
+from lockwarden.tui.render.links import collect_links
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.export import ExportScreen
 from lockwarden.tui.screens.links import LinksScreen
 from lockwarden.tui.sources import type_ahead as typing_ahead
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.widgets.footer import KeyFooter
 
-SUSPECT = HashKey.of(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 @dataclass
@@ -45,7 +45,7 @@ class Programs:
     edited: list[tuple[str, int]] = field(default_factory=list)
     opened: list[str] = field(default_factory=list)
 
-    def editor(self, path: Path, line: int) -> Sequence[str]:
+    def build_editor_command(self, path: Path, line: int) -> Sequence[str]:
         if self.refusal is not None:
             raise self.refusal
         self.edited.append((str(path), line))
@@ -89,8 +89,8 @@ def test_the_editor_opens_at_the_line_and_what_was_saved_is_reviewed() -> None:
         await d.press("j", "space", "k", "e")
         await d.settle()
         assert programs.edited == [("infra/prod/.terraform.lock.hcl", line)]
-        assert PLANTED not in {row.hash for row in d.review.provider(EDGE.address).rows if row.locked}
-        assert list(d.review.decisions.made.values()) == [Decision.DROP], "decisions stay where they fit"
+        assert PLANTED not in {row.hash for row in d.review.get_provider(EDGE.address).rows if row.locked}
+        assert list(d.review.decisions.current.values()) == [Decision.DROP], "decisions stay where they fit"
         await d.press("h", "e")
         await d.settle()
         assert programs.edited[1] == ("infra/prod/.terraform.lock.hcl", d.provider.entry.line)
@@ -126,7 +126,7 @@ def test_a_file_that_changes_on_disk_is_noticed_and_read_again_with_its_decision
     async def scenario(d: Driver) -> None:
         await d.press("space")
         programs.disk.data = every_verdict().data + b"# a comment\n"
-        d.app.watching.look()
+        d.app.file_watcher.poll()
         await d.settle()
         assert "changed on disk: infra/prod/.terraform.lock.hcl; r reads again" in d.lines[-1]
         await d.press("j")
@@ -137,10 +137,10 @@ def test_a_file_that_changes_on_disk_is_noticed_and_read_again_with_its_decision
         assert d.review.lock_file.data == programs.disk.data
         assert d.decided(SUSPECT) is Decision.DROP
         programs.disk.data = every_verdict().data
-        d.app.watching.look()
+        d.app.file_watcher.poll()
         await d.settle()
         programs.disk.data = d.review.lock_file.data
-        d.app.watching.look()
+        d.app.file_watcher.poll()
         await d.settle()
         await d.press("j")
         assert "no longer what was read" not in d.text, "it came back"
@@ -152,7 +152,7 @@ def test_an_address_is_opened_or_chosen_and_copied_where_nothing_opens_it() -> N
     programs = Programs(Disk(every_verdict().data))
 
     async def scenario(d: Driver) -> None:
-        disowned = links_of(d.provider, d.row)
+        disowned = collect_links(d.provider, d.row)
         assert d.row.verdict is Verdict.DISOWNED
         assert "SHA256SUMS" in dict(disowned), "the list that it is not in"
         await d.press("n", "G", "o")
@@ -236,7 +236,9 @@ def test_of_a_pasted_text_the_first_line_is_taken_and_the_others_are_told() -> N
             await d.handled()
             assert isinstance(d.screen.focused, Input), opened
             assert d.screen.focused.value == "one", opened
-            assert d.review_screen.query_one(KeyLine).render().plain.startswith("2 lines were pasted, and only"), opened
+            assert d.review_screen.query_one(KeyFooter).render().plain.startswith("2 lines were pasted, and only"), (
+                opened
+            )
             await d.press("escape")
 
     drive(app_of(every_verdict()), scenario)
@@ -245,16 +247,16 @@ def test_of_a_pasted_text_the_first_line_is_taken_and_the_others_are_told() -> N
 def test_letters_that_are_typed_one_after_another_are_text_and_one_alone_is_a_key(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(typing_ahead, "_TYPED_ON", 60)
+    monkeypatch.setattr(typing_ahead, "_MAX_KEY_GAP_SECONDS", 60)
     app = app_of(every_verdict())
 
     async def scenario(d: Driver) -> None:
         await d.press("s")
-        app.reaction = 60
+        app.reaction_seconds = 60
         await d.press(*"registry")
         assert d.screen.query_one("#new-source").value == "registry"  # type: ignore[attr-defined]
         await d.press("escape")
-        app.reaction = 0.01
+        app.reaction_seconds = 0.01
         await d.press("i")
         await d.until(lambda: getattr(d.screen.focused, "id", "") == "new-source")
 

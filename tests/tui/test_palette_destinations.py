@@ -14,7 +14,7 @@ from lockwarden.tui.keys.screen import SigningKeysScreen
 from lockwarden.tui.review.coverage_screen import CoverageScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.help import HelpScreen
-from lockwarden.tui.screens.palette import HelpfulPalette
+from lockwarden.tui.screens.palette import ReviewPalette
 from lockwarden.tui.state.review_state import Pane
 
 
@@ -23,7 +23,7 @@ async def a_provider_is_gone_to_though_a_filter_hides_it(d: Driver) -> None:
     await d.fill("verdict:disowned")
     await d.press("enter")
     await d.run_from_palette(
-        RELAY.address.type, f"Go to {RELAY.address.short} {d.review.provider(RELAY.address).entry.version}"
+        RELAY.address.type, f"Go to {RELAY.address.short} {d.review.get_provider(RELAY.address).entry.version}"
     )
     await d.handled()
     assert d.provider.address == RELAY.address
@@ -54,7 +54,7 @@ async def enter_behind_which_a_person_typed_on_runs_nothing(d: Driver) -> None:
     d.hit("ctrl+p", *"signing", "enter", *" keys")
     await d.until(lambda: isinstance(d.screen.focused, Input) and d.screen.focused.value == "signing keys")
     await d.settle()
-    assert d.shows(HelpfulPalette)
+    assert d.shows(ReviewPalette)
     await d.press("escape")
 
 

@@ -13,7 +13,7 @@ from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.state.progress import Phase
 
-SUSPECT = HashKey.of(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 TWO_FAULTS = b'provider "registry.opentofu.org/a/b" {\n  version = "1.0.0"\n  odd = 1\n  hashes = [ "x" ]\n}\n'
 
 
@@ -182,5 +182,5 @@ def test_what_is_odd_about_the_file_stands_above_the_panes() -> None:
 
 def test_a_fault_that_comes_when_no_screen_is_left_is_what_the_app_ended_by() -> None:
     app = app_of(every_verdict())
-    app.show_fault(ValueError("nobody expected this"))
-    assert app.fault == "ValueError: nobody expected this"
+    app.show_internal_error(ValueError("nobody expected this"))
+    assert app.crash_reason == "ValueError: nobody expected this"

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import AuditEvent, BytesArrived, RequestSent, RetryScheduled
 from lockwarden.core.values.errors import Stage
-from lockwarden.tui.widgets.activity_line import PulseLine
+from lockwarden.tui.widgets.activity_line import ActivityLine
 
 SILENT = RequestSent(number=1, host="mirror.example.test", stage=Stage.VERSIONS)
 PACKAGE = RequestSent(number=2, host="registry.example.test", stage=Stage.PACKAGE)
@@ -33,9 +33,9 @@ def held(*also: AuditEvent) -> PreparedAudit:
 
 async def look(d: Driver, clock: list[float], at: float) -> str:
     """What the line says at a time; empty while it is not there."""
-    line = d.review_screen.query_one(PulseLine)
+    line = d.review_screen.query_one(ActivityLine)
     clock[0] = at
-    line.look()
+    line.poll()
     await d.handled()
     return d.lines[line.region.y].strip() if line.display else ""
 
@@ -84,14 +84,14 @@ def test_asking_what_modules_mean_tells_who_keeps_silent_too(tmp_path: Path) -> 
         d.hit("r")
         await d.until_shown("asked 1 of 3")
         files.report(SILENT)
-        line = d.screen.query_one(PulseLine)
+        line = d.screen.query_one(ActivityLine)
         clock[0] = 3.0
-        line.look()
+        line.poll()
         await d.handled()
         assert "3 s  ? 3 s without an answer from mirror.example.test" in d.text
         await d.press("escape")
         await d.settle()
-        line.look()
+        line.poll()
         await d.handled()
         assert not line.display
 

@@ -10,8 +10,8 @@ import pytest
 from fakes.driving import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 
-from lockwarden.cli.interactive.read_only import ReadOnlyError, read_only
-from lockwarden.cli.interactive.serve import listening, review_command
+from lockwarden.cli.interactive.read_only import ReadOnlyError, make_read_only
+from lockwarden.cli.interactive.serve import build_review_command, open_listener
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.values.errors import InputError
@@ -19,11 +19,11 @@ from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import (
     ConflictReader,
     ConflictWriter,
+    ContextReader,
+    ContextWriter,
     ModuleReader,
     ModuleWriter,
     ReviewSetup,
-    StandardsReader,
-    StandardsWriter,
 )
 
 
@@ -44,14 +44,14 @@ def methods(port: type) -> set[str]:
 @pytest.mark.parametrize(
     ("field", "reader", "writer"),
     [
-        ("store", StandardsReader, StandardsWriter),
+        ("store", ContextReader, ContextWriter),
         ("modules", ModuleReader, ModuleWriter),
         ("conflicts", ConflictReader, ConflictWriter),
     ],
 )
 def test_only_reader_methods_reach_the_port(field: str, reader: type, writer: type) -> None:
     recording = Recording()
-    port = getattr(read_only(_with(app_of(every_verdict()).setup, recording)), field)
+    port = getattr(make_read_only(_with(app_of(every_verdict()).setup, recording)), field)
     for name in (*methods(writer), "undeclared_method"):
         with pytest.raises(ReadOnlyError):
             getattr(port, name)()
@@ -62,7 +62,7 @@ def test_only_reader_methods_reach_the_port(field: str, reader: type, writer: ty
 
 def test_module_progress_callback_reaches_the_port() -> None:
     recording = Recording()
-    modules = read_only(_with(app_of(every_verdict()).setup, recording)).modules
+    modules = make_read_only(_with(app_of(every_verdict()).setup, recording)).modules
     assert modules is not None
     modules.report = print
     assert recording.report is print
@@ -82,9 +82,9 @@ def test_a_lock_file_is_not_saved_and_no_program_is_begun_with_another_base_eith
     def begin(base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
         return replace(made, base=base)
 
-    setup = read_only(replace(made, held_to=begin))
-    assert setup.held_to is not None
-    for review_setup in (setup, setup.held_to("origin/main", ())):
+    setup = make_read_only(replace(made, rebuild_for_base=begin))
+    assert setup.rebuild_for_base is not None
+    for review_setup in (setup, setup.rebuild_for_base("origin/main", ())):
         assert review_setup.programs is None
         assert review_setup.title_note
         with pytest.raises(ReadOnlyError):
@@ -102,20 +102,20 @@ def test_what_is_decided_stays_a_decision_and_writing_says_why_not() -> None:
         await d.press("escape")
         assert "prod/ (read only)" in d.lines[0]  # what a narrow title leaves out is the name of the file
 
-    drive(LockwardenApp(read_only(app_of(every_verdict()).setup)), scenario, size=(60, 20))
+    drive(LockwardenApp(make_read_only(app_of(every_verdict()).setup)), scenario, size=(60, 20))
 
 
 def test_what_a_browser_is_shown_is_read_only_unless_it_may_write() -> None:
     words = ["--base", "origin/main; rm -rf ~", "a b"]
     for write in (False, True):
-        begun = shlex.split(review_command(words, write=write))
+        begun = shlex.split(build_review_command(words, write=write))
         assert begun[1:4] == ["-I", "-m", "lockwarden.cli"]
         assert ("--read-only" in begun) is not write
         assert begun[-3:] == words
 
 
 def test_a_port_that_another_program_has_is_said_in_a_sentence() -> None:
-    with listening(0) as first:
+    with open_listener(0) as first:
         with pytest.raises(InputError, match="cannot be had"):
-            listening(first.getsockname()[1])
+            open_listener(first.getsockname()[1])
         assert first.getsockname()[0] == "127.0.0.1"

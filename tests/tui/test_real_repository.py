@@ -15,8 +15,8 @@ from fakes.running import AUTO, LINUX, SOURCES, PreparedAudit, no_list, parse_so
 from msgspec.structs import replace
 
 from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.workspace.context_finder import StandardsFinder
-from lockwarden.core.workspace.files.lock_file_saving import save
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.state.ports import ReviewSetup
@@ -39,10 +39,10 @@ def repository(folder: Path) -> Path:
     return lock_file
 
 
-def keeper_of(lock_file: Path) -> StandardsFinder:
+def keeper_of(lock_file: Path) -> ContextFinder:
     """The keeper that the command has."""
     environ = {"PATH": os.environ["PATH"], "HOME": str(lock_file.parent.parent)}
-    return StandardsFinder(environ=environ, directory=lock_file.parent, now=lambda: NOW, second_reader=SECOND_READER)
+    return ContextFinder(environ=environ, directory=lock_file.parent, now=lambda: NOW, second_reader=SECOND_READER)
 
 
 def real_app(lock_file: Path) -> LockwardenApp:
@@ -50,7 +50,7 @@ def real_app(lock_file: Path) -> LockwardenApp:
     setup = ReviewSetup(
         paths=(lock_file,),
         load=read,
-        save=save,
+        save=save_lock_file,
         audit=PreparedAudit(changed().audits, earlier=earlier()),
         sources=SOURCES,
         platforms=AUTO,
@@ -60,7 +60,7 @@ def real_app(lock_file: Path) -> LockwardenApp:
         store=keeper_of(lock_file),
         current_platform=LINUX,
         now=lambda: NOW,
-        reaction=0,
+        reaction_seconds=0,
         second_reader=SECOND_READER,
     )
     app = LockwardenApp(setup)
@@ -73,7 +73,7 @@ def test_a_base_is_chosen_an_approval_is_recorded_and_the_record_holds_once_the_
     record = tmp_path / ".lockwarden" / "approvals.hcl"
 
     async def scenario(d: Driver) -> None:
-        assert not d.review.standards.has_base
+        assert not d.review.context.has_base
         await d.press("b")
         await d.settle()
         assert "Bump providers" in d.text
@@ -83,7 +83,7 @@ def test_a_base_is_chosen_an_approval_is_recorded_and_the_record_holds_once_the_
         await d.settle()
         assert "against HEAD~1" in d.lines[0]
         assert d.provider.address == KILN.address
-        assert any(row.moved == "removed" for row in d.review.provider(GAUGE.address).rows)
+        assert any(row.moved == "removed" for row in d.review.get_provider(GAUGE.address).rows)
         await d.press("h", "j", "j", "l")
         assert d.row.hash == MADE_UP
         await d.press("R")
@@ -97,7 +97,7 @@ def test_a_base_is_chosen_an_approval_is_recorded_and_the_record_holds_once_the_
         text = record.read_text()
         assert f'hashes    = ["{MADE_UP.text}"]' in text
         assert 'by        = "Ada Example <ada@example.test>"' in text
-        assert d.review.provider(ANVIL.address).approved == 0
+        assert d.review.get_provider(ANVIL.address).approved_count == 0
         await d.press("i")
         await d.until_shown("this change adds the approvals .lockwarden/approvals.hcl")
 
@@ -105,11 +105,11 @@ def test_a_base_is_chosen_an_approval_is_recorded_and_the_record_holds_once_the_
     git(tmp_path, "add", "--all")
     git(tmp_path, "commit", "--quiet", "--message", "Approve")
 
-    again = keeper_of(lock_file).standards(read(lock_file), base="HEAD")
+    again = keeper_of(lock_file).load_context(read(lock_file), base="HEAD")
     anvil = changed().lock_file().provider(ANVIL.address)
     assert anvil is not None
     assert not again.problems, "the record is as it was at HEAD"
-    assert again.approval(anvil, MADE_UP, frozenset()) is not None
+    assert again.find_approval(anvil, MADE_UP, frozenset()) is not None
 
 
 def test_a_trusted_key_is_on_the_disk_and_what_was_written_meanwhile_is_not_overwritten(tmp_path: Path) -> None:
@@ -125,7 +125,7 @@ def test_a_trusted_key_is_on_the_disk_and_what_was_written_meanwhile_is_not_over
         written = policy.read_bytes()
         assert written.startswith(POLICY)
         assert f'signing_key "{BUILDS}"'.encode() in written
-        assert d.review.standards.policy.keys_for(ANVIL.address)
+        assert d.review.context.policy.keys_for(ANVIL.address)
         # Somebody else writes while the next rule is looked at.
         await d.press("home", "t", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
@@ -187,8 +187,8 @@ def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base
         await d.settle()
         tie = f"also of {GAUGE.version}, as locked in {lock_file}: only one of the two can be right"
         for chosen, told in (("", tie), ("HEAD", f"belongs to {GAUGE.version}, as locked in the history of HEAD")):
-            assert d.review.standards.has_base is bool(chosen)
-            provider = d.review.provider(GAUGE.address)
+            assert d.review.context.has_base is bool(chosen)
+            provider = d.review.get_provider(GAUGE.address)
             assert "hashes-of-another-version" in {problem.code for problem in provider.problems}
             assert told in {str(row.reasons[0]) for row in provider.rows}
             await d.press("b", "tab")

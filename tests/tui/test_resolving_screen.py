@@ -8,9 +8,9 @@ from fakes.conflicts import CONFLICT, PLAIN, ConflictsInMemory, conflict_app
 from fakes.driving import Driver, drive
 from fakes.running import Disk
 
-from lockwarden.cli.interactive.read_only import read_only
+from lockwarden.cli.interactive.read_only import make_read_only
 from lockwarden.core.values.errors import LockFileChangedError
-from lockwarden.tui.conflicts.screen import ResolvingScreen
+from lockwarden.tui.conflicts.screen import ConflictScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
@@ -22,7 +22,7 @@ def test_it_opens_with_both_sides_and_writes_what_is_confirmed_after_a_look() ->
 
     async def scenario(d: Driver) -> None:
         await d.settle()
-        assert d.shows(ResolvingScreen)
+        assert d.shows(ConflictScreen)
         assert "conflict markers at lines" in d.text
         assert "2 providers in conflict, 1 alike; w writes it after a look" in d.prose
         assert "Taken" in d.text
@@ -74,7 +74,7 @@ def test_other_versions_can_be_taken_of_one_or_of_all() -> None:
         assert "is in conflict" in d.text
         await d.press("m")
         await d.settle()
-        assert d.shows(ResolvingScreen)
+        assert d.shows(ConflictScreen)
 
     drive(app, scenario, size=(80, 24))
 
@@ -126,7 +126,7 @@ def test_a_file_that_changed_meanwhile_is_not_written_and_one_without_conflict_s
 
 def test_a_review_that_is_read_only_writes_no_resolved_file() -> None:
     app, disk = conflict_app()
-    app.setup = read_only(app.setup)
+    app.setup = make_read_only(app.setup)
 
     async def scenario(d: Driver) -> None:
         await d.settle()

@@ -31,7 +31,7 @@ def test_progress_and_results_show_while_others_are_awaited() -> None:
         assert "━" in d.lines[0]
         assert "asking direct" in d.text
         assert "4 waiting" in d.text
-        assert d.review.provider(NULL.address).audit is not None
+        assert d.review.get_provider(NULL.address).audit is not None
         audit.gate.set()
         await d.settle()
         assert "6/6 providers" in d.text
@@ -46,7 +46,7 @@ def test_what_is_not_audited_yet_cannot_be_decided_and_nothing_moves_under_the_c
         await at_the_gate(d, audit)
         await d.press("space")
         assert "not audited yet" in d.lines[-1]
-        assert not d.review.decisions.made
+        assert not d.review.decisions.current
         await d.press("h", "j", "j", "j", "l", "j", "R")
         assert "not audited yet" in d.lines[-1]
         here = (d.state.provider, d.state.hash)
@@ -84,7 +84,7 @@ def test_esc_cancels_and_what_is_known_stays() -> None:
         await d.settle()
         assert d.phase() is Phase.CANCELLED
         assert audit.cleaned_up == 1
-        assert d.review.provider(NULL.address).counts[Verdict.NEW] == 5
+        assert d.review.get_provider(NULL.address).counts[Verdict.NEW] == 5
         assert "The audit was cancelled" in d.text
         assert "not audited" in d.text
         assert "Do not commit yet" in d.text
@@ -151,11 +151,11 @@ def test_results_of_an_audit_that_was_given_up_come_too_late() -> None:
         audit.waiting.clear()
         d.app.audits.start()
         await at_the_gate(d, audit)
-        assert all(provider.waiting for provider in d.review.providers)
+        assert all(provider.is_pending for provider in d.review.providers)
         assert d.app.session.progress.running
         audit.gate.set()
         await d.settle()
-        assert not any(provider.waiting for provider in d.review.providers)
+        assert not any(provider.is_pending for provider in d.review.providers)
 
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
@@ -197,7 +197,7 @@ def test_platforms_are_picked_and_run() -> None:
         d.screen.query_one("#mode").focus()
         await d.press("down", "down", "enter", "r")
         await d.settle()
-        assert audit.runs[-1][1] == PlatformChoice(wanted=frozenset({LINUX}), every=True)
+        assert audit.runs[-1][1] == PlatformChoice(requested=frozenset({LINUX}), all_platforms=True)
 
         await d.press("s")
         d.screen.query_one("#mode").focus()
@@ -211,7 +211,7 @@ def test_platforms_are_picked_and_run() -> None:
         d.screen.query_one("#sources").focus()
         await d.press("r")
         await d.settle()
-        assert audit.runs[-1][1].wanted == {LINUX, Platform("darwin", "arm64"), Platform("plan9", "mips")}
+        assert audit.runs[-1][1].requested == {LINUX, Platform("darwin", "arm64"), Platform("plan9", "mips")}
 
     drive(app_of(every_verdict(), audit=audit), scenario)
 
@@ -239,7 +239,7 @@ def test_a_large_lock_file_is_reviewed_without_a_row_for_each_event(count: int) 
     async def scenario(d: Driver) -> None:
         assert d.review.counts[Verdict.DISOWNED] == count
         await d.press("n", "n", "N", "j", "space")
-        assert len(d.review.decisions.made) == 1
+        assert len(d.review.decisions.current) == 1
         await d.press("slash")
         await d.write(f"p{count - 1:04}")
         assert len(d.provider.rows) == 17

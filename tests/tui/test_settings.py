@@ -19,7 +19,7 @@ def test_other_keys_and_fewer_columns_are_those_on_the_screen() -> None:
     async def scenario(d: Driver) -> None:
         assert "f2 Decide" in d.lines[-1]
         await d.press("space")
-        assert not d.review.decisions.made
+        assert not d.review.decisions.current
         await d.press("f2")
         assert d.decision is Decision.DROP
         assert "Signed by" not in d.text
@@ -38,7 +38,7 @@ def test_titles_notes_and_other_screens_name_and_have_the_keys_that_were_chosen(
         await d.press("i", "f2")
         assert "no hash is shown: go back, and open one with f4" in d.prose
         await d.press("escape", "f4", "space")
-        assert not d.review.decisions.made
+        assert not d.review.decisions.current
         await d.press("f2")
         assert d.decision is Decision.DROP
         await d.press("escape", "f1", "slash", *"platforms", "enter")
@@ -57,7 +57,7 @@ def test_a_theme_that_is_chosen_is_kept_and_the_one_at_the_beginning_is_not() ->
         return "also the next time"
 
     async def scenario(d: Driver) -> None:
-        d.app.setup = replace(d.app.setup, keep_theme=keep)
+        d.app.setup = replace(d.app.setup, save_theme=keep)
         await d.settle()
         assert kept == []
         for theme in ("lockwarden-light", "lockwarden-dark"):

@@ -10,30 +10,30 @@ from typing import Final, TypeVar
 from textual.app import App
 from textual.worker import Worker
 
-from lockwarden.core.conflicts.merge import Bound, Choices, ResolvedProvider
+from lockwarden.core.conflicts.merge import MergeChoices, ResolvedProvider, VersionPreference
 from lockwarden.core.conflicts.resolution import ResolvedFile
-from lockwarden.core.conflicts.text_report import verdict_words
+from lockwarden.core.conflicts.text_report import format_row_verdicts
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
-from lockwarden.core.reports.model.diffs import difference
+from lockwarden.core.reports.model.diffs import compute_diff
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.baseline.baselines import HEAD
-from lockwarden.tui.conflicts.screen import ResolvingScreen
+from lockwarden.tui.conflicts.screen import ConflictScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.review_app import ReviewApp
-from lockwarden.tui.screens.workers import end_of, run_in_worker
+from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
 from lockwarden.tui.state import resolving as transitions
 from lockwarden.tui.state.ports import ConflictFiles
-from lockwarden.tui.state.resolving import ResolvingState
+from lockwarden.tui.state.resolving import ConflictState
 
 _GROUP: Final = "resolving"
-_PATIENCE: Final = 0.5
+_SLOW_NOTICE_SECONDS: Final = 0.5
 _Made = TypeVar("_Made")
 
 
-class ResolvingControl:
+class ConflictController:
     """Runs the background work for the merge conflict screen."""
 
     def __init__(self, host: App[int], app: ReviewApp) -> None:
@@ -47,34 +47,34 @@ class ResolvingControl:
         return files
 
     @property
-    def _state(self) -> ResolvingState:
+    def _state(self) -> ConflictState:
         return self._app.resolving
 
     def open(self) -> None:
         """Read the selected lock file and audit each side."""
-        self._app.resolving = transitions.begun(self._app.files.current)
+        self._app.resolving = transitions.start_loading(self._app.files.current)
         self.cancel()
         before = self._worker
-        self._worker = run_in_worker(self._host, partial(self._after, before, self._open), group=_GROUP)
+        self._worker = run_in_worker(self._host, partial(self._run_after, before, self._open), group=_GROUP)
 
-    async def _after(self, before: Worker[None] | None, work: Callable[[], Coroutine[None, None, None]]) -> None:
-        await end_of(before)
-        await work()
+    async def _run_after(self, previous: Worker[None] | None, task: Callable[[], Coroutine[None, None, None]]) -> None:
+        await wait_for_worker(previous)
+        await task()
 
     async def _open(self) -> None:
         try:
             conflict = await asyncio.to_thread(self._files.find, self._state.path)
-            self._app.resolving = transitions.found(self._state, conflict)
+            self._app.resolving = transitions.apply_conflict(self._state, conflict)
             if conflict is None:
                 return
-            reviews = await self._audited(conflict)
-            resolved = await asyncio.to_thread(self._files.resolved, conflict, reviews, self._state.choices)
+            reviews = await self._audit_sides(conflict)
+            resolved = await asyncio.to_thread(self._files.resolve, conflict, reviews, self._state.choices)
         except LockwardenError as error:
-            self._app.resolving = transitions.failed(self._state, error)
+            self._app.resolving = transitions.apply_error(self._state, error)
             return
-        self._app.resolving = transitions.audited(self._state, reviews, resolved)
+        self._app.resolving = transitions.apply_reviews(self._state, reviews, resolved)
 
-    async def _audited(self, conflict: ConflictedLockFile) -> tuple[Review, ...]:
+    async def _audit_sides(self, conflict: ConflictedLockFile) -> tuple[Review, ...]:
         """Audit each side. During a merge, use the configuration from HEAD so that incoming changes cannot alter it."""
         session, setup = self._app.session, self._app.setup
         files, sources = self._files, session.sources
@@ -82,14 +82,14 @@ class ResolvingControl:
             setup, sources = await asyncio.to_thread(setup.with_base, HEAD, sources)
             files = setup.conflicts or files
             if setup.notes:
-                self._app.say("; ".join(setup.notes))
-        return await files.audited(conflict, sources, session.platforms)
+                self._app.show_message("; ".join(setup.notes))
+        return await files.audit(conflict, sources, session.platforms)
 
     def cancel(self) -> None:
         if self._worker is not None:
             self._worker.cancel()
 
-    def take_next(self, provider: ResolvedProvider) -> None:
+    def select_next_version(self, provider: ResolvedProvider) -> None:
         """Select the provider's next candidate version."""
 
         async def take() -> None:
@@ -102,51 +102,56 @@ class ResolvingControl:
                 None,
             )
             if current is not None:
-                await self._choose(transitions.next_version(self._state, current))
+                await self._choose(transitions.cycle_version(self._state, current))
 
         self._queue(take)
 
-    def take_all(self, which: str) -> None:
+    def select_all(self, which: str) -> None:
         """Select one side's version, or the higher version, for every provider, overriding earlier choices."""
-        self._queue(partial(self._choose, Choices(all=Bound(which) if which in set(Bound) else which)))
+        self._queue(
+            partial(
+                self._choose,
+                MergeChoices(default=VersionPreference(which) if which in set(VersionPreference) else which),
+            )
+        )
 
-    def _queue(self, work: Callable[[], Coroutine[None, None, None]]) -> None:
+    def _queue(self, task: Callable[[], Coroutine[None, None, None]]) -> None:
         """Run a task after all previously queued tasks have finished."""
-        after = partial(self._after, self._worker, work)
+        after = partial(self._run_after, self._worker, task)
         self._worker = run_in_worker(self._host, after, group=_GROUP, exclusive=False)
 
-    async def _choose(self, choices: Choices) -> None:
+    async def _choose(self, choices: MergeChoices) -> None:
         state = self._state
         if state.conflict is None or not state.reviews:
             return
         try:
-            resolved = await self._aside(partial(self._files.resolved, state.conflict, state.reviews, choices))
+            resolved = await self._run_in_thread(partial(self._files.resolve, state.conflict, state.reviews, choices))
         except LockwardenError as error:
-            self._refuse("Cannot select this version", error)
+            self._show_error("Cannot select this version", error)
             return
         if self._state.conflict is state.conflict:
-            self._app.resolving = transitions.chosen(self._state, choices, resolved)
+            self._app.resolving = transitions.apply_choices(self._state, choices, resolved)
 
-    async def _aside(self, work: Callable[[], _Made]) -> _Made:
+    async def _run_in_thread(self, task: Callable[[], _Made]) -> _Made:
         """Run a task in a thread and show a notice if it is slow."""
-        future = asyncio.ensure_future(asyncio.to_thread(work))
-        done, _ = await asyncio.wait({future}, timeout=_PATIENCE)
+        future = asyncio.ensure_future(asyncio.to_thread(task))
+        done, _ = await asyncio.wait({future}, timeout=_SLOW_NOTICE_SECONDS)
         if not done:
-            self._app.say("resolving a large conflict…")
+            self._app.show_message("resolving a large conflict…")
         return await future
 
-    def look(self, *, writing: bool) -> None:
+    def preview(self, *, writing: bool) -> None:
         """Show the diff. If `writing` is true, write the file once the user confirms."""
-        self._queue(partial(self._look, writing=writing))
+        self._queue(partial(self._preview, writing=writing))
 
-    async def _look(self, *, writing: bool) -> None:
-        resolved = self._state.made
+    async def _preview(self, *, writing: bool) -> None:
+        resolved = self._state.resolved_file
         if resolved is None or resolved.after is None:
             return
         screen = FileDiffScreen(
-            await self._aside(partial(difference, resolved.resolution.conflict.data, resolved.after)),
+            await self._run_in_thread(partial(compute_diff, resolved.resolution.conflict.data, resolved.after)),
             title=self._app.lock_file_title,
-            notes=tuple(_notes(resolved)),
+            notes=tuple(_build_diff_notes(resolved)),
             writing=writing,
         )
 
@@ -154,32 +159,32 @@ class ResolvingControl:
             if confirmed:
                 run_in_worker(self._host, partial(self._write, resolved), group="write")
 
-        if self._state.made is resolved and isinstance(self._host.screen, ResolvingScreen):
+        if self._state.resolved_file is resolved and isinstance(self._host.screen, ConflictScreen):
             self._host.push_screen(screen, on_dismiss)
 
-    async def _write(self, made: ResolvedFile) -> None:
+    async def _write(self, resolved: ResolvedFile) -> None:
         try:
-            await asyncio.to_thread(self._files.save, made)
+            await asyncio.to_thread(self._files.save, resolved)
         except LockwardenError as error:
-            self._refuse("Nothing was written", error)
+            self._show_error("Nothing was written", error)
             return
-        if isinstance(self._host.screen, ResolvingScreen):
+        if isinstance(self._host.screen, ConflictScreen):
             self._host.screen.dismiss(None)
         self._app.audits.open_selected()
-        self._app.say("lock file written. Run `git add` to mark the conflict as resolved")
+        self._app.show_message("lock file written. Run `git add` to mark the conflict as resolved")
 
-    def _refuse(self, title: str, error: LockwardenError) -> None:
+    def _show_error(self, title: str, error: LockwardenError) -> None:
         dialog = Confirmation(title=title, rows=((error.message, error.hint),), safe="Back")
         self._host.push_screen(ConfirmScreen(dialog))
 
 
-def _notes(made: ResolvedFile) -> list[str]:
-    resolution = made.resolution
-    notes = [f"Resolves conflicts in {counted(len(resolution.providers), 'provider')}"]
+def _build_diff_notes(resolved: ResolvedFile) -> list[str]:
+    resolution = resolved.resolution
+    notes = [f"Resolves conflicts in {format_count(len(resolution.providers), 'provider')}"]
     omitted_rows = [
-        omitted.row for provider in resolution.providers for omitted in provider.left_out if not omitted.other_version
+        omitted.row for provider in resolution.providers for omitted in provider.omitted if not omitted.other_version
     ]
     if omitted_rows:
-        notes.append(f"Hashes omitted because they were not confirmed: {verdict_words(omitted_rows)}")
+        notes.append(f"Hashes omitted because they were not confirmed: {format_row_verdicts(omitted_rows)}")
     notes += [f"{provider.address}: " + note for provider in resolution.providers for note in provider.notes]
     return notes

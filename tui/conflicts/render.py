@@ -7,107 +7,119 @@ from collections.abc import Iterator
 from textual.content import Content
 
 from lockwarden.core.conflicts.merge import ResolvedProvider
-from lockwarden.core.conflicts.text_report import conflict_words, verdict_words
+from lockwarden.core.conflicts.text_report import describe_conflict, format_row_verdicts
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
-from lockwarden.core.values.amounts import counted
-from lockwarden.tui.render.hints import on_screen, with_keys
-from lockwarden.tui.render.prose import QUIET, advice, evidence, hanging, heading, labelled, sentence
-from lockwarden.tui.render.styles import TONES, VERDICTS, Look, glyph
-from lockwarden.tui.render.text import lines, plain, shorten, shorten_start, spaced
-from lockwarden.tui.state.resolving import ResolvingState, versions_of
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.hints import expand_keys, render_hint_text
+from lockwarden.tui.render.prose import (
+    QUIET,
+    render_evidence,
+    render_field,
+    render_heading,
+    render_hint,
+    render_message,
+    wrap_hanging,
+)
+from lockwarden.tui.render.styles import TONES, VERDICTS, Indicator, render_glyph
+from lockwarden.tui.render.text import join_lines, join_spaced, render_plain, shorten, shorten_start
+from lockwarden.tui.state.resolving import ConflictState, list_candidate_versions
 
-_LEFT = 8
+_MIN_NAME_WIDTH = 8
 
 
-def look_of(provider: ResolvedProvider) -> Look:
+def get_conflict_indicator(provider: ResolvedProvider) -> Indicator:
     """Return the indicator for a provider: unresolvable or with findings, incomplete, or clean."""
-    if provider.entry is None or provider.refused:
+    if provider.entry is None or provider.has_withheld_hashes:
         return TONES[Tone.AGAINST]
-    if any(omitted.row.verdict.is_finding and not omitted.other_version for omitted in provider.left_out):
+    if any(omitted.row.verdict.is_finding and not omitted.other_version for omitted in provider.omitted):
         return TONES[Tone.AGAINST]
-    return TONES[Tone.OPEN] if provider.open else TONES[Tone.FOR]
+    return TONES[Tone.OPEN] if provider.is_incomplete else TONES[Tone.FOR]
 
 
-def provider_rows(provider: ResolvedProvider, width: int) -> Content:
+def render_conflict_row(provider: ResolvedProvider, width: int) -> Content:
     """Render a provider's selected version and hash counts on two lines."""
-    indicator = look_of(provider)
-    version = Content.styled(shorten(str(provider.version), max(_LEFT, width // 2)), indicator.style)
+    indicator = get_conflict_indicator(provider)
+    version = Content.styled(shorten(str(provider.version), max(_MIN_NAME_WIDTH, width // 2)), indicator.style)
     short = f"{provider.address.namespace}/{provider.address.type}"
-    name = plain(shorten_start(short, max(_LEFT, width - version.cell_length - 4)), "bold")
+    name = render_plain(shorten_start(short, max(_MIN_NAME_WIDTH, width - version.cell_length - 4)), "bold")
     if provider.entry is None:
-        text = "no acceptable hashes" if provider.refused else "no confirmed hashes"
+        text = "no acceptable hashes" if provider.has_withheld_hashes else "no confirmed hashes"
     else:
-        text = counted(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
-    omitted_count = sum(not omitted.other_version for omitted in provider.left_out)
+        text = format_count(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
+    omitted_count = sum(not omitted.other_version for omitted in provider.omitted)
     suffix = f", {omitted_count} omitted" if omitted_count else ""
-    second_line = Content.styled(shorten(f"{text}{suffix}", max(_LEFT, width - 2)), QUIET)
-    return spaced(glyph(indicator) + Content(" ") + name, version) + Content("\n  ") + second_line
+    second_line = Content.styled(shorten(f"{text}{suffix}", max(_MIN_NAME_WIDTH, width - 2)), QUIET)
+    return join_spaced(render_glyph(indicator) + Content(" ") + name, version) + Content("\n  ") + second_line
 
 
-def summary_rows(state: ResolvingState, width: int) -> Content:
+def render_conflict_summary(state: ConflictState, width: int) -> Content:
     """Render the cause of the conflict, its sides and whether the resolution can be written."""
-    conflict, resolved = state.conflict, state.made
+    conflict, resolved = state.conflict, state.resolved_file
     if conflict is None:
         return Content("")
-    rows = [*hanging(Content(""), plain(f"{state.path}: {conflict_words(conflict)}", "bold"), width)]
+    rows = [*wrap_hanging(Content(""), render_plain(f"{state.path}: {describe_conflict(conflict)}", "bold"), width)]
     sides = ", ".join(f"{side.name} ({side.label})" if side.label else side.name for side in conflict.sides)
-    rows += hanging(Content(""), plain(shorten(sides, max(_LEFT, 2 * width)), QUIET), width)
+    rows += wrap_hanging(Content(""), render_plain(shorten(sides, max(_MIN_NAME_WIDTH, 2 * width)), QUIET), width)
     if resolved is not None and resolved.resolution.unresolved:
         names = ", ".join(
             f"{provider.address.namespace}/{provider.address.type}" for provider in resolved.resolution.unresolved
         )
-        rows += sentence(TONES[Tone.AGAINST], f"cannot write the lock file: no confirmed hashes for {names}", width)
+        rows += render_message(
+            TONES[Tone.AGAINST], f"cannot write the lock file: no confirmed hashes for {names}", width
+        )
     elif resolved is not None:
-        key_hint = with_keys("press ⟨write resolved⟩ to preview and write")
-        identical = len(resolved.resolution.alike)
-        text = f"{counted(len(state.providers), 'provider')} in conflict, {identical} identical; {key_hint}"
-        rows += sentence(TONES[Tone.FOR], text, width)
-    return lines(*rows)
+        key_hint = expand_keys("press ⟨write resolved⟩ to preview and write")
+        identical = len(resolved.resolution.unchanged)
+        text = f"{format_count(len(state.providers), 'provider')} in conflict, {identical} identical; {key_hint}"
+        rows += render_message(TONES[Tone.FOR], text, width)
+    return join_lines(*rows)
 
 
-def provider_detail(provider: ResolvedProvider, width: int) -> Iterator[Content]:
+def render_conflict_detail(provider: ResolvedProvider, width: int) -> Iterator[Content]:
     """Render each side's entry, the selected version, and the omitted and retained hashes."""
-    yield from labelled("Provider", str(provider.address), width)
+    yield from render_field("Provider", str(provider.address), width)
     for candidate in provider.candidates:
         entry = candidate.entry
         constraints = f" ({entry.constraints})" if entry.constraints else ""
-        yield from labelled(candidate.side, f"{entry.version}{constraints}, line {entry.line}", width)
-        text = verdict_words(row for row in candidate.review.rows if row.locked) or "no hashes"
-        yield from labelled("", plain(text, QUIET), width)
+        yield from render_field(candidate.side, f"{entry.version}{constraints}, line {entry.line}", width)
+        text = format_row_verdicts(row for row in candidate.review.rows if row.locked) or "no hashes"
+        yield from render_field("", render_plain(text, QUIET), width)
     indicator = TONES[Tone.AGAINST if provider.entry is None else Tone.FOR]
-    yield from labelled("Selected", plain(f"{provider.version}, {provider.why}", indicator.style), width)
-    if len(versions_of(provider)) > 1:
-        yield from labelled("", plain(with_keys("press ⟨take⟩ to switch version"), QUIET), width)
+    yield from render_field("Selected", render_plain(f"{provider.version}, {provider.reason}", indicator.style), width)
+    if len(list_candidate_versions(provider)) > 1:
+        yield from render_field("", render_plain(expand_keys("press ⟨take⟩ to switch version"), QUIET), width)
     for note in provider.notes:
-        yield from sentence(TONES[Tone.NOTE], note, width)
-    rejected = [omitted for omitted in provider.left_out if not omitted.other_version]
+        yield from render_message(TONES[Tone.NOTE], note, width)
+    rejected = [omitted for omitted in provider.omitted if not omitted.other_version]
     if rejected:
-        yield from heading("Omitted hashes", width)
+        yield from render_heading("Omitted hashes", width)
     for omitted_hash in rejected:
-        yield from sentence(
+        yield from render_message(
             VERDICTS[omitted_hash.row.verdict], f"{omitted_hash.row.verdict} {omitted_hash.row.hash}", width
         )
-        yield from hanging(Content("  "), plain(f"from {' and '.join(omitted_hash.sides)}", QUIET), width)
+        yield from wrap_hanging(Content("  "), render_plain(f"from {' and '.join(omitted_hash.sides)}", QUIET), width)
         for reason in omitted_hash.row.reasons:
-            yield from _reason(reason, width)
-    other_version_count = len(provider.left_out) - len(rejected)
+            yield from _render_reason(reason, width)
+    other_version_count = len(provider.omitted) - len(rejected)
     if other_version_count:
-        yield from sentence(
+        yield from render_message(
             TONES[Tone.NOTE],
-            f"omitted {counted(other_version_count, 'hash', 'hashes')} belonging to another version",
+            f"omitted {format_count(other_version_count, 'hash', 'hashes')} belonging to another version",
             width,
         )
-    if provider.kept:
-        yield from heading("Hashes to write", width)
-    for row in provider.kept:
-        yield from sentence(VERDICTS[row.verdict], f"{row.hash}  {row.label}", width)
+    if provider.retained:
+        yield from render_heading("Hashes to write", width)
+    for row in provider.retained:
+        yield from render_message(VERDICTS[row.verdict], f"{row.hash}  {row.label}", width)
 
 
-def _reason(reason: Reason, width: int) -> Iterator[Content]:
+def _render_reason(reason: Reason, width: int) -> Iterator[Content]:
     if reason.tone is Tone.ADVICE:
-        yield from advice(reason.text, width, prefix="  → ")
+        yield from render_hint(reason.text, width, prefix="  → ")
         return
     indent = Content("  ")
-    yield from hanging(indent + glyph(TONES[reason.tone]) + Content(" "), plain(on_screen(reason.text)), width)
-    for line in evidence(reason.evidence, max(1, width - 2), whole=False):
+    yield from wrap_hanging(
+        indent + render_glyph(TONES[reason.tone]) + Content(" "), render_plain(render_hint_text(reason.text)), width
+    )
+    for line in render_evidence(reason.evidence, max(1, width - 2), wrap=False):
         yield indent + line

@@ -12,20 +12,20 @@ from textual.content import Content
 from textual.message import Message
 
 from lockwarden.core.conflicts.merge import ResolvedProvider
-from lockwarden.tui.conflicts.render import provider_detail, provider_rows, summary_rows
-from lockwarden.tui.render.text import lines
-from lockwarden.tui.screens.base_screen import SpeakingScreen
+from lockwarden.tui.conflicts.render import render_conflict_detail, render_conflict_row, render_conflict_summary
+from lockwarden.tui.render.text import join_lines
+from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import RESOLVING_BINDINGS
 from lockwarden.tui.screens.help import HelpScreen
-from lockwarden.tui.state.resolving import ResolvingState, versions_of, with_selected
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.state.resolving import ConflictState, list_candidate_versions, with_selected
+from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.line_list import LineList
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import PlaceholderView, ProseView
 from lockwarden.tui.widgets.titles import retitle
 
 
-class ResolvedList(LineList[int]):
+class ConflictList(LineList[int]):
     """The conflicting providers, keyed by index."""
 
     class ResolvedProviderChosen(Message):
@@ -33,13 +33,13 @@ class ResolvedList(LineList[int]):
 
         def __init__(self, place: int) -> None:
             super().__init__()
-            self.place = place
+            self.index = place
 
     def __init__(self) -> None:
         super().__init__(id="resolved-list")
         self._providers: tuple[ResolvedProvider, ...] = ()
 
-    def show(self, state: ResolvingState) -> None:
+    def show(self, state: ConflictState) -> None:
         self._providers = state.providers
         retitle(self, Content("Conflicts"), Content(""))
         self.show_entries(range(len(self._providers)), state.selected if self._providers else None)
@@ -48,21 +48,22 @@ class ResolvedList(LineList[int]):
     def entry_height(self) -> int:
         return 2
 
-    def content_of(self, key: int, width: int) -> Content:
+    def render_entry(self, key: int, width: int) -> Content:
         rows = [
-            content.truncate(width, ellipsis=True) for content in provider_rows(self._providers[key], width).split("\n")
+            content.truncate(width, ellipsis=True)
+            for content in render_conflict_row(self._providers[key], width).split("\n")
         ]
         return Content("\n").join(rows)
 
-    def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - the details are always visible
+    def post_selection(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - the details are always visible
         self.post_message(self.ResolvedProviderChosen(key))
 
 
-_BESIDE: Final = 110
-_NEEDING: Final = frozenset({"take", "take_all", "diff", "write"})
+_SIDE_BY_SIDE_WIDTH: Final = 110
+_ACTIONS_REQUIRING_AUDIT: Final = frozenset({"take", "take_all", "diff", "write"})
 
 
-class ResolvingScreen(SpeakingScreen):
+class ConflictScreen(BaseScreen):
     """Shows a conflicted lock file. Only the write action modifies it."""
 
     CSS_PATH = "screen.tcss"
@@ -74,17 +75,17 @@ class ResolvingScreen(SpeakingScreen):
     ]
 
     @property
-    def state(self) -> ResolvingState:
+    def state(self) -> ConflictState:
         return self.lockwarden.resolving
 
     def compose(self) -> ComposeResult:
         yield ProseView(id="resolving-summary")
         yield PlaceholderView(id="resolving-placeholder")
         with Horizontal(id="resolving-panes"):
-            yield ResolvedList()
+            yield ConflictList()
             with VerticalScroll(id="resolved-detail"):
                 yield ProseView()
-        yield KeyLine()
+        yield KeyFooter()
         yield Notice()
 
     def on_mount(self) -> None:
@@ -93,68 +94,68 @@ class ResolvingScreen(SpeakingScreen):
 
     def on_resize(self) -> None:
         """Place the detail pane beside or below the list."""
-        self.set_class(self.size.width >= _BESIDE, "-beside")
+        self.set_class(self.size.width >= _SIDE_BY_SIDE_WIDTH, "-beside")
 
-    def _draw(self, before: ResolvingState | None, now: ResolvingState) -> None:
-        self.query_one("#resolving-summary", ProseView).show(lambda width: summary_rows(now, width))
-        self.query_one("#resolving-placeholder", PlaceholderView).show(now.placeholder)
-        self.query_one("#resolving-placeholder").display = now.placeholder is not None
-        self.query_one("#resolving-panes").display = now.placeholder is None
-        self.query_one(ResolvedList).show(now)
-        self.query_one("#resolved-detail ProseView", ProseView).show(lambda width: _detail(now, width))
-        if before is None or before.selected != now.selected:
+    def _draw(self, previous: ConflictState | None, state: ConflictState) -> None:
+        self.query_one("#resolving-summary", ProseView).show(lambda width: render_conflict_summary(state, width))
+        self.query_one("#resolving-placeholder", PlaceholderView).show(state.placeholder)
+        self.query_one("#resolving-placeholder").display = state.placeholder is not None
+        self.query_one("#resolving-panes").display = state.placeholder is None
+        self.query_one(ConflictList).show(state)
+        self.query_one("#resolved-detail ProseView", ProseView).show(lambda width: _render_detail(state, width))
+        if previous is None or previous.selected != state.selected:
             self.query_one("#resolved-detail", VerticalScroll).scroll_home(animate=False)
-        if self.focused is None and now.placeholder is None:
-            self.query_one(ResolvedList).focus()
+        if self.focused is None and state.placeholder is None:
+            self.query_one(ConflictList).focus()
         self.refresh_bindings()
 
-    def why_not(self, action: str) -> str:
+    def explain_disabled(self, action: str) -> str:
         state, name = self.state, action.partition("(")[0]
-        if name in _NEEDING and (state.made is None or state.placeholder is not None):
+        if name in _ACTIONS_REQUIRING_AUDIT and (state.resolved_file is None or state.placeholder is not None):
             return "the sides of the conflict have not been audited yet"
         match name:
             case "take":
-                several = state.provider is not None and len(versions_of(state.provider)) > 1
+                several = state.provider is not None and len(list_candidate_versions(state.provider)) > 1
                 return "" if several else "all sides lock the same version of this provider"
-            case "diff" | "write" if state.made is not None and state.made.after is None:
+            case "diff" | "write" if state.resolved_file is not None and state.resolved_file.after is None:
                 return "cannot write the lock file: a provider has no confirmed hashes"
         return ""
 
-    @on(ResolvedList.ResolvedProviderChosen)
-    def _chosen(self, event: ResolvedList.ResolvedProviderChosen) -> None:
-        self._select(event.place)
+    @on(ConflictList.ResolvedProviderChosen)
+    def _handle_selection(self, event: ConflictList.ResolvedProviderChosen) -> None:
+        self._select(event.index)
 
-    def _select(self, place: int | None) -> None:
+    def _select(self, index: int | None) -> None:
         """Sync the selection with the cursor, since the next key can arrive before the cursor's message."""
-        if place is not None and place != self.state.selected:
-            self.lockwarden.resolving = with_selected(self.state, place)
+        if index is not None and index != self.state.selected:
+            self.lockwarden.resolving = with_selected(self.state, index)
 
     def action_take(self) -> None:
         """Switch the selected provider to its next candidate version."""
-        self._select(self.query_one(ResolvedList).pending_cursor)
+        self._select(self.query_one(ConflictList).pending_cursor)
         if self.state.provider is not None:
-            self.lockwarden.resolving_work.take_next(self.state.provider)
+            self.lockwarden.conflict_controller.select_next_version(self.state.provider)
 
     def action_take_all(self, which: str) -> None:
         """Select one side's version, or the higher version, for every provider."""
-        self.lockwarden.resolving_work.take_all(which)
+        self.lockwarden.conflict_controller.select_all(which)
 
     def action_diff(self) -> None:
-        self.lockwarden.resolving_work.look(writing=False)
+        self.lockwarden.conflict_controller.preview(writing=False)
 
     def action_write(self) -> None:
-        self.lockwarden.resolving_work.look(writing=True)
+        self.lockwarden.conflict_controller.preview(writing=True)
 
     def action_read_again(self) -> None:
-        self.lockwarden.resolving_work.open()
+        self.lockwarden.conflict_controller.open()
 
     def action_help(self) -> None:
         self.app.push_screen(HelpScreen(self))
 
     def action_close(self) -> None:
-        self.lockwarden.resolving_work.cancel()
+        self.lockwarden.conflict_controller.cancel()
         self.dismiss(None)
 
 
-def _detail(state: ResolvingState, width: int) -> Content:
-    return Content("") if state.provider is None else lines(*provider_detail(state.provider, width))
+def _render_detail(state: ConflictState, width: int) -> Content:
+    return Content("") if state.provider is None else join_lines(*render_conflict_detail(state.provider, width))

@@ -7,26 +7,26 @@ from collections import defaultdict
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from lockwarden.core.values.printable import reveal
-from lockwarden.tui.render.text import cells, shorten, shorten_middle
+from lockwarden.core.values.printable import escape_controls
+from lockwarden.tui.render.text import measure_width, shorten, shorten_middle
 
-_CUT: Final = "…"
+_ELLIPSIS: Final = "…"
 
 
-def distinct_names(names: Sequence[str], width: int) -> list[str]:
+def shorten_distinctly(names: Sequence[str], width: int) -> list[str]:
     """Truncate names to `width` cells, keeping different names distinct where possible."""
-    escaped = {name: reveal(name) for name in dict.fromkeys(names)}
-    shortened = _cut(tuple(dict.fromkeys(escaped.values())), width)
+    escaped = {name: escape_controls(name) for name in dict.fromkeys(names)}
+    shortened = _truncate_names(tuple(dict.fromkeys(escaped.values())), width)
     used: set[str] = set()
     labels: dict[str, str] = {}
     for name in escaped.values():
         if name not in labels:
-            labels[name] = _unlike(shortened[name], used, width)
+            labels[name] = _make_unique(shortened[name], used, width)
             used.add(labels[name])
     return [labels[escaped[name]] for name in names]
 
 
-def _cut(names: Sequence[str], width: int) -> dict[str, str]:
+def _truncate_names(names: Sequence[str], width: int) -> dict[str, str]:
     """Truncate each name in the middle, recursively dropping the common prefix of names that collide."""
     collisions: defaultdict[str, list[str]] = defaultdict(list)
     for name in names:
@@ -37,39 +37,41 @@ def _cut(names: Sequence[str], width: int) -> dict[str, str]:
             shortened[group[0]] = text
             continue
         prefix = os.path.commonprefix(group)  # noqa: RUF071 - a character prefix is intended
-        start = _start(prefix, width)
-        if start <= len(_CUT):
+        start = _find_suffix_start(prefix, width)
+        if start <= len(_ELLIPSIS):
             shortened.update(dict.fromkeys(group, text))
             continue
-        suffixes = {full_name: f"{_CUT}{full_name[start:]}" for full_name in group}
+        suffixes = {full_name: f"{_ELLIPSIS}{full_name[start:]}" for full_name in group}
         end_truncated = {full_name: shorten(suffix, width) for full_name, suffix in suffixes.items()}
-        if _tell_more(end_truncated.values(), [shorten_middle(suffix, width) for suffix in suffixes.values()]):
+        if _prefers_end_truncation(
+            end_truncated.values(), [shorten_middle(suffix, width) for suffix in suffixes.values()]
+        ):
             shortened.update(end_truncated)
             continue
-        short_suffixes = _cut(tuple(suffixes.values()), width)
+        short_suffixes = _truncate_names(tuple(suffixes.values()), width)
         shortened.update({full_name: short_suffixes[suffix] for full_name, suffix in suffixes.items()})
     return shortened
 
 
-def _tell_more(ends: Collection[str], middles: Collection[str]) -> bool:
+def _prefers_end_truncation(ends: Collection[str], middles: Collection[str]) -> bool:
     """Return True if truncating at the end keeps the names distinct and truncating in the middle does not."""
     return len(set(middles)) < len(middles) and len(set(ends)) == len(ends)
 
 
-def _start(shared: str, width: int) -> int:
+def _find_suffix_start(prefix: str, width: int) -> int:
     """Return how much of the common prefix to drop, preferring a nearby directory boundary."""
-    directory_start = shared.rfind("/", 0, len(shared)) + 1
-    return directory_start if len(shared) - directory_start < width // 4 else len(shared)
+    directory_start = prefix.rfind("/", 0, len(prefix)) + 1
+    return directory_start if len(prefix) - directory_start < width // 4 else len(prefix)
 
 
-def _unlike(text: str, taken: set[str], width: int) -> str:
+def _make_unique(text: str, used: set[str], width: int) -> str:
     """Append a number to the text if it is already in use."""
     number, candidate = 1, text
-    while candidate in taken:
+    while candidate in used:
         number += 1
         suffix = f"~{number}"
         stem = text
-        while stem and cells(stem) + len(suffix) > width:
+        while stem and measure_width(stem) + len(suffix) > width:
             stem = stem[:-1]
         candidate = f"{stem}{suffix}"
     return candidate

@@ -7,12 +7,12 @@ from pathlib import Path
 from textual.content import Content
 from textual.message import Message
 
-from lockwarden.tui.files.distinct_names import distinct_names
-from lockwarden.tui.files.file_lines import FileLines
+from lockwarden.tui.files.distinct_names import shorten_distinctly
+from lockwarden.tui.files.file_lines import FileLineCache
 from lockwarden.tui.render.file_status import NO_FILES, FileLine
-from lockwarden.tui.render.files import Columns, columns_for, file_line, shown_path
-from lockwarden.tui.render.hints import with_keys
-from lockwarden.tui.render.text import cells
+from lockwarden.tui.render.files import Columns, abbreviate_lock_path, choose_file_columns, render_file_line
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.text import measure_width
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.widgets.line_list import LineList
 from lockwarden.tui.widgets.titles import retitle
@@ -29,27 +29,29 @@ class FileList(LineList[Path]):
             self.path = path
             self.opened = opened
 
-    def __init__(self, lines: FileLines) -> None:
+    def __init__(self, lines: FileLineCache) -> None:
         super().__init__(id="files")
         self._files = Files()
-        self._longest = 0
+        self._max_path_width = 0
         self._lines = lines
         self._summary = NO_FILES
         self._names: dict[int, dict[Path, str]] = {}
         """Truncated paths, keyed by column width."""
-        self._drawn: dict[Path, tuple[FileLine, Columns, int, Content]] = {}
+        self._row_cache: dict[Path, tuple[FileLine, Columns, int, Content]] = {}
         """Each file's last rendered row, with its inputs."""
 
     def show(self, files: Files) -> None:
         if files.sessions.keys() != self._files.sessions.keys():
-            self._longest = max((cells(shown_path(path)) for path in files.sessions), default=0)
+            self._max_path_width = max(
+                (measure_width(abbreviate_lock_path(path)) for path in files.sessions), default=0
+            )
             self._names = {}
         self._files = files
-        self._summary = self._lines.summary(files)
+        self._summary = self._lines.get_summary(files)
         listed = files.listed
         is_filtered = len(listed) < len(files.sessions)
         title = f"Lock files: {len(listed):,} of {len(files.sessions):,}" if is_filtered else "Lock files"
-        subtitle = with_keys("no matches, ⟨files back⟩ to clear") if files.words and not listed else ""
+        subtitle = expand_keys("no matches, ⟨files back⟩ to clear") if files.path_terms and not listed else ""
         retitle(self, Content(title), Content(subtitle))
         self.show_entries(listed, files.current if files.current in listed else None)
 
@@ -57,23 +59,33 @@ class FileList(LineList[Path]):
     def entry_height(self) -> int:
         return 1
 
-    def content_of(self, key: Path, width: int) -> Content:
-        line = self._lines.line(self._files, key)
-        columns = columns_for(width, self._longest, self._summary, self._lines.most_counts(self._files))
-        cached = self._drawn.get(key)
+    def render_entry(self, key: Path, width: int) -> Content:
+        line = self._lines.get_line(self._files, key)
+        columns = choose_file_columns(
+            width, self._max_path_width, self._summary, self._lines.get_counts_width(self._files)
+        )
+        cached = self._row_cache.get(key)
         if cached is None or cached[0] is not line or cached[1:3] != (columns, width):
-            content = file_line(line, columns, width, self._path_told(key, columns.path)).truncate(width, ellipsis=True)
-            self._drawn[key] = cached = (line, columns, width, content)
+            content = render_file_line(line, columns, width, self._shorten_path(key, columns.path)).truncate(
+                width, ellipsis=True
+            )
+            self._row_cache[key] = cached = (line, columns, width, content)
         return cached[3]
 
-    def _path_told(self, key: Path, room: int) -> str:
+    def _shorten_path(self, key: Path, available: int) -> str:
         """Return the path truncated to the column width, distinct from all other paths."""
-        if room not in self._names:
+        if available not in self._names:
             paths = tuple(self._files.sessions)
             self._names = {
-                room: dict(zip(paths, distinct_names([shown_path(path) for path in paths], room), strict=True))
+                available: dict(
+                    zip(
+                        paths,
+                        shorten_distinctly([abbreviate_lock_path(path) for path in paths], available),
+                        strict=True,
+                    )
+                )
             }
-        return self._names[room][key]
+        return self._names[available][key]
 
-    def tell(self, key: Path, *, opened: bool) -> None:
+    def post_selection(self, key: Path, *, opened: bool) -> None:
         self.post_message(self.FileChosen(key, opened=opened))

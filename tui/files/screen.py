@@ -19,34 +19,34 @@ from textual.worker import Worker, WorkerState
 
 from lockwarden.core.audit.source_specs import name_sources
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.files.file_lines import FileLines
+from lockwarden.tui.files.file_lines import FileLineCache
 from lockwarden.tui.files.file_list import FileList
-from lockwarden.tui.render.file_status import next_objection
-from lockwarden.tui.render.files import DOES, FILTERS, LISTS, render_file, render_summary
-from lockwarden.tui.review.navigation import open_export, open_modules, open_sources, why_no_modules
+from lockwarden.tui.render.file_status import find_next_file_to_review
+from lockwarden.tui.render.files import META_ACTION, META_FILTER, META_STATUS, render_file, render_summary
+from lockwarden.tui.review.navigation import explain_modules_disabled, open_export, open_modules, open_sources
 from lockwarden.tui.review.screen import ReviewScreen
-from lockwarden.tui.screens.base_screen import SpeakingScreen
+from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import FILES_BINDINGS
 from lockwarden.tui.screens.cancelling import cancel_audit
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
-from lockwarden.tui.screens.confirm_removal import once_stripping_is_confirmed
-from lockwarden.tui.screens.file_diff import CHANGED_MEANWHILE
+from lockwarden.tui.screens.confirm_removal import confirm_protection_removal
+from lockwarden.tui.screens.file_diff import RESULTS_CHANGED
 from lockwarden.tui.screens.files_diff import FilesDiffScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.palette import Destinations
-from lockwarden.tui.state.file_changes import Changed, changed_files, shown_of
-from lockwarden.tui.state.files import Files, selected, with_changes_only, with_chosen, with_words
+from lockwarden.tui.state.file_changes import PendingChange, build_pending_changes, get_preview_key
+from lockwarden.tui.state.files import Files, filter_by_path, select_file, toggle_changes_only, toggle_status_filter
 from lockwarden.tui.state.filters import NO_FILTER, Filter, parse_filter
 from lockwarden.tui.state.review_state import ReviewState
-from lockwarden.tui.widgets.activity_line import PulseLine
+from lockwarden.tui.widgets.activity_line import ActivityLine
 from lockwarden.tui.widgets.audit_progress import AuditProgress
 from lockwarden.tui.widgets.filter_line import FilterLine
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import ProseView
 
 
-class FilesScreen(SpeakingScreen):
+class FilesScreen(BaseScreen):
     """The root screen when several lock files are reviewed."""
 
     CSS_PATH = "screen.tcss"
@@ -56,10 +56,10 @@ class FilesScreen(SpeakingScreen):
 
     def __init__(self) -> None:
         super().__init__()
-        self._lines = FileLines()
-        self._told_of: tuple[object, ...] | None = None
+        self._lines = FileLineCache()
+        self._summary_key: tuple[object, ...] | None = None
         """The inputs of the last rendered summary."""
-        self._left: dict[Path, ReviewState] = {}
+        self._saved_states: dict[Path, ReviewState] = {}
         """The state of previously opened reviews."""
 
     @property
@@ -68,87 +68,89 @@ class FilesScreen(SpeakingScreen):
 
     def compose(self) -> ComposeResult:
         yield AuditProgress(id="title")
-        yield PulseLine(self.lockwarden.audits.moment)
+        yield ActivityLine(self.lockwarden.audits.get_progress)
         yield ProseView(id="summary")
         yield FilterLine("filter by path")
         yield FileList(self._lines)
         with VerticalScroll(id="file-detail"):
             yield ProseView()
-        yield KeyLine()
+        yield KeyFooter()
         yield Notice()
 
     def on_mount(self) -> None:
         self.query_one("#file-detail").border_title = Content("This file")
-        self.query_one("#summary", ProseView).show(self._summary)
+        self.query_one("#summary", ProseView).show(self._render_summary)
         self.query_one("#file-detail ProseView", ProseView).show(lambda width: render_file(self.files, width))
         self.watch(self.app, "files", self._draw)
 
-    def _draw(self, before: Files | None, now: Files) -> None:
+    def _draw(self, previous: Files | None, files: Files) -> None:
         title = self.query_one("#title", AuditProgress)
-        title.title = f"{len(now.sessions):,} lock files"
-        title.progress = now.progress
-        title.against = now.session.base
-        title.sources = tuple(ref.id for ref in name_sources(now.session.sources))
-        self.query_one(FileList).show(now)
-        summary_key = (now.sessions, now.progress.phase, now.chosen, now.changes_only)
-        if self._told_of is None or any(new is not old for new, old in zip(summary_key, self._told_of, strict=True)):
-            self._told_of = summary_key
-            self.query_one("#summary", ProseView).show(self._summary)
+        title.title = f"{len(files.sessions):,} lock files"
+        title.progress = files.progress
+        title.base_label = files.session.base
+        title.sources = tuple(ref.id for ref in name_sources(files.session.sources))
+        self.query_one(FileList).show(files)
+        summary_key = (files.sessions, files.progress.phase, files.status_filter, files.changes_only)
+        if self._summary_key is None or any(
+            new is not old for new, old in zip(summary_key, self._summary_key, strict=True)
+        ):
+            self._summary_key = summary_key
+            self.query_one("#summary", ProseView).show(self._render_summary)
         self.query_one("#file-detail ProseView", ProseView).show(lambda width: render_file(self.files, width))
-        if before is not None and before.current != now.current:
+        if previous is not None and previous.current != files.current:
             self.query_one("#file-detail", VerticalScroll).scroll_home(animate=False)
         self.refresh_bindings()
 
-    def _summary(self, width: int) -> Content:
+    def _render_summary(self, width: int) -> Content:
         files = self.files
-        summary = self._lines.summary(files)
-        return render_summary(summary, width, chosen=files.chosen, changes_only=files.changes_only)
+        summary = self._lines.get_summary(files)
+        return render_summary(summary, width, status_filter=files.status_filter, changes_only=files.changes_only)
 
     async def on_click(self, event: events.Click) -> None:
         """Apply the filter or run the action of the clicked count."""
-        if status := event.style.meta.get(LISTS):
-            self.lockwarden.show(with_chosen(self.files, status))
-        elif action := event.style.meta.get(DOES):
+        if status := event.style.meta.get(META_STATUS):
+            self.lockwarden.show(toggle_status_filter(self.files, status))
+        elif action := event.style.meta.get(META_ACTION):
             await self.perform(action)
-        elif query := event.style.meta.get(FILTERS):
+        elif query := event.style.meta.get(META_FILTER):
             self._open(parse_filter(query))
 
-    def why_not(self, action: str) -> str:
+    def explain_disabled(self, action: str) -> str:
         match action.partition("(")[0]:
             case "write" | "diff":
-                return "" if self._lines.summary(self.files).unwritten else "no unsaved changes"
+                return "" if self._lines.get_summary(self.files).unwritten else "no unsaved changes"
             case "ask_again":
                 stale = any(session.stale for session in self.files.sessions.values())
                 running = self.files.progress.running and not stale
                 return "the audit is still running; press ⟨files back⟩ to cancel" if running else ""
             case "back":
-                is_filtered = self.files.words or self.files.chosen
-                busy = self.files.progress.running or is_filtered or not self._in_list
+                is_filtered = self.files.path_terms or self.files.status_filter
+                busy = self.files.progress.running or is_filtered or not self._is_list_focused
                 return "" if busy else "no audit is running; press ⟨files leave⟩ to quit"
             case "objection":
-                summary = self._lines.summary(self.files)
-                return "" if summary.worst.objects or summary.changed else "no lock file has findings"
+                summary = self._lines.get_summary(self.files)
+                return "" if summary.worst.is_blocking or summary.changed else "no lock file has findings"
             case "changes_only":
                 if self.files.has_changes or self.files.changes_only:
                     return ""
                 has_base = any(session.base for session in self.files.sessions.values())
                 return "no lock file differs from the base revision" if has_base else "no base revision is selected"
             case "modules":
-                return why_no_modules(self)
+                return explain_modules_disabled(self)
             case "resolve":
                 placeholder = self.files.session.placeholder
                 resolvable = placeholder is not None and placeholder.in_conflict and self.lockwarden.setup.conflicts
                 return "" if resolvable else "this lock file has no merge conflict"
             case "drift":
                 session = self.files.session
-                drift = self.files.drifts_of(session) or self.files.both_of(session)
+                drift = self.files.get_drifts(session) or self.files.get_registry_duplicates(session)
                 return "" if drift else "this lock file has no drift from the other lock files"
             case _:
                 return ""
 
     @on(FileList.FileChosen)
-    def _chosen(self, event: FileList.FileChosen) -> None:
-        self.lockwarden.show(selected(self.files, event.path))
+    def _handle_selection(self, event: FileList.FileChosen) -> None:
+        self.lockwarden.show(select_file(self.files, event.path))
         if event.opened:
             self.action_open()
 
@@ -158,11 +160,13 @@ class FilesScreen(SpeakingScreen):
         if isinstance(active_screen, ReviewScreen):
             active_screen.dismiss(None)
         files = (
-            self.files if path in self.files.listed else replace(self.files, words=(), chosen="", changes_only=False)
+            self.files
+            if path in self.files.listed
+            else replace(self.files, path_terms=(), status_filter="", changes_only=False)
         )
         self.query_one(FilterLine).clear()
-        self.query_one(FilterLine).stay(shown=bool(files.words))
-        self.lockwarden.show(selected(files, path))
+        self.query_one(FilterLine).set_shown(shown=bool(files.path_terms))
+        self.lockwarden.show(select_file(files, path))
         self.call_later(self.action_open)
 
     def action_open(self) -> None:
@@ -173,18 +177,20 @@ class FilesScreen(SpeakingScreen):
         """Open the selected file's review, which opens the conflict screen."""
         self._open()
 
-    def _open(self, chosen: Filter = NO_FILTER) -> None:
+    def _open(self, row_filter: Filter = NO_FILTER) -> None:
         path, review = self.files.current, ReviewScreen()
-        saved_state = self._left.get(path, ReviewState())
-        review.set_reactive(ReviewScreen.state, replace(saved_state, filter=chosen) if chosen.active else saved_state)
+        saved_state = self._saved_states.get(path, ReviewState())
+        review.set_reactive(
+            ReviewScreen.state, replace(saved_state, filter=row_filter) if row_filter.active else saved_state
+        )
 
         def save_state(_: None) -> None:
-            self._left[path] = review.state
+            self._saved_states[path] = review.state
 
         self.app.push_screen(review, save_state)
 
     def action_edit(self) -> None:
-        self.lockwarden.outside.edit(self.files.current, 1)
+        self.lockwarden.launcher.edit(self.files.current, 1)
 
     def action_export(self) -> None:
         open_export(self, f"the reviews of {len(self.files.sessions)} lock files", lambda: self.files.sessions)
@@ -194,31 +200,31 @@ class FilesScreen(SpeakingScreen):
 
     def action_objection(self, step: int) -> None:
         """Select the next or previous file that changed or has findings."""
-        if (path := next_objection(self.files, step)) is not None:
-            self.lockwarden.show(selected(self.files, path))
+        if (path := find_next_file_to_review(self.files, step)) is not None:
+            self.lockwarden.show(select_file(self.files, path))
 
     def action_changes_only(self) -> None:
         """Toggle between changed files and all files."""
-        self.lockwarden.show(with_changes_only(self.files))
+        self.lockwarden.show(toggle_changes_only(self.files))
 
     def action_filter(self) -> None:
         self.query_one(FilterLine).open()
 
     @on(Input.Changed, "#filter")
-    def _filter_typed(self, event: Input.Changed) -> None:
-        self.lockwarden.show(with_words(self.files, event.value))
+    def _apply_filter(self, event: Input.Changed) -> None:
+        self.lockwarden.show(filter_by_path(self.files, event.value))
 
     @on(Input.Submitted, "#filter")
-    def _filter_submitted(self) -> None:
+    def _submit_filter(self) -> None:
         self._close_filter(keep=True)
 
     def _close_filter(self, *, keep: bool) -> None:
         """Close the filter input, keeping or clearing the filter."""
         if not keep:
             self.query_one(FilterLine).clear()
-            self.lockwarden.show(with_chosen(with_words(self.files, ""), self.files.chosen))
+            self.lockwarden.show(toggle_status_filter(filter_by_path(self.files, ""), self.files.status_filter))
         self.query_one(FileList).focus()
-        self.query_one(FilterLine).stay(shown=bool(self.files.words))
+        self.query_one(FilterLine).set_shown(shown=bool(self.files.path_terms))
 
     def action_drift(self) -> None:
         """Focus the pane that shows the selected file's drift."""
@@ -237,14 +243,16 @@ class FilesScreen(SpeakingScreen):
             self.lockwarden.audits.start()
 
     @property
-    def _in_list(self) -> bool:
+    def _is_list_focused(self) -> bool:
         return not self.is_mounted or self.query_one(FileList).has_focus
 
     def action_back(self) -> None:
         """Clear the filter, return to the list or cancel the audit, whichever applies first."""
-        if isinstance(self.focused, Input) or ((self.files.words or self.files.chosen) and self._in_list):
+        if isinstance(self.focused, Input) or (
+            (self.files.path_terms or self.files.status_filter) and self._is_list_focused
+        ):
             self._close_filter(keep=False)
-        elif not self._in_list:
+        elif not self._is_list_focused:
             self.query_one(FileList).focus()
         else:
             cancel_audit(self)
@@ -256,26 +264,26 @@ class FilesScreen(SpeakingScreen):
         self._open_diff(writing=True)
 
     @work(group="look", exclusive=True, exit_on_error=False)
-    async def _open_diff(self, *, writing: bool, agreed: Sequence[Changed] | None = None) -> None:
+    async def _open_diff(self, *, writing: bool, confirmed: Sequence[PendingChange] | None = None) -> None:
         """Show the diff, or write the `confirmed` changes if they are still current."""
         try:
-            changed = await asyncio.to_thread(changed_files, self.files, self.lockwarden.setup.second_reader)
+            changed = await asyncio.to_thread(build_pending_changes, self.files, self.lockwarden.setup.second_reader)
         except LockwardenError as error:
             dialog = Confirmation(title="Cannot write the lock files", rows=((error.message, error.hint),), safe="Back")
             self.app.push_screen(ConfirmScreen(dialog))
             return
 
-        if agreed is not None and shown_of(agreed) == shown_of(changed):
-            self.lockwarden.writing.write_all(changed)
+        if confirmed is not None and get_preview_key(confirmed) == get_preview_key(changed):
+            self.lockwarden.writer.write_all(changed)
             return
 
         def on_dismiss(accepted: bool | None) -> None:
             if accepted:
                 warnings = (warning for change in changed for warning in change.warnings)
-                write = partial(self._open_diff, writing=True, agreed=changed)
-                once_stripping_is_confirmed(self, warnings, write)
+                write = partial(self._open_diff, writing=True, confirmed=changed)
+                confirm_protection_removal(self, warnings, write)
 
-        notes = () if agreed is None else (CHANGED_MEANWHILE,)
+        notes = () if confirmed is None else (RESULTS_CHANGED,)
         self.app.push_screen(FilesDiffScreen(changed, writing=writing, notes=notes), on_dismiss)
 
     def action_help(self) -> None:
@@ -287,4 +295,4 @@ class FilesScreen(SpeakingScreen):
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         if event.state is WorkerState.ERROR and event.worker.error is not None:
-            self.lockwarden.show_fault(event.worker.error)
+            self.lockwarden.show_internal_error(event.worker.error)

@@ -7,21 +7,21 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.evidence.seen_signatures import signature_in_words
+from lockwarden.core.evidence.seen_signatures import describe_other_signature
 from lockwarden.core.review.signers.other_signatures import OtherSigning
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.signature_schemes import EvidenceState
-from lockwarden.tui.keys.render import list_row
-from lockwarden.tui.render.prose import QUIET, hanging, heading, labelled, sentence
-from lockwarden.tui.render.reasons import provider_name
-from lockwarden.tui.render.styles import DASH, Hue, Look
-from lockwarden.tui.render.text import lines, plain
+from lockwarden.tui.keys.render import render_key_list_row
+from lockwarden.tui.render.prose import QUIET, render_field, render_heading, render_message, wrap_hanging
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
+from lockwarden.tui.render.text import join_lines, render_plain
 
-_COUNTS: Final = Look("✓", Hue.GOOD)
-_ASIDE: Final = Look("·", Hue.QUIET)
-_OPEN: Final = Look(DASH, Hue.OPEN)
-_ALARM: Final = Look("✗", Hue.BAD)
-_LOUD: Final = frozenset(
+_ACCEPTED: Final = Indicator("✓", ColorRole.SUCCESS)
+_NEUTRAL: Final = Indicator("·", ColorRole.MUTED)
+_UNVERIFIED: Final = Indicator(DASH, ColorRole.WARNING)
+_ALARM: Final = Indicator("✗", ColorRole.ERROR)
+_SEVERE_STATES: Final = frozenset(
     {
         EvidenceState.BAD,
         EvidenceState.MALFORMED,
@@ -32,50 +32,54 @@ _LOUD: Final = frozenset(
         EvidenceState.CERTIFICATE_NOT_VALID,
     }
 )
-_ASK: Final = (
+_INVALID_HINT: Final = (
     "no policy can make this signature acceptable. Contact the signer through a channel other than this registry"
 )
-_NAME: Final = (
+_UNTRUSTED_HINT: Final = (
     "registries do not publish keys for this scheme. To trust the signature, get the key or identity "
     "directly from its owner and add it to your policy"
 )
-_OPEN_STATES: Final = frozenset({EvidenceState.UNSUPPORTED, EvidenceState.LOG_PROOF_MISSING, EvidenceState.LOG_UNKNOWN})
+_UNVERIFIED_STATES: Final = frozenset(
+    {EvidenceState.UNSUPPORTED, EvidenceState.LOG_PROOF_MISSING, EvidenceState.LOG_UNKNOWN}
+)
 
 
-def is_loud(signing: OtherSigning) -> bool:
+def is_severe_signature(signing: OtherSigning) -> bool:
     """Return True if the signature is invalid and should be listed first."""
-    return signing.signature.state in _LOUD
+    return signing.signature.state in _SEVERE_STATES
 
 
-def other_row(signing: OtherSigning, width: int) -> Content:
+def render_signature_row(signing: OtherSigning, width: int) -> Content:
     """Render a signature's signer, scheme, state and provider."""
     signature = signing.signature
     name = "unknown key" if signature.state is EvidenceState.NO_KNOWN_KEY else signature.signer.name or "unknown signer"
-    text = f"{'trusted by policy' if signature.counts else signature.state.label}, {provider_name(signing.address)}"
-    return list_row(_look(signing), name, signature.scheme, text, width)
+    text = (
+        f"{'trusted by policy' if signature.counts else signature.state.label}, {format_provider_name(signing.address)}"
+    )
+    return render_key_list_row(_get_indicator(signing), name, signature.scheme, text, width)
 
 
-def other_detail(signing: OtherSigning, width: int) -> Content:
-    return lines(*_detail(signing, width))
+def render_signature_detail(signing: OtherSigning, width: int) -> Content:
+    return join_lines(*_render_detail_lines(signing, width))
 
 
-def _look(signing: OtherSigning) -> Look:
+def _get_indicator(signing: OtherSigning) -> Indicator:
     if signing.signature.counts:
-        return _COUNTS
-    if is_loud(signing):
+        return _ACCEPTED
+    if is_severe_signature(signing):
         return _ALARM
-    return _OPEN if signing.signature.state in _OPEN_STATES else _ASIDE
+    return _UNVERIFIED if signing.signature.state in _UNVERIFIED_STATES else _NEUTRAL
 
 
-def _detail(signing: OtherSigning, width: int) -> Iterator[Content]:
+def _render_detail_lines(signing: OtherSigning, width: int) -> Iterator[Content]:
     signature = signing.signature
-    release = f"{provider_name(signing.address)} {signing.version} at {signing.source}"
-    yield from sentence(_look(signing), f"{release}: {signature_in_words(signature)}", width)
-    yield from labelled("scheme", str(signature.scheme), width)
+    release = f"{format_provider_name(signing.address)} {signing.version} at {signing.source}"
+    yield from render_message(_get_indicator(signing), f"{release}: {describe_other_signature(signature)}", width)
+    yield from render_field("scheme", str(signature.scheme), width)
     signer = signature.signer
     if signer.fingerprint:
         key_label = "claimed key" if signature.state is EvidenceState.NO_KNOWN_KEY else "key"
-        yield from labelled(key_label, plain(signer.fingerprint, "bold"), width)
+        yield from render_field(key_label, render_plain(signer.fingerprint, "bold"), width)
     for label, value in (
         ("identity", signer.subject),
         ("issuer", signer.issuer),
@@ -83,27 +87,29 @@ def _detail(signing: OtherSigning, width: int) -> Iterator[Content]:
         ("source ref", signer.source_ref),
     ):
         if value:
-            yield from labelled(label, value, width)
-    yield from labelled("document", f"{signature.document.kind} {signature.document.digest}", width)
-    yield from labelled("location", signature.found_at, width)
-    yield from labelled(
+            yield from render_field(label, value, width)
+    yield from render_field("document", f"{signature.document.kind} {signature.document.digest}", width)
+    yield from render_field("location", signature.found_at, width)
+    yield from render_field(
         "time", f"{signature.signed_at:%Y-%m-%d %H:%M} UTC" if signature.signed_at else "not verified", width
     )
-    yield from labelled("log", signature.log.label, width)
+    yield from render_field("log", signature.log.label, width)
     for name, value in signature.claims:
-        yield from labelled("signer's claim", f"{name}: {value}", width)
-    yield from heading("Trust", width)
-    yield from _trust(signing, width)
+        yield from render_field("signer's claim", f"{name}: {value}", width)
+    yield from render_heading("Trust", width)
+    yield from _render_trust(signing, width)
     if signing.hashes:
-        yield from heading(f"Covers {counted(len(signing.hashes), 'hash', 'hashes')}", width)
+        yield from render_heading(f"Covers {format_count(len(signing.hashes), 'hash', 'hashes')}", width)
         for hash_ in sorted(signing.hashes):
-            yield from hanging(Content(""), plain(hash_.text), width)
+            yield from wrap_hanging(Content(""), render_plain(hash_.text), width)
 
 
-def _trust(signing: OtherSigning, width: int) -> Iterator[Content]:
+def _render_trust(signing: OtherSigning, width: int) -> Iterator[Content]:
     signature = signing.signature
     if signature.counts:
-        yield from sentence(_COUNTS, f"{signature.rule} trusts this signer for {provider_name(signing.address)}", width)
+        yield from render_message(
+            _ACCEPTED, f"{signature.rule} trusts this signer for {format_provider_name(signing.address)}", width
+        )
         return
-    hint = _ASK if is_loud(signing) else _NAME
-    yield from hanging(Content("→ "), plain(hint, QUIET), width)
+    hint = _INVALID_HINT if is_severe_signature(signing) else _UNTRUSTED_HINT
+    yield from wrap_hanging(Content("→ "), render_plain(hint, QUIET), width)

@@ -15,42 +15,48 @@ from textual.widgets.option_list import Option
 
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.key_use import KeyUse, UnknownIssuer, key_uses, unknown_issuers, why_no_key
-from lockwarden.core.review.signers.other_signatures import OtherSigning, signings_in_run
-from lockwarden.core.review.signers.trusted_keys import is_distrusted
-from lockwarden.core.review.verdicts.reasons import fingerprint_groups
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.amounts import counted
-from lockwarden.tui.keys.other_signatures import is_loud, other_detail, other_row
-from lockwarden.tui.keys.render import (
-    Keyless,
-    key_detail,
-    key_row,
-    keyless_detail,
-    keyless_row,
-    unknown_issuer_detail,
-    unknown_issuer_row,
+from lockwarden.core.review.signers.key_use import (
+    KeyUse,
+    UnknownIssuer,
+    collect_key_uses,
+    explain_missing_key,
+    find_unknown_issuers,
 )
-from lockwarden.tui.render.hints import with_keys
-from lockwarden.tui.render.reasons import provider_name
-from lockwarden.tui.render.text import lines, plain
-from lockwarden.tui.screens.base_screen import SpeakingScreen
+from lockwarden.core.review.signers.other_signatures import OtherSigning, collect_run_signings
+from lockwarden.core.review.signers.trusted_keys import is_distrusted
+from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.keys.other_signatures import is_severe_signature, render_signature_detail, render_signature_row
+from lockwarden.tui.keys.render import (
+    KeylessRelease,
+    render_key_detail,
+    render_key_row,
+    render_keyless_detail,
+    render_keyless_row,
+    render_unknown_issuer_detail,
+    render_unknown_issuer_row,
+)
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.render.text import join_lines, render_plain
+from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import SIGNING_KEY_BINDINGS
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.state.session import Session
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.picker import VimList
 from lockwarden.tui.widgets.prose_view import Prose, ProseView
 
-_Item = KeyUse | UnknownIssuer | OtherSigning | Keyless
-_BESIDE: Final = 120
+_Item = KeyUse | UnknownIssuer | OtherSigning | KeylessRelease
+_SIDE_BY_SIDE_WIDTH: Final = 120
 """The minimum width at which a full fingerprint fits next to the list."""
-_OF_A_KEY: Final = frozenset({"trust", "copy", "export"})
+_KEY_ACTIONS: Final = frozenset({"trust", "copy", "export"})
 
 
-class SigningKeysScreen(SpeakingScreen):
+class SigningKeysScreen(BaseScreen):
     """Lists keys as the audit finds them, keeping the cursor on the selected key."""
 
     CSS_PATH = "screen.tcss"
@@ -66,26 +72,26 @@ class SigningKeysScreen(SpeakingScreen):
         super().__init__()
         self._selected = selected
         self._items: dict[str, _Item] = {}
-        self._drawn: tuple[Review | None, bool, int] | None = None
+        self._drawn_inputs: tuple[Review | None, bool, int] | None = None
 
     @property
     def _policy(self) -> Policy:
         review = self.lockwarden.session.review
-        return NO_POLICY if review is None else review.standards.policy
+        return NO_POLICY if review is None else review.context.policy
 
     def compose(self) -> ComposeResult:
         with Horizontal(id="key-panes"):
             yield VimList(id="key-list", markup=False)
             with VerticalScroll(id="key-detail"):
                 yield ProseView()
-        yield KeyLine()
+        yield KeyFooter()
         yield Notice()
 
     def on_mount(self) -> None:
         self.watch(self.app, "session", self._draw)
 
     def on_resize(self) -> None:
-        self.set_class(self.size.width >= _BESIDE, "-beside")
+        self.set_class(self.size.width >= _SIDE_BY_SIDE_WIDTH, "-beside")
         self.call_after_refresh(self._draw)
 
     def _draw(self) -> None:
@@ -93,32 +99,36 @@ class SigningKeysScreen(SpeakingScreen):
         keys = self.query_one("#key-list", VimList)
         width = max(10, keys.scrollable_content_region.width - 1)
         inputs = (session.review, session.progress.running, width)
-        if self._drawn is not None and self._drawn[0] is session.review and self._drawn[1:] == inputs[1:]:
+        if (
+            self._drawn_inputs is not None
+            and self._drawn_inputs[0] is session.review
+            and self._drawn_inputs[1:] == inputs[1:]
+        ):
             return  # Compare reviews by identity: an equality check is slower than redrawing.
-        self._drawn, selected_id = inputs, self._selected_id
-        self._items = _items(session.review)
+        self._drawn_inputs, selected_id = inputs, self._selected_id
+        self._items = _build_items(session.review)
         count = sum(isinstance(item, KeyUse) for item in self._items.values())
         others = sum(isinstance(item, OtherSigning) for item in self._items.values())
-        suffix = f", {counted(others, 'other signature')}" if others else ""
-        keys.border_title = Content(f"{counted(count, 'key')}{suffix}")
-        keys.set_options(Option(self._row(item, width), id=name) for name, item in self._items.items())
+        suffix = f", {format_count(others, 'other signature')}" if others else ""
+        keys.border_title = Content(f"{format_count(count, 'key')}{suffix}")
+        keys.set_options(Option(self._render_row(item, width), id=name) for name, item in self._items.items())
         if self._items:
-            initial_id = _line_for(self._selected, session.review, self._items)
+            initial_id = _find_initial_item(self._selected, session.review, self._items)
             if initial_id:
                 selected_id, self._selected = initial_id, None
             keys.highlighted = list(self._items).index(selected_id) if selected_id in self._items else 0
         self._show()
 
-    def _row(self, item: _Item, width: int) -> Content:
+    def _render_row(self, item: _Item, width: int) -> Content:
         match item:
             case KeyUse():
-                return key_row(item, self._policy, width)
+                return render_key_row(item, self._policy, width)
             case UnknownIssuer():
-                return unknown_issuer_row(item, width)
+                return render_unknown_issuer_row(item, width)
             case OtherSigning():
-                return other_row(item, width)
-            case Keyless():
-                return keyless_row(item, width)
+                return render_signature_row(item, width)
+            case KeylessRelease():
+                return render_keyless_row(item, width)
 
     @property
     def _selected_id(self) -> str:
@@ -131,51 +141,51 @@ class SigningKeysScreen(SpeakingScreen):
         return item if isinstance(item, KeyUse) else None
 
     def _show(self) -> None:
-        title, prose = self._title_and_prose(self._items.get(self._selected_id))
+        title, prose = self._build_detail(self._items.get(self._selected_id))
         self.query_one("#key-detail", VerticalScroll).border_title = Content(title)
         self.query_one(ProseView).show(prose)
         self.refresh_bindings()
 
-    def _title_and_prose(self, item: _Item | None) -> tuple[str, Prose]:
+    def _build_detail(self, item: _Item | None) -> tuple[str, Prose]:
         policy = self._policy
         others = [other for other in self._items.values() if isinstance(other, KeyUse)]
         match item:
             case None:
-                empty = _nothing(self.lockwarden.session)
+                empty = _render_empty_state(self.lockwarden.session)
                 return "Key", lambda _: empty
             case KeyUse():
-                return "Key", lambda width: key_detail(item, others, policy, width)
+                return "Key", lambda width: render_key_detail(item, others, policy, width)
             case UnknownIssuer():
-                return "Signature without a key", lambda width: unknown_issuer_detail(item, width)
+                return "Signature without a key", lambda width: render_unknown_issuer_detail(item, width)
             case OtherSigning():
-                return f"Signature: {item.signature.scheme}", lambda width: other_detail(item, width)
-            case Keyless():
-                return "No key", lambda width: keyless_detail(item, width)
+                return f"Signature: {item.signature.scheme}", lambda width: render_signature_detail(item, width)
+            case KeylessRelease():
+                return "No key", lambda width: render_keyless_detail(item, width)
 
     @on(OptionList.OptionHighlighted)
-    def _moved(self) -> None:
+    def _handle_highlight(self) -> None:
         self._show()
         self.query_one("#key-detail", VerticalScroll).scroll_home(animate=False)
 
-    def notice_a_person(self) -> None:
+    def note_user_input(self) -> None:
         """Stop moving the cursor automatically after the first user input."""
         self._selected = None
-        super().notice_a_person()
+        super().note_user_input()
 
-    def why_not(self, action: str) -> str:
-        needs_key = action in _OF_A_KEY and self._key is None
+    def explain_disabled(self, action: str) -> str:
+        needs_key = action in _KEY_ACTIONS and self._key is None
         return "select a signing key first" if needs_key else ""
 
     def action_copy(self) -> None:
         """Copy the fingerprint."""
         if self._key is not None:
             self.app.copy_to_clipboard(self._key.key.fingerprint)
-            self.say(f"copied {self._key.key.fingerprint}")
+            self.show_message(f"copied {self._key.key.fingerprint}")
 
     def action_trust(self) -> None:
         """Pin the selected key in the policy."""
         if self._key is not None:
-            self.lockwarden.standards.trust_key(self._key)
+            self.lockwarden.policy_controller.trust_key(self._key)
 
     def action_help(self) -> None:
         self.app.push_screen(HelpScreen(self))
@@ -193,7 +203,7 @@ class SigningKeysScreen(SpeakingScreen):
                     f"The ASCII-armored key from the registry will be saved to {path}.",
                     "an existing file will not be overwritten",
                 ),
-                (fingerprint_groups(use.key.fingerprint), "the key's user IDs have not been verified"),
+                (format_fingerprint(use.key.fingerprint), "the key's user IDs have not been verified"),
             ),
             safe="Cancel",
             risky="Save",
@@ -201,7 +211,7 @@ class SigningKeysScreen(SpeakingScreen):
 
         def on_dismiss(confirmed: bool | None) -> None:
             if confirmed:
-                self.lockwarden.standards.save_armor(use.key, path)
+                self.lockwarden.policy_controller.save_armor(use.key, path)
 
         self.app.push_screen(ConfirmScreen(dialog), on_dismiss)
 
@@ -209,25 +219,25 @@ class SigningKeysScreen(SpeakingScreen):
         self.dismiss(None)
 
 
-def _items(review: Review | None) -> dict[str, _Item]:
+def _build_items(review: Review | None) -> dict[str, _Item]:
     """Return the list items by ID: alarming items first, then keys sorted by owner."""
     if review is None:
         return {}
     audits = [provider.audit for provider in review.providers if provider.audit is not None]
-    policy = review.standards.policy
+    policy = review.context.policy
     uses = sorted(
-        key_uses(audits),
+        collect_key_uses(audits),
         key=lambda use: (
             not is_distrusted(policy, use),
-            not any(signing.made_here for signing in use.signings),
+            not any(signing.is_issuer for signing in use.signings),
             use.key.user_ids[:1],
             use.key.fingerprint,
         ),
     )
     keyless = [
-        Keyless(
-            name=f"{provider_name(audit.address)} {audit.version}",
-            why=why_no_key(result),
+        KeylessRelease(
+            name=f"{format_provider_name(audit.address)} {audit.version}",
+            reason=explain_missing_key(result),
             outcome=result.outcome,
             hint=result.hint,
         )
@@ -235,22 +245,22 @@ def _items(review: Review | None) -> dict[str, _Item]:
         for result in audit.source_answers
         if result.source.is_origin and not result.keys
     ]
-    items: dict[str, _Item] = {f"stranger-{index}": issuer for index, issuer in enumerate(unknown_issuers(audits))}
+    items: dict[str, _Item] = {f"stranger-{index}": issuer for index, issuer in enumerate(find_unknown_issuers(audits))}
     items |= {f"key-{use.key.fingerprint}": use for use in uses}
     others = sorted(
-        signings_in_run([review]),
-        key=lambda item: (not is_loud(item), not item.signature.counts, item.address.sort_key),
+        collect_run_signings([review]),
+        key=lambda item: (not is_severe_signature(item), not item.signature.counts, item.address.sort_key),
     )
     items |= {f"other-{index}": item for index, item in enumerate(others)}
     return items | {f"keyless-{index}": item for index, item in enumerate(keyless)}
 
 
-def _line_for(address: ProviderAddress | None, review: Review | None, items: Mapping[str, _Item]) -> str:
+def _find_initial_item(address: ProviderAddress | None, review: Review | None, items: Mapping[str, _Item]) -> str:
     """Return the ID of the best item for a provider: its signing key, a published key, or its keyless entry."""
     if address is None or review is None:
         return ""
     names = [
-        f"{provider_name(provider.address)} {provider.entry.version}"
+        f"{format_provider_name(provider.address)} {provider.entry.version}"
         for provider in review.providers
         if provider.address == address
     ]
@@ -258,23 +268,23 @@ def _line_for(address: ProviderAddress | None, review: Review | None, items: Map
     for item_id, item in items.items():
         match item:
             case KeyUse():
-                signed = [signing.made_here for signing in item.signings if signing.address == address]
+                signed = [signing.is_issuer for signing in item.signings if signing.address == address]
                 rank = (1 if any(signed) else 3) if signed else 0
             case UnknownIssuer():
                 rank = 2 if item.address == address else 0
             case OtherSigning():
                 rank = (1 if item.signature.counts else 3) if item.address == address else 0
-            case Keyless():
+            case KeylessRelease():
                 rank = 4 if item.name in names else 0
         if rank:
             ranks[item_id] = rank
     return min(ranks, key=ranks.__getitem__, default="")
 
 
-def _nothing(session: Session) -> Content:
+def _render_empty_state(session: Session) -> Content:
     if session.review is None or session.progress.running:
         return Content("No keys found yet. The audit is still running.")
-    return lines(
-        plain("No keys found. Only origin registries publish GPG keys."),
-        plain(with_keys("→ go back and press ⟨sources⟩ to choose sources"), "$text-muted"),
+    return join_lines(
+        render_plain("No keys found. Only origin registries publish GPG keys."),
+        render_plain(expand_keys("→ go back and press ⟨sources⟩ to choose sources"), "$text-muted"),
     )

@@ -12,19 +12,19 @@ from textual.app import App
 from textual.message import Message
 from textual.worker import Worker
 
-from lockwarden.core.evidence.pulse import Pulse, Watch
+from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
 from lockwarden.core.module_audit.accept import Acceptance
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.reports.model.diffs import difference, difference_of_files
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.reports.model.diffs import compute_diff, compute_file_diffs
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.modules.render import package_difference, package_notes
-from lockwarden.tui.render.hints import with_keys
+from lockwarden.tui.modules.render import build_package_diff, summarize_package_diff
+from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
-from lockwarden.tui.screens.file_diff import CHANGED_MEANWHILE, FileDiffScreen
+from lockwarden.tui.screens.file_diff import RESULTS_CHANGED, FileDiffScreen
 from lockwarden.tui.screens.review_app import ReviewApp
-from lockwarden.tui.screens.workers import end_of, run_in_worker
+from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
 from lockwarden.tui.state import modules as transitions
 from lockwarden.tui.state.modules import ModulesState
 from lockwarden.tui.state.ports import ModuleAccess
@@ -35,16 +35,16 @@ _GROUP = "modules"
 class SourceAnswered(Message):
     """Another module source has responded."""
 
-    def __init__(self, run: object, answered: int, of: int) -> None:
+    def __init__(self, run: object, completed: int, total: int) -> None:
         super().__init__()
-        self.run, self.answered, self.of = run, answered, of
+        self.run, self.completed, self.total = run, completed, total
 
     def can_replace(self, message: Message) -> bool:
         """Coalesce messages, since only the latest count matters."""
         return isinstance(message, SourceAnswered)
 
 
-class ModulesControl:
+class ModulesController:
     """Runs the background work for the modules screen."""
 
     def __init__(self, host: App[int], app: ReviewApp) -> None:
@@ -52,8 +52,8 @@ class ModulesControl:
         self._worker: Worker[None] | None = None
         self._run: object = None
         """Token of the current query. Results of superseded queries are ignored."""
-        self._watch: Watch | None = None
-        self.begun_at: datetime | None = None
+        self._tracker: ProgressTracker | None = None
+        self.started_at: datetime | None = None
         """Start time of the latest operation."""
 
     @property
@@ -69,72 +69,74 @@ class ModulesControl:
     def open(self) -> None:
         """Read the module calls in the selected lock file's directory."""
         directory = self._app.files.current.parent
-        self._app.modules = transitions.begun(directory, self._app.session.base)
-        self._begin(self._read)
+        self._app.modules = transitions.start_loading(directory, self._app.session.base)
+        self._start_worker(self._read)
 
-    def moment(self) -> Pulse | None:
+    def get_progress(self) -> ProgressSnapshot | None:
         """Return the progress of the running query or download, or None if idle."""
         state = self._state
-        if self._watch is None or (state.asking is None and not state.fetching):
+        if self._tracker is None or (state.query_progress is None and not state.fetching):
             return None
-        return self._watch.moment(self._app.setup.clock())
+        return self._tracker.take_snapshot(self._app.setup.clock())
 
-    def _listen(self) -> None:
+    def _track_progress(self) -> None:
         clock = self._app.setup.clock
-        self._watch = tracker = Watch(begun=clock())
-        self._files.report = lambda event: tracker.hear(event, clock())
+        self._tracker = tracker = ProgressTracker(begun=clock())
+        self._files.report = lambda event: tracker.record_event(event, clock())
 
-    def read_again(self) -> None:
+    def reload(self) -> None:
         """Reload the module calls, keeping the results of unchanged calls."""
-        self._begin(self._read)
+        self._start_worker(self._read)
 
-    def _begin(self, work: Callable[[], Coroutine[None, None, None]]) -> None:
+    def _start_worker(self, task: Callable[[], Coroutine[None, None, None]]) -> None:
         self.cancel()
         previous, self._run = self._worker, object()
-        self.begun_at = self._app.setup.now()
-        self._worker = run_in_worker(self._host, partial(self._after, previous, work), group=_GROUP, exclusive=False)
+        self.started_at = self._app.setup.now()
+        self._worker = run_in_worker(
+            self._host, partial(self._run_after, previous, task), group=_GROUP, exclusive=False
+        )
 
-    async def _after(self, before: Worker[None] | None, work: Callable[[], Coroutine[None, None, None]]) -> None:
-        await end_of(before)
-        await work()
+    async def _run_after(self, previous: Worker[None] | None, task: Callable[[], Coroutine[None, None, None]]) -> None:
+        await wait_for_worker(previous)
+        await task()
 
     async def _read(self) -> None:
         state = self._state
         try:
-            modules = await asyncio.to_thread(self._files.read, state.folder, base=state.base)
+            modules = await asyncio.to_thread(self._files.read, state.directory, base=state.base)
         except LockwardenError as error:
-            self._app.modules = transitions.unreadable(self._state, error)
+            self._app.modules = transitions.apply_error(self._state, error)
             return
-        self._app.modules = transitions.read(self._state, modules)
+        self._app.modules = transitions.apply_loaded(self._state, modules)
 
-    def ask(self) -> None:
+    def resolve_sources(self) -> None:
         """Resolve every module source to its current revision."""
-        self._begin(self._ask)
+        self._start_worker(self._resolve_sources)
 
-    async def _ask(self) -> None:
+    async def _resolve_sources(self) -> None:
         listing, run = self._state.listing, self._run
         if listing is None:
             return
-        self._listen()
-        self._app.modules = transitions.asking(self._state, 0, 0)
+        self._track_progress()
+        self._app.modules = transitions.with_query_progress(self._state, 0, 0)
 
         def report_progress(completed: int, total: int) -> None:
             self._host.post_message(SourceAnswered(run, completed, total))
 
         try:
-            resolved = await self._files.resolved(listing, report_progress)
+            resolved = await self._files.resolve(listing, report_progress)
         except LockwardenError as error:
-            self._refuse("Cannot query the module sources", error)
+            self._show_error("Cannot query the module sources", error)
         else:
-            self._app.modules = transitions.resolved(self._state, resolved)
-            self._app.say("finished querying sources; select a module to see its result")
+            self._app.modules = transitions.apply_resolutions(self._state, resolved)
+            self._app.show_message("finished querying sources; select a module to see its result")
         finally:
             if run is self._run:
-                self._app.modules = transitions.not_asking(self._state)
+                self._app.modules = transitions.clear_query_progress(self._state)
 
-    def answered(self, message: SourceAnswered) -> None:
-        if message.run is self._run and self._state.asking is not None:
-            self._app.modules = transitions.asking(self._state, message.answered, message.of)
+    def update_progress(self, message: SourceAnswered) -> None:
+        if message.run is self._run and self._state.query_progress is not None:
+            self._app.modules = transitions.with_query_progress(self._state, message.completed, message.total)
 
     def cancel(self) -> None:
         """Cancel the running operation, keeping results so far."""
@@ -143,27 +145,30 @@ class ModulesControl:
 
     def diff(self, listed: ListedCall) -> None:
         """Show how a module's package has changed since it was accepted."""
-        self._begin(partial(self._diff, listed))
+        self._start_worker(partial(self._diff, listed))
 
     async def _diff(self, listed: ListedCall) -> None:
         listing = self._state.listing
         if listing is None:
             return
-        self._listen()
-        self._app.say(with_keys("downloading both packages; press ⟨modules back⟩ to cancel"))
-        self._app.modules = transitions.fetching(self._state, fetching=True)
+        self._track_progress()
+        self._app.show_message(expand_keys("downloading both packages; press ⟨modules back⟩ to cancel"))
+        self._app.modules = transitions.with_fetching(self._state, fetching=True)
         try:
-            diff = (await self._files.diffed(listing, listed)).diff
+            diff = (await self._files.diff(listing, listed)).diff
         except LockwardenError as error:
-            self._refuse("Cannot compare the packages", error)
+            self._show_error("Cannot compare the packages", error)
             return
         finally:
-            self._app.modules = transitions.fetching(self._state, fetching=False)
+            self._app.modules = transitions.with_fetching(self._state, fetching=False)
         if isinstance(diff, Unresolved):
-            self._refuse("Cannot compare the packages", LockwardenError(diff.reason, hint=diff.hint))
+            self._show_error("Cannot compare the packages", LockwardenError(diff.reason, hint=diff.hint))
             return
         screen = FileDiffScreen(
-            package_difference(diff), title=f"Changes in {listed.key}", notes=package_notes(diff), writing=False
+            build_package_diff(diff),
+            title=f"Changes in {listed.key}",
+            notes=summarize_package_diff(diff),
+            writing=False,
         )
         self._host.push_screen(screen)
 
@@ -178,15 +183,17 @@ class ModulesControl:
         try:
             acceptance = await asyncio.to_thread(self._files.accept, listing, calls)
         except LockwardenError as error:
-            self._refuse("Nothing was written", error)
+            self._show_error("Nothing was written", error)
             return
         screen = FileDiffScreen(
-            difference(acceptance.before, acceptance.after),
-            title=_shown(acceptance.found.path),
-            notes=_notes(acceptance, calls, self._state),
+            compute_diff(acceptance.before, acceptance.after),
+            title=_format_path(acceptance.current_lock.path),
+            notes=_build_acceptance_notes(acceptance, calls, self._state),
         )
         if await self._host.push_screen_wait(screen):
-            await self._write([(partial(self._files.save_acceptance, acceptance), acceptance.found.path.name)], calls)
+            await self._write(
+                [(partial(self._files.save_acceptance, acceptance), acceptance.current_lock.path.name)], calls
+            )
 
     def pin(self, calls: Sequence[ListedCall]) -> None:
         """Pin the calls to their current revisions after the user confirms the diff."""
@@ -196,20 +203,22 @@ class ModulesControl:
         try:
             pins = await asyncio.to_thread(self._files.pin, calls)
         except LockwardenError as error:
-            self._refuse("Nothing was written", error)
+            self._show_error("Nothing was written", error)
             return
-        skipped = tuple(f"{call.call.path}:{call.call.line} not pinned: " + reason for call, reason in pins.left_out)
+        skipped = tuple(f"{call.call.path}:{call.call.line} not pinned: " + reason for call, reason in pins.skipped)
         if not pins.files:
-            self._refuse("Nothing was written", LockwardenError(skipped[0] if skipped else "no modules left to pin"))
+            self._show_error(
+                "Nothing was written", LockwardenError(skipped[0] if skipped else "no modules left to pin")
+            )
             return
         count = sum(len(file.calls) for file in pins.files)
         notes = (
-            f"Pins {counted(count, 'source')} in {counted(len(pins.files), 'file')} to an immutable revision",
+            f"Pins {format_count(count, 'source')} in {format_count(len(pins.files), 'file')} to an immutable revision",
             "Pinning changes the source address, so run `init` and accept the modules again afterwards",
             *skipped,
         )
         screen = FileDiffScreen(
-            difference_of_files((file.path, file.shown_before, file.shown_after) for file in pins.files),
+            compute_file_diffs((file.path, file.redacted_before, file.redacted_after) for file in pins.files),
             title="Configuration",
             notes=notes,
         )
@@ -220,43 +229,45 @@ class ModulesControl:
         """Write each file independently, unless the calls have changed since the preview."""
         current_ids = {id(entry) for entry in self._state.entries}
         if any(id(call) not in current_ids for call in calls):
-            self._app.say(CHANGED_MEANWHILE)
+            self._app.show_message(RESULTS_CHANGED)
             return
         written: list[str] = []
         for save, name in files:
             try:
                 await asyncio.to_thread(save)
             except LockwardenError as error:
-                self._refuse(f"{name} was not written", error)
+                self._show_error(f"{name} was not written", error)
             else:
                 written.append(name)
         if written:
             await self._read()
-            self._app.say(f"wrote {', '.join(written)}" if len(written) < 4 else f"wrote {len(written)} files")
+            self._app.show_message(f"wrote {', '.join(written)}" if len(written) < 4 else f"wrote {len(written)} files")
 
-    def _refuse(self, title: str, error: LockwardenError) -> None:
+    def _show_error(self, title: str, error: LockwardenError) -> None:
         self._host.push_screen(
             ConfirmScreen(Confirmation(title=title, rows=((error.message, error.hint),), safe="Back"))
         )
 
 
-def _notes(made: Acceptance, calls: tuple[ListedCall, ...], state: ModulesState) -> tuple[str, ...]:
-    locked_entries = [call.held_against.entry for call in calls if call.held_against is not None]
+def _build_acceptance_notes(
+    acceptance: Acceptance, calls: tuple[ListedCall, ...], state: ModulesState
+) -> tuple[str, ...]:
+    locked_entries = [call.lock_comparison.entry for call in calls if call.lock_comparison is not None]
     moved = [
         f"{listed.key} was accepted at {entry.revision} but now resolves to {listed.resolution.revision}"
         for listed in calls
         if isinstance(listed.resolution, Resolved)
-        and listed.held_against is not None
-        and (entry := listed.held_against.entry) is not None
+        and listed.lock_comparison is not None
+        and (entry := listed.lock_comparison.entry) is not None
         and entry.revision not in {"", listed.resolution.revision}
     ]
     changed = [
-        f"{call.key}: {'; '.join(call.held_against.differences)}"
+        f"{call.key}: {'; '.join(call.lock_comparison.differences)}"
         for call in calls
-        if call.held_against is not None and call.held_against.differences
+        if call.lock_comparison is not None and call.lock_comparison.differences
     ]
     replaced = sum(module is not None for module in locked_entries)
-    headline = f"Accepts {counted(len(made.entries), 'module source')}"
+    headline = f"Accepts {format_count(len(acceptance.entries), 'module source')}"
     base_notes = (
         (f"The module lock file at {state.base} applies until this change is merged there",) if state.base else ()
     )
@@ -264,13 +275,13 @@ def _notes(made: Acceptance, calls: tuple[ListedCall, ...], state: ModulesState)
         f"{headline}{', replacing earlier entries' if replaced else ''}",
         *moved,
         *changed,
-        *((with_keys("To see the changed files, go back and press ⟨module diff⟩"),) if moved else ()),
+        *((expand_keys("To see the changed files, go back and press ⟨module diff⟩"),) if moved else ()),
         "This records the installed files. They have not been compared with the upstream source",
         *base_notes,
     )
 
 
-def _shown(path: Path) -> str:
+def _format_path(path: Path) -> str:
     """Return the path relative to the working directory if it is inside it."""
     directory = Path.cwd()
     return str(path.relative_to(directory) if directory in path.parents else path)

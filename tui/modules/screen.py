@@ -12,20 +12,32 @@ from textual.containers import Horizontal, VerticalScroll
 from textual.content import Content
 from textual.message import Message
 
-from lockwarden.core.module_audit.diff import accepted_of
+from lockwarden.core.module_audit.diff import get_outdated_entry
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.modules.rules.acceptance import why_not_accepted
-from lockwarden.core.modules.rules.pin_plan import why_not_pinned
-from lockwarden.tui.modules.render import call_detail, entry_rows, list_title, problem_detail, summary_line
-from lockwarden.tui.render.hints import with_keys
-from lockwarden.tui.render.text import lines, plain
-from lockwarden.tui.screens.base_screen import SpeakingScreen
+from lockwarden.core.modules.rules.acceptance import find_acceptance_blocker
+from lockwarden.core.modules.rules.pin_plan import find_pin_blocker
+from lockwarden.tui.modules.render import (
+    format_modules_title,
+    render_call_detail,
+    render_module_row,
+    render_modules_summary,
+    render_read_error,
+)
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.text import join_lines, render_plain
+from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import MODULES_BINDINGS
-from lockwarden.tui.screens.cancelling import once_cancelling_is_confirmed
+from lockwarden.tui.screens.cancelling import confirm_cancel
 from lockwarden.tui.screens.help import HelpScreen
-from lockwarden.tui.state.modules import Doable, ModulesState, doable, next_finding, with_selected
-from lockwarden.tui.widgets.activity_line import PulseLine
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.state.modules import (
+    BulkTargets,
+    ModulesState,
+    find_bulk_targets,
+    select_next_finding,
+    with_selected,
+)
+from lockwarden.tui.widgets.activity_line import ActivityLine
+from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.line_list import LineList
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import PlaceholderView, ProseView
@@ -40,38 +52,38 @@ class ModuleList(LineList[int]):
 
         def __init__(self, place: int) -> None:
             super().__init__()
-            self.place = place
+            self.index = place
 
     def __init__(self) -> None:
         super().__init__(id="module-list")
         self._entries: tuple[ReadingProblem | ListedCall, ...] = ()
-        self._drawn: dict[int, tuple[ReadingProblem | ListedCall, int, Content]] = {}
+        self._row_cache: dict[int, tuple[ReadingProblem | ListedCall, int, Content]] = {}
         """Each entry's last rendered row, with its inputs."""
 
     def show(self, state: ModulesState) -> None:
         self._entries = state.entries
-        retitle(self, plain(list_title(state.listing)), Content(""))
+        retitle(self, render_plain(format_modules_title(state.listing)), Content(""))
         self.show_entries(range(len(self._entries)), state.selected if self._entries else None)
 
     @property
     def entry_height(self) -> int:
         return 2
 
-    def content_of(self, key: int, width: int) -> Content:
-        entry, cached = self._entries[key], self._drawn.get(key)
+    def render_entry(self, key: int, width: int) -> Content:
+        entry, cached = self._entries[key], self._row_cache.get(key)
         if cached is None or cached[0] is not entry or cached[1] != width:
-            rows = [content.truncate(width, ellipsis=True) for content in entry_rows(entry, width).split("\n")]
-            self._drawn[key] = cached = (entry, width, Content("\n").join(rows))
+            rows = [content.truncate(width, ellipsis=True) for content in render_module_row(entry, width).split("\n")]
+            self._row_cache[key] = cached = (entry, width, Content("\n").join(rows))
         return cached[2]
 
-    def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - the details are always visible
+    def post_selection(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - the details are always visible
         self.post_message(self.EntryChosen(key))
 
 
-_BESIDE: Final = 110
+_SIDE_BY_SIDE_WIDTH: Final = 110
 
 
-class ModulesScreen(SpeakingScreen):
+class ModulesScreen(BaseScreen):
     """Shows module calls, keeping the cursor on the selected call as results arrive."""
 
     CSS_PATH = "screen.tcss"
@@ -84,7 +96,7 @@ class ModulesScreen(SpeakingScreen):
 
     def __init__(self) -> None:
         super().__init__()
-        self._known: tuple[ModuleListing | None, Doable] = (None, Doable())
+        self._targets_cache: tuple[ModuleListing | None, BulkTargets] = (None, BulkTargets())
 
     @property
     def state(self) -> ModulesState:
@@ -92,84 +104,84 @@ class ModulesScreen(SpeakingScreen):
 
     def compose(self) -> ComposeResult:
         yield ProseView(id="module-summary")
-        yield PulseLine(self.lockwarden.module_work.moment)
+        yield ActivityLine(self.lockwarden.modules_controller.get_progress)
         yield PlaceholderView(id="module-placeholder")
         with Horizontal(id="module-panes"):
             yield ModuleList()
             with VerticalScroll(id="module-detail"):
                 yield ProseView()
-        yield KeyLine()
+        yield KeyFooter()
         yield Notice()
 
     def on_mount(self) -> None:
-        self.query_one("#module-summary", ProseView).show(lambda width: summary_line(self.state, width))
+        self.query_one("#module-summary", ProseView).show(lambda width: render_modules_summary(self.state, width))
         self.watch(self.app, "modules", self._draw)
 
     def on_resize(self) -> None:
         """Place the detail pane beside or below the list."""
-        self.set_class(self.size.width >= _BESIDE, "-beside")
+        self.set_class(self.size.width >= _SIDE_BY_SIDE_WIDTH, "-beside")
 
-    def _draw(self, before: ModulesState | None, now: ModulesState) -> None:
-        self.query_one("#module-placeholder", PlaceholderView).show(now.placeholder)
-        self.query_one("#module-placeholder").display = now.placeholder is not None
-        self.query_one("#module-panes").display = now.placeholder is None
+    def _draw(self, previous: ModulesState | None, state: ModulesState) -> None:
+        self.query_one("#module-placeholder", PlaceholderView).show(state.placeholder)
+        self.query_one("#module-placeholder").display = state.placeholder is not None
+        self.query_one("#module-panes").display = state.placeholder is None
         if (
-            before is None
-            or before.found is not now.found
-            or before.asking != now.asking
-            or before.fetching != now.fetching
+            previous is None
+            or previous.loaded is not state.loaded
+            or previous.query_progress != state.query_progress
+            or previous.fetching != state.fetching
         ):
-            self.query_one("#module-summary", ProseView).show(lambda width: summary_line(now, width))
-        self.query_one(ModuleList).show(now)
+            self.query_one("#module-summary", ProseView).show(lambda width: render_modules_summary(state, width))
+        self.query_one(ModuleList).show(state)
         detail = self.query_one("#module-detail", VerticalScroll)
-        detail.border_title = Content("Read error" if isinstance(now.entry, ReadingProblem) else "Call")
-        self.query_one("#module-detail ProseView", ProseView).show(lambda width: _detail(now, width))
-        if before is None or before.selected != now.selected:
+        detail.border_title = Content("Read error" if isinstance(state.entry, ReadingProblem) else "Call")
+        self.query_one("#module-detail ProseView", ProseView).show(lambda width: _render_detail(state, width))
+        if previous is None or previous.selected != state.selected:
             detail.scroll_home(animate=False)
-        if self.focused is None and now.placeholder is None:
+        if self.focused is None and state.placeholder is None:
             self.query_one(ModuleList).focus()
         self.refresh_bindings()
 
-    def why_not(self, action: str) -> str:
+    def explain_disabled(self, action: str) -> str:
         state = self.state
         if state.placeholder is not None and action in {"diff", "accept", "accept_all", "pin", "pin_all"}:
             return "no module calls are listed"
         match action:
-            case "ask" if state.asking is not None:
+            case "ask" if state.query_progress is not None:
                 return "sources are being queried; press ⟨modules back⟩ to cancel"
             case "diff" if state.fetching:
                 return "packages are being downloaded; press ⟨modules back⟩ to cancel"
             case "diff":
-                moved = state.call is not None and accepted_of(state.call) is not None
+                moved = state.call is not None and get_outdated_entry(state.call) is not None
                 return "" if moved else "this module's source is not known to have changed since it was accepted"
             case "accept":
-                return "select a module call first" if state.call is None else why_not_accepted(state.call)
+                return "select a module call first" if state.call is None else find_acceptance_blocker(state.call)
             case "accept_all":
                 reason = "no modules can be accepted in bulk; accept moved or changed modules individually"
-                return "" if self._doable.acceptable else reason
+                return "" if self._bulk_targets.acceptable else reason
             case "pin":
-                return "select a module call first" if state.call is None else why_not_pinned(state.call)
+                return "select a module call first" if state.call is None else find_pin_blocker(state.call)
             case "pin_all":
                 return (
                     ""
-                    if self._doable.pinnable
+                    if self._bulk_targets.pinnable
                     else "no modules can be pinned; press ⟨ask modules⟩ to query their sources first"
                 )
             case "finding(1)" | "finding(-1)":
-                return "" if self._doable.objected else "no module call has findings"
+                return "" if self._bulk_targets.finding_indexes else "no module call has findings"
         return ""
 
     @property
-    def _doable(self) -> Doable:
-        if self._known[0] is not self.state.listing:
-            self._known = (self.state.listing, doable(self.state))
-        return self._known[1]
+    def _bulk_targets(self) -> BulkTargets:
+        if self._targets_cache[0] is not self.state.listing:
+            self._targets_cache = (self.state.listing, find_bulk_targets(self.state))
+        return self._targets_cache[1]
 
     @on(ModuleList.EntryChosen)
-    def _chosen(self, event: ModuleList.EntryChosen) -> None:
-        self.lockwarden.modules = with_selected(self.state, event.place)
+    def _handle_selection(self, event: ModuleList.EntryChosen) -> None:
+        self.lockwarden.modules = with_selected(self.state, event.index)
 
-    def _catch_up(self) -> None:
+    def _sync_selection(self) -> None:
         """Select the entry at the cursor, since the next key can arrive before the cursor's message."""
         index = self.query_one(ModuleList).pending_cursor
         if index is not None:
@@ -178,41 +190,41 @@ class ModulesScreen(SpeakingScreen):
     def action_ask(self) -> None:
         """Query the module sources, or reload the calls if they could not be read."""
         if self.state.placeholder is None:
-            self.lockwarden.module_work.ask()
+            self.lockwarden.modules_controller.resolve_sources()
         else:
-            self.lockwarden.module_work.read_again()
+            self.lockwarden.modules_controller.reload()
 
     def action_diff(self) -> None:
         """Show how the selected module has changed since it was accepted."""
-        self._catch_up()
-        if self.state.call is not None and accepted_of(self.state.call) is not None:
-            self.lockwarden.module_work.diff(self.state.call)
+        self._sync_selection()
+        if self.state.call is not None and get_outdated_entry(self.state.call) is not None:
+            self.lockwarden.modules_controller.diff(self.state.call)
 
     def action_accept(self) -> None:
-        self._catch_up()
-        if self.state.call is not None and not (reason := why_not_accepted(self.state.call)):
-            self.lockwarden.module_work.accept((self.state.call,))
+        self._sync_selection()
+        if self.state.call is not None and not (reason := find_acceptance_blocker(self.state.call)):
+            self.lockwarden.modules_controller.accept((self.state.call,))
         elif self.state.call is not None:
-            self.say(reason)
+            self.show_message(reason)
 
     def action_accept_all(self) -> None:
         """Accept every call that neither moved nor changed since it was accepted."""
-        self.lockwarden.module_work.accept(self._doable.acceptable)
+        self.lockwarden.modules_controller.accept(self._bulk_targets.acceptable)
 
     def action_pin(self) -> None:
-        self._catch_up()
-        if self.state.call is not None and not (reason := why_not_pinned(self.state.call)):
-            self.lockwarden.module_work.pin((self.state.call,))
+        self._sync_selection()
+        if self.state.call is not None and not (reason := find_pin_blocker(self.state.call)):
+            self.lockwarden.modules_controller.pin((self.state.call,))
         elif self.state.call is not None:
-            self.say(reason)
+            self.show_message(reason)
 
     def action_pin_all(self) -> None:
-        self.lockwarden.module_work.pin(self._doable.pinnable)
+        self.lockwarden.modules_controller.pin(self._bulk_targets.pinnable)
 
     def action_finding(self, step: int) -> None:
         """Select the next or previous entry with a finding."""
-        self._catch_up()
-        self.lockwarden.modules = next_finding(self.state, self._doable.objected, step)
+        self._sync_selection()
+        self.lockwarden.modules = select_next_finding(self.state, self._bulk_targets.finding_indexes, step)
 
     def action_help(self) -> None:
         self.app.push_screen(HelpScreen(self))
@@ -222,42 +234,42 @@ class ModulesScreen(SpeakingScreen):
         if not self._busy:
             self.action_close()
             return
-        is_querying = self.state.asking is not None
+        is_querying = self.state.query_progress is not None
 
         def cancel() -> None:
-            self.lockwarden.module_work.cancel()
-            self.say(with_keys("cancelled; press ⟨ask modules⟩ to retry") if is_querying else "cancelled")
+            self.lockwarden.modules_controller.cancel()
+            self.show_message(expand_keys("cancelled; press ⟨ask modules⟩ to retry") if is_querying else "cancelled")
 
-        self._once_confirmed("Cancel the running queries?" if is_querying else "Cancel the download?", cancel)
+        self._confirm_cancel("Cancel the running queries?" if is_querying else "Cancel the download?", cancel)
 
     @property
     def _busy(self) -> bool:
-        return self.state.asking is not None or self.state.fetching
+        return self.state.query_progress is not None or self.state.fetching
 
-    def _once_confirmed(self, title: str, cancel: Callable[[], None]) -> None:
-        started_at = self.lockwarden.module_work.begun_at
+    def _confirm_cancel(self, title: str, cancel: Callable[[], None]) -> None:
+        started_at = self.lockwarden.modules_controller.started_at
 
         def is_still_running() -> bool:
-            return self._busy and self.lockwarden.module_work.begun_at == started_at
+            return self._busy and self.lockwarden.modules_controller.started_at == started_at
 
-        once_cancelling_is_confirmed(self, title, started_at, is_still_running, cancel)
+        confirm_cancel(self, title, started_at, is_still_running, cancel)
 
     def action_close(self) -> None:
         """Close the screen, prompting before cancelling a long-running operation."""
         if self._busy:
-            self._once_confirmed("Cancel the running operation and go back?", self._close)
+            self._confirm_cancel("Cancel the running operation and go back?", self._close)
         else:
             self._close()
 
     def _close(self) -> None:
-        self.lockwarden.module_work.cancel()
+        self.lockwarden.modules_controller.cancel()
         self.dismiss(None)
 
 
-def _detail(state: ModulesState, width: int) -> Content:
+def _render_detail(state: ModulesState, width: int) -> Content:
     match state.entry:
         case ListedCall() as call:
-            return lines(*call_detail(call, state, width))
+            return join_lines(*render_call_detail(call, state, width))
         case ReadingProblem() as problem:
-            return lines(*problem_detail(problem, width, alone=len(state.entries) == 1))
+            return join_lines(*render_read_error(problem, width, alone=len(state.entries) == 1))
     return Content("")

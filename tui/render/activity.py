@@ -4,28 +4,35 @@ from __future__ import annotations
 
 from textual.content import Content
 
-from lockwarden.core.evidence.pulse import PATIENCE, Pulse, arriving_words, duration, retry_words, silent_words
-from lockwarden.tui.render.styles import STYLES, Hue
-from lockwarden.tui.render.text import cells, plain, shorten
+from lockwarden.core.evidence.pulse import (
+    STALL_SECONDS,
+    ProgressSnapshot,
+    describe_download,
+    describe_retry,
+    describe_stall,
+    format_duration,
+)
+from lockwarden.tui.render.styles import STYLES, ColorRole
+from lockwarden.tui.render.text import measure_width, render_plain, shorten
 
 _GAP = 2
 
 
-def pulse_line(pulse: Pulse, width: int) -> Content:
+def render_activity(snapshot: ProgressSnapshot, width: int) -> Content:
     """Render as many details as fit, most urgent first. The line is empty for the first second."""
-    if pulse.elapsed < PATIENCE:
+    if snapshot.elapsed < STALL_SECONDS:
         return Content("")
-    parts = [(f"? {silent_words(stalled)}", Hue.OPEN) for stalled in pulse.silent]
-    parts += [(f"? {retry_words(retry)}", Hue.OPEN) for retry in pulse.retries]
-    if pulse.received:
-        parts.append((arriving_words(pulse), Hue.PLAIN))
-    rendered = [plain(duration(pulse.elapsed), STYLES[Hue.QUIET])]
+    parts = [(f"? {describe_stall(stalled)}", ColorRole.WARNING) for stalled in snapshot.silent]
+    parts += [(f"? {describe_retry(retry)}", ColorRole.WARNING) for retry in snapshot.retries]
+    if snapshot.received:
+        parts.append((describe_download(snapshot), ColorRole.PLAIN))
+    rendered = [render_plain(format_duration(snapshot.elapsed), STYLES[ColorRole.MUTED])]
     remaining = width - rendered[0].cell_length
     for index, (message, color) in enumerate(parts):
         remaining -= _GAP
-        if index and cells(message) > remaining:
+        if index and measure_width(message) > remaining:
             break
         text = shorten(message, remaining)
-        remaining -= cells(text)
-        rendered.append(plain(text, STYLES[color]))
+        remaining -= measure_width(text)
+        rendered.append(render_plain(text, STYLES[color]))
     return Content(" " * _GAP).join(rendered)

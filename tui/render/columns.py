@@ -41,7 +41,7 @@ _SHORT_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 9)
 _SHORTEST_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 8)
 _FLAGS: Final = (Column(ColumnName.REGISTRY, 3), Column(ColumnName.LOCAL, 3))
 _DECISION: Final = Column(ColumnName.DECISION, 9)
-_LONGEST_HASH: Final = 67
+_MAX_HASH_WIDTH: Final = 67
 
 _LAYOUTS: Final = (
     (_VERDICT, _PLATFORM, Column(ColumnName.HASH, 14), _KEY_ID, *_FLAGS, _DECISION),
@@ -64,26 +64,26 @@ _OPTIONAL: Final = {
 """The columns that users can hide, with their names in the settings file."""
 
 
-def columns_for(
-    width: int, *, compared: bool = False, chosen: tuple[str, ...] = tuple(_OPTIONAL.values())
+def choose_hash_columns(
+    width: int, *, compared: bool = False, enabled: tuple[str, ...] = tuple(_OPTIONAL.values())
 ) -> tuple[Column, ...]:
     """Return the columns that fit in `width`, giving spare room to the hash and then the platform.
 
     `compared` adds the change column. Optional columns are included only if they are `enabled`.
     """
     for full_layout in _LAYOUTS:
-        columns = tuple(column for column in full_layout if _OPTIONAL.get(column.name, "") in ("", *chosen))
+        columns = tuple(column for column in full_layout if _OPTIONAL.get(column.name, "") in ("", *enabled))
         layout = (columns[0], _CHANGE, *columns[1:]) if compared and len(columns) > 2 else columns
         spare = width - sum(column.width + PADDING for column in layout)
         if spare >= 0:
-            return tuple(_widened(column, spare) for column in layout)
+            return tuple(_widen_column(column, spare) for column in layout)
     return (_VERDICT,)
 
 
-def _widened(column: Column, left: int) -> Column:
-    hash_share = min(left, _LONGEST_HASH - 14)
+def _widen_column(column: Column, spare: int) -> Column:
+    hash_share = min(spare, _MAX_HASH_WIDTH - 14)
     if column.name is ColumnName.HASH:
         return Column(column.name, column.width + hash_share)
     if column.name is ColumnName.PLATFORM:
-        return Column(column.name, column.width + left - hash_share)
+        return Column(column.name, column.width + spare - hash_share)
     return column

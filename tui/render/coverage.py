@@ -10,21 +10,21 @@ from textual.content import Content
 
 from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.coverage.outcomes import Coverage, Installability
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import Hint
-from lockwarden.tui.render.prose import QUIET, advice, hanging, sentence
-from lockwarden.tui.render.styles import DASH, Hue, Look
-from lockwarden.tui.render.text import cells, plain, shorten, spaced
+from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
+from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
+from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten
 
-STANDINGS: Final = {
-    Installability.FAILS: Look("✗", Hue.BAD),
-    Installability.ANYTHING: Look("!", Hue.BAD),
-    Installability.NEEDS_WRITING: Look("+", Hue.NEW),
-    Installability.OPEN: Look("?", Hue.OPEN),
-    Installability.WORKS: Look("✓", Hue.GOOD),
-    Installability.UNUSED: Look(DASH, Hue.QUIET),
+COVERAGE_INDICATORS: Final = {
+    Installability.FAILS: Indicator("✗", ColorRole.ERROR),
+    Installability.ANYTHING: Indicator("!", ColorRole.ERROR),
+    Installability.NEEDS_WRITING: Indicator("+", ColorRole.ACCENT),
+    Installability.OPEN: Indicator("?", ColorRole.WARNING),
+    Installability.WORKS: Indicator("✓", ColorRole.SUCCESS),
+    Installability.UNUSED: Indicator(DASH, ColorRole.MUTED),
 }
-_SAID: Final = {
+_SUMMARY_LABELS: Final = {
     Installability.FAILS: "with failing installs",
     Installability.ANYTHING: "with unverified installs",
     Installability.NEEDS_WRITING: "missing an h1 hash",
@@ -32,104 +32,109 @@ _SAID: Final = {
     Installability.WORKS: "fully covered",
     Installability.UNUSED: "not installed from these sources",
 }
-_PLATFORM: Final = 16
-_NARROWEST: Final = 18
-_SHOWN: Final = 4
+_PLATFORM_WIDTH: Final = 16
+_MIN_SOURCE_WIDTH: Final = 18
+_MAX_LISTED_PLATFORMS: Final = 4
 
 
-def overview(matrices: Iterable[CoverageMatrix | None], width: int) -> Iterator[Content]:
+def render_coverage_overview(matrices: Iterable[CoverageMatrix | None], width: int) -> Iterator[Content]:
     """Render the number of providers by their worst result, worst first."""
     worst = Counter(None if matrix is None else matrix.worst for matrix in matrices)
-    head = Content(f"{counted(worst.total(), 'provider')}:")
+    head = Content(f"{format_count(worst.total(), 'provider')}:")
     parts = [
         Content.styled(
-            f"{STANDINGS[installability].glyph} {worst[installability]} {_SAID[installability]}",
-            STANDINGS[installability].style,
+            f"{COVERAGE_INDICATORS[installability].glyph} {worst[installability]} {_SUMMARY_LABELS[installability]}",
+            COVERAGE_INDICATORS[installability].style,
         )
         for installability in Installability
         if worst[installability]
     ]
     if worst[None]:
         parts.append(Content.styled(f"… {worst[None]} not audited yet", QUIET))
-    yield from hanging(head + Content(" "), spaced(*parts), width)
+    yield from wrap_hanging(head + Content(" "), join_spaced(*parts), width)
 
 
 def render_matrix(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
     """Render a provider's summary, its coverage table and the reasons for any gaps."""
-    yield from hanging(Content(""), plain(matrix.summary[:1].upper() + matrix.summary[1:] + "."), width)
-    yield from _table(matrix, width)
-    yield from _reasons(matrix, width)
+    yield from wrap_hanging(Content(""), render_plain(matrix.summary[:1].upper() + matrix.summary[1:] + "."), width)
+    yield from _render_table(matrix, width)
+    yield from _render_reasons(matrix, width)
 
 
-def _table(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
+def _render_table(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
     """Render the table, or one line per cell if the source columns do not fit."""
-    available = min(40, (width - _PLATFORM) // max(1, len(matrix.sources)))
-    if available < _NARROWEST:
+    available = min(40, (width - _PLATFORM_WIDTH) // max(1, len(matrix.sources)))
+    if available < _MIN_SOURCE_WIDTH:
         for row in matrix.rows:
             for coverage in row:
-                yield from sentence(
-                    STANDINGS[coverage.standing], f"{coverage.platform} from {coverage.source}: {coverage.label}", width
+                yield from render_message(
+                    COVERAGE_INDICATORS[coverage.installability],
+                    f"{coverage.platform} from {coverage.source}: {coverage.label}",
+                    width,
                 )
         return
     if matrix.rows:
-        yield Content(" " * _PLATFORM) + _cells([(source.id, QUIET) for source in matrix.sources], available)
+        yield Content(" " * _PLATFORM_WIDTH) + _join_cells([(source.id, QUIET) for source in matrix.sources], available)
     for row in matrix.rows:
-        platform = shorten(str(row[0].platform), _PLATFORM - 2)
-        head = Content(platform).pad_right(_PLATFORM - cells(platform))
+        platform = shorten(str(row[0].platform), _PLATFORM_WIDTH - 2)
+        head = Content(platform).pad_right(_PLATFORM_WIDTH - measure_width(platform))
         marks = [
-            (f"{STANDINGS[coverage.standing].glyph} {coverage.label}", STANDINGS[coverage.standing].style)
+            (
+                f"{COVERAGE_INDICATORS[coverage.installability].glyph} {coverage.label}",
+                COVERAGE_INDICATORS[coverage.installability].style,
+            )
             for coverage in row
         ]
-        yield head + _cells(marks, available)
+        yield head + _join_cells(marks, available)
 
 
-def _cells(texts: Sequence[tuple[str, str]], room: int) -> Content:
+def _join_cells(texts: Sequence[tuple[str, str]], column_width: int) -> Content:
     """Join styled texts, padding each to `column_width`."""
     parts = []
     for text, style in texts:
-        cell = plain(shorten(text, room - 2), style)
-        parts.append(cell.pad_right(room - cell.cell_length))
+        cell = render_plain(shorten(text, column_width - 2), style)
+        parts.append(cell.pad_right(column_width - cell.cell_length))
     return Content("").join(parts).rstrip()
 
 
-def _reasons(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
+def _render_reasons(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
     """Render each distinct reason once, with the affected cells and a hint."""
     groups: dict[tuple[Installability, str], list[Coverage]] = {}
     for row in matrix.rows:
         for coverage in row:
-            if coverage.standing not in {Installability.WORKS, Installability.UNUSED}:
-                groups.setdefault((coverage.standing, coverage.reason), []).append(coverage)
+            if coverage.installability not in {Installability.WORKS, Installability.UNUSED}:
+                groups.setdefault((coverage.installability, coverage.reason), []).append(coverage)
     order = list(Installability)
     for (installability, reason), group in sorted(groups.items(), key=lambda item: order.index(item[0][0])):
-        yield from sentence(STANDINGS[installability], f"{_places(group)}: {reason}", width)
-        yield from _remedies(group, width)
+        yield from render_message(COVERAGE_INDICATORS[installability], f"{_describe_cells(group)}: {reason}", width)
+        yield from _render_hints(group, width)
 
 
-def _places(alike: list[Coverage]) -> str:
+def _describe_cells(group: list[Coverage]) -> str:
     """List platforms per source, merging sources that have the same platforms."""
     by_source: dict[str, list[str]] = {}
-    for coverage in alike:
+    for coverage in group:
         by_source.setdefault(coverage.source, []).append(str(coverage.platform))
     sources: dict[tuple[str, ...], list[str]] = {}
     for source, platforms in by_source.items():
         sources.setdefault(tuple(platforms), []).append(source)
     parts = []
     for names, source_ids in sources.items():
-        suffix = f" and {len(names) - _SHOWN} more" if len(names) > _SHOWN else ""
-        parts.append(f"{', '.join(names[:_SHOWN])}{suffix} from {' and '.join(source_ids)}")
+        suffix = f" and {len(names) - _MAX_LISTED_PLATFORMS} more" if len(names) > _MAX_LISTED_PLATFORMS else ""
+        parts.append(f"{', '.join(names[:_MAX_LISTED_PLATFORMS])}{suffix} from {' and '.join(source_ids)}")
     return "; ".join(parts)
 
 
-def _remedies(alike: list[Coverage], width: int) -> Iterator[Content]:
+def _render_hints(coverages: list[Coverage], width: int) -> Iterator[Content]:
     """Render hints, merging those that differ only in their platform."""
     by_action: dict[Hashable, list[Coverage]] = {}
-    for coverage in alike:
-        if coverage.remedy:
-            by_action.setdefault(_identify_action(coverage.remedy), []).append(coverage)
+    for coverage in coverages:
+        if coverage.hint:
+            by_action.setdefault(_identify_action(coverage.hint), []).append(coverage)
     for group in by_action.values():
-        has_variants = len({coverage.remedy for coverage in group}) > 1
+        has_variants = len({coverage.hint for coverage in group}) > 1
         suffix = "; repeat for the other platforms" if has_variants else ""
-        yield from advice(group[0].remedy + suffix, width)
+        yield from render_hint(group[0].hint + suffix, width)
 
 
 def _identify_action(hint: str) -> Hashable:

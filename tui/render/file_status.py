@@ -10,22 +10,22 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.review.status import Answer
-from lockwarden.tui.render.counts import counts_of
-from lockwarden.tui.render.styles import Look
-from lockwarden.tui.render.text import cells
+from lockwarden.core.review.status import ReviewStatus
+from lockwarden.tui.render.counts import build_counts
+from lockwarden.tui.render.styles import Indicator
+from lockwarden.tui.render.text import measure_width
 from lockwarden.tui.state.files import Files
-from lockwarden.tui.state.session import Session, decisions_of, status_of
+from lockwarden.tui.state.session import Session, count_unsaved_decisions, get_session_status
 
-ANSWER_WIDTH: Final = max(len(status.label) for status in Answer)
+STATUS_WIDTH: Final = max(len(status.label) for status in ReviewStatus)
 
 
 class FileLine(Struct, frozen=True, kw_only=True):
     """The data for one row of the list."""
 
     path: Path
-    status: Answer
-    counts: tuple[tuple[Look, int], ...] = ()
+    status: ReviewStatus
+    counts: tuple[tuple[Indicator, int], ...] = ()
     """Counts per indicator, most severe first."""
     unwritten: int = 0
     """The number of unsaved decisions."""
@@ -37,33 +37,33 @@ class FileLine(Struct, frozen=True, kw_only=True):
     """Why the file cannot be read. May contain untrusted text."""
 
 
-def line_of(files: Files, path: Path) -> FileLine:
+def build_file_line(files: Files, path: Path) -> FileLine:
     session = files.sessions[path]
-    status = status_of(session, running=files.progress.running)
-    if status in {Answer.UNREADABLE, Answer.READING} or session.review is None:
-        reason = reason_of(session) if status is Answer.UNREADABLE else ""
+    status = get_session_status(session, running=files.progress.running)
+    if status in {ReviewStatus.UNREADABLE, ReviewStatus.READING} or session.review is None:
+        reason = describe_read_failure(session) if status is ReviewStatus.UNREADABLE else ""
         return FileLine(path=path, status=status, reason=reason)
-    by_indicator = Counter[Look]()
-    for count in counts_of(session.review):
-        by_indicator[count.look] += count.number
+    by_indicator = Counter[Indicator]()
+    for count in build_counts(session.review):
+        by_indicator[count.indicator] += count.number
     return FileLine(
         path=path,
         status=status,
         counts=tuple(by_indicator.items()),
-        unwritten=decisions_of(session),
+        unwritten=count_unsaved_decisions(session),
         changed=session.changed,
-        drifts=files.apart.get(session.review.lock_file.path, 0),
+        drifts=files.drift_counts.get(session.review.lock_file.path, 0),
     )
 
 
-def counts_width(line: FileLine) -> int:
+def measure_file_counts(line: FileLine) -> int:
     """Return the width of a row's counts in cells."""
-    return sum(cells(f"{indicator.glyph} {number}") for indicator, number in line.counts) + 2 * max(
+    return sum(measure_width(f"{indicator.glyph} {number}") for indicator, number in line.counts) + 2 * max(
         0, len(line.counts) - 1
     )
 
 
-def reason_of(session: Session) -> str:
+def describe_read_failure(session: Session) -> str:
     """Return the first reason a file cannot be read, with the number of further reasons."""
     if session.placeholder is None or not session.placeholder.rows:
         return ""
@@ -74,8 +74,8 @@ def reason_of(session: Session) -> str:
 class FilesSummary(Struct, frozen=True, kw_only=True):
     """Totals for all lock files."""
 
-    worst: Answer
-    numbers: Mapping[Answer, int]
+    worst: ReviewStatus
+    status_counts: Mapping[ReviewStatus, int]
     unwritten: int
     """The number of unsaved decisions."""
     changed: int
@@ -84,21 +84,23 @@ class FilesSummary(Struct, frozen=True, kw_only=True):
     """The number of files with drift, ignoring platform-only differences."""
 
 
-NO_FILES: Final = FilesSummary(worst=Answer.READING, numbers=MappingProxyType({}), unwritten=0, changed=0, drifting=0)
+NO_FILES: Final = FilesSummary(
+    worst=ReviewStatus.READING, status_counts=MappingProxyType({}), unwritten=0, changed=0, drifting=0
+)
 
 
-def summary_of(files: Files, statuses: Iterable[Answer], unwritten: int) -> FilesSummary:
+def summarize_files(files: Files, statuses: Iterable[ReviewStatus], unwritten: int) -> FilesSummary:
     counts = Counter(statuses)
     return FilesSummary(
-        worst=next((status for status in Answer if counts[status]), Answer.READING),
-        numbers=MappingProxyType({status: counts[status] for status in Answer if counts[status]}),
+        worst=next((status for status in ReviewStatus if counts[status]), ReviewStatus.READING),
+        status_counts=MappingProxyType({status: counts[status] for status in ReviewStatus if counts[status]}),
         unwritten=unwritten,
         changed=sum(session.changed for session in files.sessions.values()),
-        drifting=len(files.apart),
+        drifting=len(files.drift_counts),
     )
 
 
-def next_objection(files: Files, step: int) -> Path | None:
+def find_next_file_to_review(files: Files, step: int) -> Path | None:
     """Return the next (`step` 1) or previous (-1) listed file that changed or has findings, wrapping around."""
     paths = files.listed
     index = paths.index(files.current) if files.current in paths else -1
@@ -106,5 +108,10 @@ def next_objection(files: Files, step: int) -> Path | None:
     sessions = ((path, files.sessions[path]) for path in order)
     running = files.progress.running
     return next(
-        (path for path, session in sessions if session.changed or status_of(session, running=running).objects), None
+        (
+            path
+            for path, session in sessions
+            if session.changed or get_session_status(session, running=running).is_blocking
+        ),
+        None,
     )

@@ -15,19 +15,19 @@ from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.reports.catalog.lookup import SUBJECTS
+from lockwarden.core.reports.catalog.lookup import PROBLEM_CATEGORIES
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM
-from lockwarden.core.review.status import Answer
+from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
-from lockwarden.tui.render.hints import with_keys
+from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.styles import DASH, REMOVED
 from lockwarden.tui.state.filters import EXAMPLES, MORE_EXAMPLES
 
-Words = tuple[tuple[str, str], ...]
+Definitions = tuple[tuple[str, str], ...]
 _Word = TypeVar("_Word", bound=StrEnum)
-COLUMNS: Final[Words] = (
+COLUMNS: Final[Definitions] = (
     ("Chg", "whether the hash was added (in) or removed (out) since the base revision"),
     ("Platform", "the platform of the package with this hash"),
     ("Reg", "the origin registry lists this hash"),
@@ -54,16 +54,16 @@ DECISIONS: Final[Mapping[Decision, str]] = MappingProxyType(
         Decision.UNDECIDED: "no decision yet; the lock file is left unchanged",
     }
 )
-ANSWERS: Final[Mapping[Answer, str]] = MappingProxyType(
+STATUSES: Final[Mapping[ReviewStatus, str]] = MappingProxyType(
     {
-        Answer.UNREADABLE: "the lock file, policy, approvals or base revision could not be read",
-        Answer.UNWRITTEN: "the lock file was reviewed but could not be written",
-        Answer.FINDINGS: "the lock file has findings to resolve before you commit it",
-        Answer.INCOMPLETE: "no findings, but some checks could not be completed",
-        Answer.CHECKING: "the audit is still running, with no findings so far",
-        Answer.READING: "the lock file is being read",
-        Answer.EMPTY: "there is nothing to review",
-        Answer.GOOD: "all checks completed with no findings",
+        ReviewStatus.UNREADABLE: "the lock file, policy, approvals or base revision could not be read",
+        ReviewStatus.UNWRITTEN: "the lock file was reviewed but could not be written",
+        ReviewStatus.FINDINGS: "the lock file has findings to resolve before you commit it",
+        ReviewStatus.INCOMPLETE: "no findings, but some checks could not be completed",
+        ReviewStatus.CHECKING: "the audit is still running, with no findings so far",
+        ReviewStatus.READING: "the lock file is being read",
+        ReviewStatus.EMPTY: "there is nothing to review",
+        ReviewStatus.GOOD: "all checks completed with no findings",
     }
 )
 OUTCOMES: Final[Mapping[Outcome, str]] = MappingProxyType(
@@ -142,7 +142,7 @@ INSTALLED: Final[Mapping[InstalledState, str]] = MappingProxyType(
         InstalledState.OTHER_SOURCE: "the module was installed from a different source than the call now specifies",
     }
 )
-AUDIT: Final[Words] = (
+AUDIT: Final[Definitions] = (
     ("waiting", "the provider has no audit results yet"),
     ("querying …", "waiting for the source to respond"),
     ("packages inspected", "packages downloaded or read from the cache, hashed and inspected file by file"),
@@ -154,7 +154,7 @@ AUDIT: Final[Words] = (
     ("not trusted", "the policy pins different keys for the provider, so a signature by this key is an error"),
     ("checked against", "the policy, approvals and base revision used to evaluate the lock file"),
 )
-SIGNS: Final[Words] = (
+GLYPHS: Final[Definitions] = (
     ("✓", "confirmed, valid or successful"),
     ("✗", "a finding to resolve before you commit"),
     ("▲", "a warning, or a change to review"),
@@ -169,27 +169,30 @@ SIGNS: Final[Words] = (
 )
 
 
-def sections() -> Iterator[tuple[str, Words]]:
+def iter_glossary_sections() -> Iterator[tuple[str, Definitions]]:
     """Yield each section's title and definitions. Verdicts are excluded because they are styled separately."""
-    yield "Columns", _with_keys(COLUMNS)
+    yield "Columns", _expand_definitions(COLUMNS)
     yield "Filter", (("/", f"{EXAMPLES}, {MORE_EXAMPLES}; different fields must all match, and ! negates a term"),)
-    yield "Symbols", SIGNS
-    yield "Decisions", _words(DECISIONS)
-    yield "Review status", _words(ANSWERS)
-    yield "Sources", (*_words(SOURCES), *_words(OUTCOMES))
-    yield "Audit", _with_keys(AUDIT)
-    yield "Signatures and keys", (*_words(SUMMARIES), *_words(SIGNATURES), *_words(KEYS))
-    yield "Platform coverage", _words(COVERAGE)
-    yield "Modules", (*_words(PINNING), *_words(INSTALLED))
-    for subject, table in SUBJECTS.items():
-        yield f"Problems: {subject}", tuple((description.name, description.sense) for description in table.values())
+    yield "Symbols", GLYPHS
+    yield "Decisions", _to_definitions(DECISIONS)
+    yield "Review status", _to_definitions(STATUSES)
+    yield "Sources", (*_to_definitions(SOURCES), *_to_definitions(OUTCOMES))
+    yield "Audit", _expand_definitions(AUDIT)
+    yield "Signatures and keys", (*_to_definitions(SUMMARIES), *_to_definitions(SIGNATURES), *_to_definitions(KEYS))
+    yield "Platform coverage", _to_definitions(COVERAGE)
+    yield "Modules", (*_to_definitions(PINNING), *_to_definitions(INSTALLED))
+    for subject, table in PROBLEM_CATEGORIES.items():
+        yield (
+            f"Problems: {subject}",
+            tuple((description.title, description.description) for description in table.values()),
+        )
 
 
-def _with_keys(words: Words) -> Words:
-    return tuple((term, with_keys(definition)) for term, definition in words)
+def _expand_definitions(definitions: Definitions) -> Definitions:
+    return tuple((term, expand_keys(definition)) for term, definition in definitions)
 
 
-def _words(table: Mapping[_Word, str]) -> Words:
+def _to_definitions(table: Mapping[_Word, str]) -> Definitions:
     return tuple(
         (term.label if isinstance(term, LabelledEnum) else str(term), definition) for term, definition in table.items()
     )

@@ -48,40 +48,40 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
 )
 """The binding ID and default key for each placeholder."""
 _ARROWS: Final = frozenset({"left", "right", "up", "down"})
-_NAMES: Final = MappingProxyType({"enter": "enter"})
+_KEY_LABELS: Final = MappingProxyType({"enter": "enter"})
 """Keys that are spelled differently in messages than in the footer."""
-_NAMED: Final = re.compile(f"⟨({'|'.join(KEYS)})⟩")
+_PLACEHOLDER: Final = re.compile(f"⟨({'|'.join(KEYS)})⟩")
 _keymap: Final[ContextVar[Mapping[str, str]]] = ContextVar("keymap", default=MappingProxyType({}))
 """The user's key overrides for the running app."""
 
 
-def on_screen(text: str) -> str:
+def render_hint_text(text: str) -> str:
     """Return the TUI text of a `Hint`. Any other string is returned unchanged."""
     if not isinstance(text, Hint):
         return text
     if text.action is None:
-        return "".join(map(on_screen, text.parts)) or str(text)
+        return "".join(map(render_hint_text, text.parts)) or str(text)
     # Keys and arguments are substituted separately, because either can contain the other's delimiters.
     return "".join(
-        with_keys(literal) + (text.arguments[name] if name else "")
+        expand_keys(literal) + (text.arguments[name] if name else "")
         for literal, name, _, _ in Formatter().parse(TEMPLATES[text.action])
     )
 
 
-def use_keys(keymap: Mapping[str, str]) -> None:
+def set_hint_keymap(keymap: Mapping[str, str]) -> None:
     """Set the keymap for the current context and any tasks started from it."""
     _keymap.set(keymap)
 
 
-def with_keys(sentence: str) -> str:
+def expand_keys(template: str) -> str:
     """Replace placeholders such as ⟨undo⟩ with the configured keys. The template must be trusted text."""
-    return _NAMED.sub(_key, sentence)
+    return _PLACEHOLDER.sub(_format_placeholder, template)
 
 
-def _key(named: re.Match[str]) -> str:
-    action, default = KEYS[named[1]]
+def _format_placeholder(match: re.Match[str]) -> str:
+    action, default = KEYS[match[1]]
     keys = [candidate.strip() for candidate in _keymap.get().get(action, default).split(",")]
     # Prefer a letter, because an arrow could be mistaken for the hint glyph.
     preferred = next((candidate for candidate in keys if candidate not in _ARROWS), keys[0])
     modifiers, plus, key = preferred.rpartition("+") if preferred != "+" else ("", "", preferred)
-    return f"{modifiers}{plus}".replace("ctrl+", "^") + _NAMES.get(key, format_key(key))
+    return f"{modifiers}{plus}".replace("ctrl+", "^") + _KEY_LABELS.get(key, format_key(key))

@@ -13,25 +13,25 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.web_links import web_link
-from lockwarden.tui.render.text import plain
+from lockwarden.tui.render.text import render_plain
 
 
-def linked(value: str) -> Content:
+def render_link(value: str) -> Content:
     """Render the value, as a hyperlink if it is a web URL that needs no escaping."""
-    content = plain(value)
+    content = render_plain(value)
     return content.stylize(Style(link=value)) if web_link(value) and content.plain == value else content
 
 
-def links_of(provider: ProviderReview, row: HashRow | None) -> tuple[tuple[str, str], ...]:
+def collect_links(provider: ProviderReview, row: HashRow | None) -> tuple[tuple[str, str], ...]:
     """Return unique (label, URL) pairs for a hash, or for the provider if `row` is None."""
     labels: dict[str, str] = {}
-    for label, url in _all(provider, row):
+    for label, url in _iter_locations(provider, row):
         if web_link(url):
             labels.setdefault(url, label)
     return tuple((label, url) for url, label in labels.items())
 
 
-def _all(provider: ProviderReview, row: HashRow | None) -> Iterator[tuple[str, str]]:
+def _iter_locations(provider: ProviderReview, row: HashRow | None) -> Iterator[tuple[str, str]]:
     for observation in () if row is None else row.observations:
         if isinstance(observation, ComputedLocally):
             yield "package", observation.location

@@ -8,29 +8,29 @@ from typing import Final
 
 from textual.content import Content, Span
 
-from lockwarden.tui.render.hints import on_screen
-from lockwarden.tui.render.styles import STYLES, Hue, Look, glyph
-from lockwarden.tui.render.text import plain, shorten
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.styles import STYLES, ColorRole, Indicator, render_glyph
+from lockwarden.tui.render.text import render_plain, shorten
 
-QUIET = STYLES[Hue.QUIET]
-_LABEL = 20
-_OF_ONE_CELL: Final = re.compile("[ -~“”…→·]*")
+QUIET = STYLES[ColorRole.MUTED]
+_LABEL_WIDTH = 20
+_SINGLE_CELL_TEXT: Final = re.compile("[ -~“”…→·]*")
 _WORD: Final = re.compile(" *[^ ]+ *")
 
 
-def hanging(prefix: Content, body: Content, width: int) -> Iterator[Content]:
+def wrap_hanging(prefix: Content, body: Content, width: int) -> Iterator[Content]:
     """Wrap `body` after `prefix` with a hanging indent."""
     indent = Content(" " * prefix.cell_length)
-    for number, line in enumerate(_wrapped(body, max(1, width - prefix.cell_length))):
+    for number, line in enumerate(_wrap(body, max(1, width - prefix.cell_length))):
         yield (indent if number else prefix) + line
 
 
-def _wrapped(body: Content, width: int) -> Iterator[Content]:
+def _wrap(body: Content, width: int) -> Iterator[Content]:
     """Wrap at spaces, splitting words that are longer than a line."""
     if body.cell_length <= width and "\n" not in body.plain and "\t" not in body.plain:
         yield body.rstrip()
         return
-    if (simple_lines := _wrapped_alike(body, width)) is not None:
+    if (simple_lines := _wrap_simple(body, width)) is not None:
         yield from simple_lines
         return
     for line in body.wrap(width):
@@ -41,13 +41,13 @@ def _wrapped(body: Content, width: int) -> Iterator[Content]:
             yield from stripped.fold(width)
 
 
-def _wrapped_alike(body: Content, width: int) -> list[Content] | None:
+def _wrap_simple(body: Content, width: int) -> list[Content] | None:
     """Quickly wrap uniformly styled text of single-cell characters. The help screen has hundreds of such texts.
 
     Return None for any other text, or if a word is longer than a line.
     """
     text, spans = body.plain, body.spans
-    if _OF_ONE_CELL.fullmatch(text) is None or any((span.start, span.end) != (0, len(text)) for span in spans):
+    if _SINGLE_CELL_TEXT.fullmatch(text) is None or any((span.start, span.end) != (0, len(text)) for span in spans):
         return None
     rows, start, filled = [], 0, 0
     for word in _WORD.finditer(text):
@@ -62,37 +62,37 @@ def _wrapped_alike(body: Content, width: int) -> list[Content] | None:
     return [Content(row, [Span(0, len(row), span.style) for span in spans], strip_control_codes=False) for row in rows]
 
 
-def sentence(look: Look, text: str, width: int, style: str = "") -> Iterator[Content]:
+def render_message(indicator: Indicator, text: str, width: int, style: str = "") -> Iterator[Content]:
     """Render a possibly untrusted message after its glyph."""
-    yield from hanging(glyph(look) + Content(" "), plain(on_screen(text), style), width)
+    yield from wrap_hanging(render_glyph(indicator) + Content(" "), render_plain(render_hint_text(text), style), width)
 
 
-def advice(text: str, width: int, *, prefix: str = "  → ") -> Iterator[Content]:
+def render_hint(text: str, width: int, *, prefix: str = "  → ") -> Iterator[Content]:
     """Render an indented hint, or nothing if it is empty."""
     if text:
-        yield from hanging(Content(prefix), plain(on_screen(text), QUIET), width)
+        yield from wrap_hanging(Content(prefix), render_plain(render_hint_text(text), QUIET), width)
 
 
-def evidence(texts: tuple[str, ...], width: int, *, whole: bool) -> Iterator[Content]:
+def render_evidence(texts: tuple[str, ...], width: int, *, wrap: bool) -> Iterator[Content]:
     """Render supporting details, either wrapped or truncated to one line each."""
     for text in texts:
-        if whole:
-            yield from hanging(Content("  "), plain(text, QUIET), width)
+        if wrap:
+            yield from wrap_hanging(Content("  "), render_plain(text, QUIET), width)
         else:
             yield Content("  ") + Content.styled(shorten(text, max(1, width - 2)), QUIET)
 
 
-def heading(text: str, width: int) -> Iterator[Content]:
+def render_heading(text: str, width: int) -> Iterator[Content]:
     """Render a heading after a blank line. The text must be trusted."""
     yield Content("")
-    yield from hanging(Content(""), Content.styled(text, "bold $text-primary"), width)
+    yield from wrap_hanging(Content(""), Content.styled(text, "bold $text-primary"), width)
 
 
-def labelled(name: str, value: Content | str, width: int) -> Iterator[Content]:
+def render_field(name: str, value: Content | str, width: int) -> Iterator[Content]:
     """Render a trusted label and an untrusted value, stacked if the screen is narrow."""
-    body = plain(value) if isinstance(value, str) else value
-    if width < 2 * _LABEL:
-        yield from hanging(Content(""), Content.styled(name, QUIET), width)
-        yield from hanging(Content("  "), body, width)
+    body = render_plain(value) if isinstance(value, str) else value
+    if width < 2 * _LABEL_WIDTH:
+        yield from wrap_hanging(Content(""), Content.styled(name, QUIET), width)
+        yield from wrap_hanging(Content("  "), body, width)
     else:
-        yield from hanging(Content.styled(f"{name:<{_LABEL}}", QUIET), body, width)
+        yield from wrap_hanging(Content.styled(f"{name:<{_LABEL_WIDTH}}", QUIET), body, width)

@@ -9,173 +9,183 @@ from textual.content import Content
 
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.reports.model.configuration_lines import configuration_line
-from lockwarden.core.reports.model.policy_lines import standards_line
+from lockwarden.core.reports.model.configuration_lines import format_configuration_line
+from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import UsedConfiguration
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.signers.oci_chains import chains_to, steps_of
-from lockwarden.core.review.signers.trusted_keys import key_trust, trust_in_words
-from lockwarden.core.review.verdicts.reasons import Tone, fingerprint_groups
+from lockwarden.core.review.signers.oci_chains import describe_chain_steps, find_oci_chains
+from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
+from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.tui.render.prose import QUIET, advice, evidence, hanging, sentence
-from lockwarden.tui.render.styles import KEYS, REMOVED, SEVERITIES, TONES, WAITING, Look, of_answer
-from lockwarden.tui.render.text import lines, plain, spaced
+from lockwarden.tui.render.prose import QUIET, render_evidence, render_hint, render_message, wrap_hanging
+from lockwarden.tui.render.styles import KEYS, REMOVED, SEVERITIES, TONES, WAITING, Indicator, describe_source_result
+from lockwarden.tui.render.text import join_lines, join_spaced, render_plain
 from lockwarden.tui.state.progress import ProviderProgress
 
 
-def provider_name(address: ProviderAddress) -> str:
+def format_provider_name(address: ProviderAddress) -> str:
     """Return the short address, adding the ASCII form of an internationalized host to expose look-alike letters."""
     ascii_suffix = f" ({address.hostname.ascii})" if address.hostname.international else ""
     return f"{address.short}{ascii_suffix}"
 
 
-def place_of(row: HashRow) -> str:
+def describe_hash_location(row: HashRow) -> str:
     """Describe a hash's line in the lock file and whether it was added or removed."""
     location = "not in the lock file" if row.line is None else f"line {row.line}"
     return location if row.moved is None else f"{location}, {row.moved} in this change"
 
 
-class Remark(Struct, frozen=True, kw_only=True):
+class FileNote(Struct, frozen=True, kw_only=True):
     """A message about the lock file as a whole."""
 
-    look: Look
+    indicator: Indicator
     text: str
     hint: str = ""
 
     @classmethod
-    def of(cls, told: Problem | Diagnostic) -> Remark:
-        text, hint = (told.message, told.hint) if isinstance(told, Problem) else (str(told), "")
-        return cls(look=SEVERITIES[told.severity], text=text, hint=hint)
+    def from_problem(cls, problem: Problem | Diagnostic) -> FileNote:
+        text, hint = (problem.message, problem.hint) if isinstance(problem, Problem) else (str(problem), "")
+        return cls(indicator=SEVERITIES[problem.severity], text=text, hint=hint)
 
 
-def about_the_file(review: Review) -> tuple[Remark, ...]:
+def collect_file_notes(review: Review) -> tuple[FileNote, ...]:
     """Return file-level problems and warnings, removed providers and the review context."""
     removed = (
-        Remark(look=REMOVED, text=f"{provider_name(entry.address)} {entry.version} was removed from the lock file")
+        FileNote(
+            indicator=REMOVED,
+            text=f"{format_provider_name(entry.address)} {entry.version} was removed from the lock file",
+        )
         for entry in review.removed
     )
-    context_note = Remark(look=SEVERITIES[Severity.NOTE], text=f"checked against: {standards_line(review.standards)}")
-    return (*_remarks([*review.problems, *review.lock_file.warnings]), *removed, context_note)
+    context_note = FileNote(
+        indicator=SEVERITIES[Severity.NOTE], text=f"checked against: {describe_context(review.context)}"
+    )
+    return (*_build_notes([*review.problems, *review.lock_file.warnings]), *removed, context_note)
 
 
-def about_the_configuration(used: UsedConfiguration | None, notes: Iterable[str]) -> tuple[Remark, ...]:
+def collect_configuration_notes(configuration: UsedConfiguration | None, notes: Iterable[str]) -> tuple[FileNote, ...]:
     """Describe the CLI configuration in use and any parts that were ignored."""
     indicator = SEVERITIES[Severity.NOTE]
-    source_notes = () if used is None else (Remark(look=indicator, text=configuration_line(used)),)
-    return (*source_notes, *(Remark(look=indicator, text=note) for note in notes))
+    source_notes = (
+        () if configuration is None else (FileNote(indicator=indicator, text=format_configuration_line(configuration)),)
+    )
+    return (*source_notes, *(FileNote(indicator=indicator, text=note) for note in notes))
 
 
-def above_all(review: Review) -> tuple[Remark, ...]:
+def collect_banner_notes(review: Review) -> tuple[FileNote, ...]:
     """Return the notes to show regardless of the selected provider, most severe first."""
     warnings = (warning for warning in review.lock_file.warnings if warning.severity is not Severity.NOTE)
-    return _remarks([*review.problems, *warnings])
+    return _build_notes([*review.problems, *warnings])
 
 
-def _remarks(told: Iterable[Problem | Diagnostic]) -> tuple[Remark, ...]:
+def _build_notes(file_problems: Iterable[Problem | Diagnostic]) -> tuple[FileNote, ...]:
     order = list(Severity)
-    return tuple(Remark.of(problem) for problem in sorted(told, key=lambda problem: order.index(problem.severity)))
+    return tuple(
+        FileNote.from_problem(problem)
+        for problem in sorted(file_problems, key=lambda problem: order.index(problem.severity))
+    )
 
 
-def why_hash(provider: ProviderReview, row: HashRow, width: int) -> Content:
+def render_hash_explanation(provider: ProviderReview, row: HashRow, width: int) -> Content:
     """Render a verdict's reasons, decisive ones first, followed by any OCI chains."""
-    return lines(*_why_hash(provider, row, width))
+    return join_lines(*_render_hash_lines(provider, row, width))
 
 
-def _why_hash(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
-    title = spaced(plain(row.hash.text, "bold"), Content.styled(place_of(row), QUIET))
-    yield from hanging(Content(""), title, width)
-    yield from reasons(row, width, whole=False)
+def _render_hash_lines(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
+    title = join_spaced(render_plain(row.hash.text, "bold"), Content.styled(describe_hash_location(row), QUIET))
+    yield from wrap_hanging(Content(""), title, width)
+    yield from render_reasons(row, width, wrap=False)
     if provider.audit is not None:
-        yield from chains(provider.audit, row, width)
+        yield from render_oci_chains(provider.audit, row, width)
 
 
-def chains(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
+def render_oci_chains(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
     """Render the steps from each OCI registry to the package."""
-    for result, chain in chains_to(audit, row.hash):
-        yield from sentence(
+    for result, chain in find_oci_chains(audit, row.hash):
+        yield from render_message(
             TONES[Tone.NOTE], f"{result.source.id} resolves the {chain.platform} package as follows", width
         )
-        steps = tuple(f"{name} {value}" for name, value in steps_of(result, chain))
-        yield from evidence(steps, width, whole=False)
+        steps = tuple(f"{name} {value}" for name, value in describe_chain_steps(result, chain))
+        yield from render_evidence(steps, width, wrap=False)
 
 
-def reasons(row: HashRow, width: int, *, whole: bool) -> Iterator[Content]:
+def render_reasons(row: HashRow, width: int, *, wrap: bool) -> Iterator[Content]:
     """Render each of the row's reasons with its evidence."""
     for reason in row.reasons:
-        yield from sentence(TONES[reason.tone], reason.text, width)
-        yield from evidence(reason.evidence, width, whole=whole)
+        yield from render_message(TONES[reason.tone], reason.text, width)
+        yield from render_evidence(reason.evidence, width, wrap=wrap)
 
 
-def why_provider(
+def render_provider_explanation(
     provider: ProviderReview,
     progress: ProviderProgress,
-    about_file: tuple[Remark, ...],
+    file_notes: tuple[FileNote, ...],
     width: int,
     *,
-    standards: Standards = NO_STANDARDS,
+    review_context: ReviewContext = EMPTY_CONTEXT,
 ) -> Content:
     """Render a provider's problems, sources and keys, followed by notes about the lock file."""
-    return lines(*_why_provider(provider, progress, about_file, width, standards))
+    return join_lines(*_render_provider_lines(provider, progress, file_notes, width, review_context))
 
 
-def _why_provider(
+def _render_provider_lines(
     provider: ProviderReview,
     progress: ProviderProgress,
-    about_file: tuple[Remark, ...],
+    file_notes: tuple[FileNote, ...],
     width: int,
-    standards: Standards,
+    review_context: ReviewContext,
 ) -> Iterator[Content]:
-    yield from hanging(Content(""), entry_line(provider), width)
-    yield from problems(provider, width)
+    yield from wrap_hanging(Content(""), render_entry_line(provider), width)
+    yield from render_provider_problems(provider, width)
     if provider.audit is None:
-        yield from sentence(WAITING, progress.summary or "waiting", width)
+        yield from render_message(WAITING, progress.summary or "waiting", width)
     else:
-        yield from sources(provider, width)
-        yield from keys(provider.audit, width, standards.policy)
-    yield from remarks(about_file, width)
+        yield from render_source_results(provider, width)
+        yield from render_published_keys(provider.audit, width, review_context.policy)
+    yield from render_file_notes(file_notes, width)
 
 
-def entry_line(provider: ProviderReview) -> Content:
+def render_entry_line(provider: ProviderReview) -> Content:
     entry = provider.entry
-    return spaced(
-        plain(f"{provider_name(entry.address)} {entry.version}", "bold"),
-        plain(f"constraints {entry.constraints}" if entry.constraints else "", QUIET),
+    return join_spaced(
+        render_plain(f"{format_provider_name(entry.address)} {entry.version}", "bold"),
+        render_plain(f"constraints {entry.constraints}" if entry.constraints else "", QUIET),
         Content.styled(f"line {entry.line}", QUIET),
     )
 
 
-def problems(provider: ProviderReview, width: int) -> Iterator[Content]:
+def render_provider_problems(provider: ProviderReview, width: int) -> Iterator[Content]:
     for problem in provider.problems:
-        yield from sentence(SEVERITIES[problem.severity], problem.message, width)
-        yield from advice(problem.hint, width, prefix="  ")
+        yield from render_message(SEVERITIES[problem.severity], problem.message, width)
+        yield from render_hint(problem.hint, width, prefix="  ")
 
 
-def sources(provider: ProviderReview, width: int) -> Iterator[Content]:
+def render_source_results(provider: ProviderReview, width: int) -> Iterator[Content]:
     for result in () if provider.audit is None else provider.audit.source_answers:
-        indicator, label = of_answer(provider, result)
+        indicator, label = describe_source_result(provider, result)
         text = ": ".join(part for part in (result.source.id, label or "responded", result.detail) if part)
-        yield from sentence(indicator, text, width)
+        yield from render_message(indicator, text, width)
 
 
-def keys(audit: Audit, width: int, policy: Policy) -> Iterator[Content]:
+def render_published_keys(audit: Audit, width: int, policy: Policy) -> Iterator[Content]:
     """Render each published key with its signatures and trust status."""
-    for key, status in keys_offered(audit):
-        body = spaced(
-            plain(fingerprint_groups(key.fingerprint)),
-            plain(", ".join(key.user_ids[:1]) or "no user ID"),
-            plain(status, QUIET),
-            plain(trust_in_words(key_trust(policy, audit.address, key.fingerprint))),
+    for key, status in iter_published_keys(audit):
+        body = join_spaced(
+            render_plain(format_fingerprint(key.fingerprint)),
+            render_plain(", ".join(key.user_ids[:1]) or "no user ID"),
+            render_plain(status, QUIET),
+            render_plain(describe_key_trust(get_key_trust(policy, audit.address, key.fingerprint))),
         )
-        yield from hanging(Content.assemble((KEYS[key.state].glyph, KEYS[key.state].style), " "), body, width)
+        yield from wrap_hanging(Content.assemble((KEYS[key.state].glyph, KEYS[key.state].style), " "), body, width)
 
 
-def keys_offered(audit: Audit) -> Iterator[tuple[KeySeen, str]]:
+def iter_published_keys(audit: Audit) -> Iterator[tuple[KeySeen, str]]:
     """Yield each published key once, with a summary of its signatures."""
     states: dict[str, list[str]] = {}
     for result in audit.source_answers:
@@ -190,7 +200,7 @@ def keys_offered(audit: Audit) -> Iterator[tuple[KeySeen, str]]:
         yield key, ", ".join([f"{key.state.label} key", *signed])
 
 
-def remarks(about_file: Iterable[Remark], width: int) -> Iterator[Content]:
-    for note in about_file:
-        yield from sentence(note.look, note.text, width)
-        yield from advice(note.hint, width, prefix="  ")
+def render_file_notes(file_notes: Iterable[FileNote], width: int) -> Iterator[Content]:
+    for note in file_notes:
+        yield from render_message(note.indicator, note.text, width)
+        yield from render_hint(note.hint, width, prefix="  ")

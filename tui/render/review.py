@@ -9,29 +9,29 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.tui.render import styles
-from lockwarden.tui.render.hints import on_screen, with_keys
-from lockwarden.tui.render.prose import advice, hanging, sentence
-from lockwarden.tui.render.reasons import above_all
-from lockwarden.tui.render.styles import WAITING, Hue, Look
-from lockwarden.tui.render.text import lines, plain
+from lockwarden.tui.render.hints import expand_keys, render_hint_text
+from lockwarden.tui.render.prose import render_hint, render_message, wrap_hanging
+from lockwarden.tui.render.reasons import collect_banner_notes
+from lockwarden.tui.render.styles import WAITING, ColorRole, Indicator
+from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session
 
 _COMMIT = re.compile("[0-9a-f]{40}|[0-9a-f]{64}")
-_DIGITS = 12
+_SHORT_COMMIT_LENGTH = 12
 
 
-_LOOKS: Final = MappingProxyType(
+_INDICATORS: Final = MappingProxyType(
     {
         PlaceholderKind.LOADING: WAITING,
-        PlaceholderKind.EMPTY: Look("·", Hue.QUIET),
-        PlaceholderKind.FAILED: Look("✗", Hue.BAD),
+        PlaceholderKind.EMPTY: Indicator("·", ColorRole.MUTED),
+        PlaceholderKind.FAILED: Indicator("✗", ColorRole.ERROR),
     }
 )
 
 
-def subtitle(marked: int, shown: int, total: int) -> str:
+def format_table_subtitle(marked: int, shown: int, total: int) -> str:
     """Return the number of marked hashes, or the number shown if some are hidden."""
     if marked:
         return f"{marked} marked"
@@ -41,54 +41,63 @@ def subtitle(marked: int, shown: int, total: int) -> str:
 STALE = "The lock file changed on disk. Press ⟨ask again⟩ to reload it; decisions that still apply are kept"
 
 
-def banner(now: Session) -> Content:
+def render_banner(session: Session) -> Content:
     """Render the persistent warnings above the panes."""
-    stale = (plain(f"! {with_keys(STALE)}", "$text-warning"),) if now.stale else ()
-    notice = _banner(now)
-    return lines(*stale, *((notice,) if notice else ()))
+    stale = (render_plain(f"! {expand_keys(STALE)}", "$text-warning"),) if session.stale else ()
+    notice = _render_notice(session)
+    return join_lines(*stale, *((notice,) if notice else ()))
 
 
-def _banner(now: Session) -> Content:
-    if now.failure is not None:
-        return lines(plain(f"✗ The audit failed: {on_screen(now.failure.message)}", "$text-error"), plain(_again(now)))
-    if now.progress.phase is Phase.CANCELLED:
-        return plain(with_keys("! The audit was cancelled, so results are partial. Press ⟨ask again⟩ to re-run it"))
-    if now.review is None:
+def _render_notice(session: Session) -> Content:
+    if session.failure is not None:
+        return join_lines(
+            render_plain(f"✗ The audit failed: {render_hint_text(session.failure.message)}", "$text-error"),
+            render_plain(_format_retry_hint(session)),
+        )
+    if session.progress.phase is Phase.CANCELLED:
+        return render_plain(
+            expand_keys("! The audit was cancelled, so results are partial. Press ⟨ask again⟩ to re-run it")
+        )
+    if session.review is None:
         return Content("")
-    notes = above_all(now.review)
+    notes = collect_banner_notes(session.review)
     if not notes:
         return Content("")
     suffix = f" (and {len(notes) - 1} more, press i to see all)" if len(notes) > 1 else ""
-    first = plain(f"{notes[0].look.glyph} {on_screen(notes[0].text)}{suffix}", notes[0].look.style)
+    first = render_plain(
+        f"{notes[0].indicator.glyph} {render_hint_text(notes[0].text)}{suffix}", notes[0].indicator.style
+    )
     return (
-        lines(first, plain(f"  {on_screen(notes[0].hint)}", "$text-muted"))
-        if notes[0].look.hue is styles.Hue.BAD
+        join_lines(first, render_plain(f"  {render_hint_text(notes[0].hint)}", "$text-muted"))
+        if notes[0].indicator.color is styles.ColorRole.ERROR
         else first
     )
 
 
-def against(now: Session) -> str:
+def format_base_label(session: Session) -> str:
     """Name the base revision, or both sides of a merge, abbreviating full commit IDs."""
-    sides = () if now.review is None else now.review.standards.sides
-    names = [side.name for side in sides] or [now.base]
-    return " and ".join(name[:_DIGITS] if _COMMIT.fullmatch(name) else name for name in names)
+    sides = () if session.review is None else session.review.context.sides
+    names = [side.name for side in sides] or [session.base]
+    return " and ".join(name[:_SHORT_COMMIT_LENGTH] if _COMMIT.fullmatch(name) else name for name in names)
 
 
-def _again(now: Session) -> str:
-    hint = "" if now.failure is None else now.failure.hint
-    retry = with_keys("press ⟨ask again⟩ to retry")
-    return f"  {on_screen(hint)}; {retry}" if hint else f"  {retry}"
+def _format_retry_hint(session: Session) -> str:
+    hint = "" if session.failure is None else session.failure.hint
+    retry = expand_keys("press ⟨ask again⟩ to retry")
+    return f"  {render_hint_text(hint)}; {retry}" if hint else f"  {retry}"
 
 
 def render_placeholder(placeholder: Placeholder, width: int) -> Content:
     """Render a placeholder's title, messages, hints and keys."""
-    indicator = _LOOKS[placeholder.kind]
-    rows = [*sentence(indicator, placeholder.title, width, style=f"bold {indicator.style}".strip())]
+    indicator = _INDICATORS[placeholder.kind]
+    rows = [*render_message(indicator, placeholder.title, width, style=f"bold {indicator.style}".strip())]
     for text, hint in placeholder.rows:
-        rows += [Content(""), *hanging(Content("  "), plain(on_screen(text)), width)]
-        rows += advice(hint, width)
+        rows += [Content(""), *wrap_hanging(Content("  "), render_plain(render_hint_text(text)), width)]
+        rows += render_hint(hint, width)
     if placeholder.keys:
         rows.append(Content(""))
     for key, description in placeholder.keys:
-        rows += hanging(Content.styled(f"  {with_keys(key):<6} ", "bold $text-accent"), Content(description), width)
-    return lines(*rows)
+        rows += wrap_hanging(
+            Content.styled(f"  {expand_keys(key):<6} ", "bold $text-accent"), Content(description), width
+        )
+    return join_lines(*rows)

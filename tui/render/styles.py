@@ -12,12 +12,12 @@ from typing import Final, assert_never
 from msgspec import Struct
 from textual.content import Content
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
-from lockwarden.core.reports.catalog.lookup import meaning_of
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.status import Answer
+from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.severity import Severity
@@ -27,138 +27,142 @@ DASH: Final = "\N{EN DASH}"
 """An empty table cell."""
 
 
-class Hue(StrEnum):
+class ColorRole(StrEnum):
     """The meaning of a colour."""
 
-    BAD = "error"
-    OPEN = "warning"
-    GOOD = "success"
-    NEW = "accent"
-    QUIET = "muted"
+    ERROR = "error"
+    WARNING = "warning"
+    SUCCESS = "success"
+    ACCENT = "accent"
+    MUTED = "muted"
     PLAIN = "plain"
 
 
 STYLES: Final = MappingProxyType(
     {
-        Hue.BAD: "$text-error",
-        Hue.OPEN: "$text-warning",
-        Hue.GOOD: "$text-success",
-        Hue.NEW: "$text-accent",
-        Hue.QUIET: "$text-muted",
-        Hue.PLAIN: "",
+        ColorRole.ERROR: "$text-error",
+        ColorRole.WARNING: "$text-warning",
+        ColorRole.SUCCESS: "$text-success",
+        ColorRole.ACCENT: "$text-accent",
+        ColorRole.MUTED: "$text-muted",
+        ColorRole.PLAIN: "",
     }
 )
 
 
-class Look(Struct, frozen=True):
+class Indicator(Struct, frozen=True):
     """A glyph and its colour."""
 
     glyph: str
-    hue: Hue
+    color: ColorRole
 
     @property
     def style(self) -> str:
-        return STYLES[self.hue]
+        return STYLES[self.color]
 
 
 VERDICTS: Final = MappingProxyType(
     {
-        Verdict.DISOWNED: Look("✗", Hue.BAD),
-        Verdict.UNEXPLAINED: Look("✗", Hue.BAD),
-        Verdict.UNCHECKED: Look("?", Hue.OPEN),
-        Verdict.CONFIRMED: Look("✓", Hue.GOOD),
-        Verdict.NEW: Look("+", Hue.NEW),
-        Verdict.OFFERED: Look("·", Hue.QUIET),
+        Verdict.DISOWNED: Indicator("✗", ColorRole.ERROR),
+        Verdict.UNEXPLAINED: Indicator("✗", ColorRole.ERROR),
+        Verdict.UNCHECKED: Indicator("?", ColorRole.WARNING),
+        Verdict.CONFIRMED: Indicator("✓", ColorRole.SUCCESS),
+        Verdict.NEW: Indicator("+", ColorRole.ACCENT),
+        Verdict.OFFERED: Indicator("·", ColorRole.MUTED),
     }
 )
-UNWRITTEN: Final = Look("●", Hue.NEW)
+UNWRITTEN: Final = Indicator("●", ColorRole.ACCENT)
 """Unsaved decisions."""
 TONES: Final = MappingProxyType(
     {
-        Tone.FOR: Look("✓", Hue.GOOD),
-        Tone.AGAINST: Look("✗", Hue.BAD),
-        Tone.OPEN: Look("?", Hue.OPEN),
-        Tone.NOTE: Look("·", Hue.QUIET),
-        Tone.ADVICE: Look("→", Hue.NEW),
+        Tone.FOR: Indicator("✓", ColorRole.SUCCESS),
+        Tone.AGAINST: Indicator("✗", ColorRole.ERROR),
+        Tone.OPEN: Indicator("?", ColorRole.WARNING),
+        Tone.NOTE: Indicator("·", ColorRole.MUTED),
+        Tone.ADVICE: Indicator("→", ColorRole.ACCENT),
     }
 )
 SEVERITIES: Final = MappingProxyType(
     {
-        Severity.ERROR: Look("✗", Hue.BAD),
-        Severity.WARNING: Look("▲", Hue.OPEN),
-        Severity.NOTE: Look("·", Hue.QUIET),
+        Severity.ERROR: Indicator("✗", ColorRole.ERROR),
+        Severity.WARNING: Indicator("▲", ColorRole.WARNING),
+        Severity.NOTE: Indicator("·", ColorRole.MUTED),
     }
 )
 OUTCOMES: Final = MappingProxyType(
     {
-        Outcome.ANSWERED: Look("✓", Hue.GOOD),
-        Outcome.NOT_THERE: Look(DASH, Hue.OPEN),
-        Outcome.NO_ANSWER: Look("?", Hue.OPEN),
-        Outcome.NOT_ASKED: Look("?", Hue.OPEN),
+        Outcome.ANSWERED: Indicator("✓", ColorRole.SUCCESS),
+        Outcome.NOT_THERE: Indicator(DASH, ColorRole.WARNING),
+        Outcome.NO_ANSWER: Indicator("?", ColorRole.WARNING),
+        Outcome.NOT_ASKED: Indicator("?", ColorRole.WARNING),
     }
 )
 KEYS: Final = MappingProxyType(
     {
-        KeyState.VALID: Look("✓", Hue.GOOD),
-        KeyState.EXPIRED: Look("!", Hue.OPEN),
-        KeyState.REVOKED: Look("✗", Hue.BAD),
+        KeyState.VALID: Indicator("✓", ColorRole.SUCCESS),
+        KeyState.EXPIRED: Indicator("!", ColorRole.WARNING),
+        KeyState.REVOKED: Indicator("✗", ColorRole.ERROR),
     }
 )
-WAITING: Final = Look("…", Hue.QUIET)
-ANSWERS: Final = MappingProxyType(
+WAITING: Final = Indicator("…", ColorRole.MUTED)
+STATUS_INDICATORS: Final = MappingProxyType(
     {
-        Answer.UNREADABLE: Look("✗", Hue.BAD),
-        Answer.UNWRITTEN: Look("✗", Hue.BAD),
-        Answer.FINDINGS: Look("✗", Hue.BAD),
-        Answer.INCOMPLETE: Look("?", Hue.OPEN),
-        Answer.CHECKING: WAITING,
-        Answer.READING: WAITING,
-        Answer.EMPTY: Look("·", Hue.QUIET),
-        Answer.GOOD: Look("✓", Hue.GOOD),
+        ReviewStatus.UNREADABLE: Indicator("✗", ColorRole.ERROR),
+        ReviewStatus.UNWRITTEN: Indicator("✗", ColorRole.ERROR),
+        ReviewStatus.FINDINGS: Indicator("✗", ColorRole.ERROR),
+        ReviewStatus.INCOMPLETE: Indicator("?", ColorRole.WARNING),
+        ReviewStatus.CHECKING: WAITING,
+        ReviewStatus.READING: WAITING,
+        ReviewStatus.EMPTY: Indicator("·", ColorRole.MUTED),
+        ReviewStatus.GOOD: Indicator("✓", ColorRole.SUCCESS),
     }
 )
-APPROVED: Final = Look("✓", Hue.PLAIN)
+APPROVED: Final = Indicator("✓", ColorRole.PLAIN)
 """An approved finding: still unverified, but no longer blocking."""
-REMOVED: Final = Look("\N{MINUS SIGN}", Hue.QUIET)
+REMOVED: Final = Indicator("\N{MINUS SIGN}", ColorRole.MUTED)
 
 
-def of_answer(provider: ProviderReview, answer: SourceAnswer) -> tuple[Look, str]:
+def describe_source_result(provider: ProviderReview, result: SourceResult) -> tuple[Indicator, str]:
     """Return the indicator and label of a source's result. The label is empty on success."""
-    if answer.outcome is Outcome.ANSWERED:
-        source_problems = (problem for problem in provider.problems if problem.source == answer.source.id)
+    if result.outcome is Outcome.ANSWERED:
+        source_problems = (problem for problem in provider.problems if problem.source == result.source.id)
         worst = next((problem for problem in source_problems if problem.severity is Severity.ERROR), None)
-        return (Look("✗", Hue.BAD), meaning_of(worst.code).name) if worst else (OUTCOMES[answer.outcome], "")
-    return OUTCOMES[answer.outcome], answer.outcome.label
+        return (
+            (Indicator("✗", ColorRole.ERROR), describe_problem_code(worst.code).title)
+            if worst
+            else (OUTCOMES[result.outcome], "")
+        )
+    return OUTCOMES[result.outcome], result.outcome.label
 
 
-def of_row(row: HashRow, *, waiting: bool = False) -> tuple[Look, str]:
+def describe_row_verdict(row: HashRow, *, waiting: bool = False) -> tuple[Indicator, str]:
     """Return the indicator and label of a hash's verdict, taking approvals into account."""
     if waiting:
         return WAITING, "waiting"
-    if row.verdict.is_finding and not row.objects:
+    if row.verdict.is_finding and not row.is_blocking:
         return APPROVED, "approved"
     return VERDICTS[row.verdict], str(row.verdict)
 
 
-def of_decision(decision: Decision, row: HashRow, *, made: bool) -> tuple[str, Hue, bool]:
+def describe_decision(decision: Decision, row: HashRow, *, explicit: bool) -> tuple[str, ColorRole, bool]:
     """Return a decision's label, colour and emphasis. Explicit and still required decisions are emphasized."""
     match decision:
         case Decision.ADD:
-            return "add", Hue.NEW, True
+            return "add", ColorRole.ACCENT, True
         case Decision.DROP:
-            return "drop", Hue.BAD, True
+            return "drop", ColorRole.ERROR, True
         case Decision.KEEP:
-            return "keep", Hue.PLAIN if made else Hue.QUIET, made
+            return "keep", ColorRole.PLAIN if explicit else ColorRole.MUTED, explicit
         case Decision.UNDECIDED if row.verdict is Verdict.OFFERED:
-            return DASH, Hue.QUIET, False
-        case Decision.UNDECIDED if row.verdict.is_finding and not row.objects:
+            return DASH, ColorRole.MUTED, False
+        case Decision.UNDECIDED if row.verdict.is_finding and not row.is_blocking:
             # An approved hash stays in the lock file without a new decision.
-            return "keep", Hue.QUIET, False
+            return "keep", ColorRole.MUTED, False
         case Decision.UNDECIDED:
-            return "undecided", Hue.OPEN if row.objects else Hue.QUIET, row.objects
+            return "undecided", ColorRole.WARNING if row.is_blocking else ColorRole.MUTED, row.is_blocking
         case _:
             assert_never(decision)
 
 
-def glyph(look: Look) -> Content:
-    return Content.styled(look.glyph, look.style)
+def render_glyph(indicator: Indicator) -> Content:
+    return Content.styled(indicator.glyph, indicator.style)

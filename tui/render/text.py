@@ -14,59 +14,59 @@ from typing import Final
 from rich.cells import cell_len
 from textual.content import Content
 
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 
-MAX_SHOWN: Final = 4000
+MAX_DISPLAY_LENGTH: Final = 4000
 """The maximum number of characters shown per value. Reports contain the full value."""
 
 
-def bounded(value: str) -> str:
+def escape_and_limit(value: str) -> str:
     """Escape the value and replace anything beyond the length limit with a count."""
-    if len(value) <= MAX_SHOWN:
-        return reveal(value)
-    return f"{reveal(value[:MAX_SHOWN])}… ({len(value) - MAX_SHOWN} more characters)"
+    if len(value) <= MAX_DISPLAY_LENGTH:
+        return escape_controls(value)
+    return f"{escape_controls(value[:MAX_DISPLAY_LENGTH])}… ({len(value) - MAX_DISPLAY_LENGTH} more characters)"
 
 
-def plain(value: str, style: str = "") -> Content:
+def render_plain(value: str, style: str = "") -> Content:
     """Return the escaped value as styled content, without parsing markup."""
-    return Content.styled(bounded(value), style)
+    return Content.styled(escape_and_limit(value), style)
 
 
 def shorten(value: str, width: int) -> str:
     """Escape the value and truncate its end to fit `width` cells, adding an ellipsis."""
-    escaped = bounded(value)
+    escaped = escape_and_limit(value)
     if cell_len(escaped) <= width:
         return escaped
-    return f"{escaped[: _fitting(escaped, width - 1)]}…" if width > 0 else ""
+    return f"{escaped[: _count_fitting(escaped, width - 1)]}…" if width > 0 else ""
 
 
 def shorten_start(value: str, width: int) -> str:
     """Escape the value and truncate its start, for paths whose end matters most."""
-    escaped = bounded(value)
+    escaped = escape_and_limit(value)
     if cell_len(escaped) <= width:
         return escaped
-    cut = len(escaped) - _fitting(reversed(escaped), width - 1)
+    cut = len(escaped) - _count_fitting(reversed(escaped), width - 1)
     return f"…{escaped[cut:]}" if width > 0 else ""
 
 
 def shorten_middle(value: str, width: int) -> str:
     """Escape the value and truncate its middle, keeping both ends."""
-    escaped = bounded(value)
+    escaped = escape_and_limit(value)
     if cell_len(escaped) <= width:
         return escaped
     available = max(0, width - 1)
-    end = len(escaped) - _fitting(reversed(escaped), available - available // 3)
-    return f"{escaped[: _fitting(escaped, available // 3)]}…{escaped[end:]}" if width > 0 else ""
+    end = len(escaped) - _count_fitting(reversed(escaped), available - available // 3)
+    return f"{escaped[: _count_fitting(escaped, available // 3)]}…{escaped[end:]}" if width > 0 else ""
 
 
-def _fitting(chars: Iterable[str], width: int) -> int:
+def _count_fitting(chars: Iterable[str], width: int) -> int:
     """Return how many characters fit in `width` cells."""
     return sum(1 for used in accumulate(cell_len(char) for char in chars) if used <= width)
 
 
 def shorten_hash(text: str, width: int) -> str:
     """Truncate a hash in the middle so that both ends can be compared, or at the end if space is tight."""
-    escaped = bounded(text)
+    escaped = escape_and_limit(text)
     if cell_len(escaped) <= width:
         return escaped
     tail = min(6, (width - 10) // 3)
@@ -75,15 +75,15 @@ def shorten_hash(text: str, width: int) -> str:
     return f"{escaped[: width - tail - 1]}…{escaped[-tail:]}"
 
 
-def cells(value: str) -> int:
+def measure_width(value: str) -> int:
     """Return the width of the escaped value in cells."""
-    return cell_len(bounded(value))
+    return cell_len(escape_and_limit(value))
 
 
-def lines(*rows: Content) -> Content:
+def join_lines(*rows: Content) -> Content:
     return Content("\n").join(rows)
 
 
-def spaced(*parts: Content, gap: int = 2) -> Content:
+def join_spaced(*parts: Content, gap: int = 2) -> Content:
     """Join the non-empty parts with `gap` spaces."""
     return Content(" " * gap).join([part for part in parts if part])

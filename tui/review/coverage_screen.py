@@ -13,19 +13,19 @@ from textual.screen import Screen
 
 from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.editing.write_warnings import entry_as_decided, matrix_of
+from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.amounts import counted
-from lockwarden.tui.render.coverage import overview, render_matrix
-from lockwarden.tui.render.prose import QUIET, heading
-from lockwarden.tui.render.reasons import provider_name
-from lockwarden.tui.render.text import lines, plain
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.coverage import render_coverage_overview, render_matrix
+from lockwarden.tui.render.prose import QUIET, render_heading
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.help import HelpScreen
-from lockwarden.tui.screens.review_app import app_of
-from lockwarden.tui.state.session import decisions_of
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.screens.review_app import get_review_app
+from lockwarden.tui.state.session import count_unsaved_decisions
+from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.prose_view import ProseView
 
 
@@ -47,39 +47,39 @@ class CoverageScreen(Screen[None]):
         super().__init__()
         self._order = order
         self._matrices: dict[ProviderAddress, tuple[ProviderReview, LockedProvider, CoverageMatrix | None]] = {}
-        self._drawn: Review | None = None
+        self._drawn_review: Review | None = None
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="coverage"):
             yield ProseView()
-        yield KeyLine()
+        yield KeyFooter()
 
     def on_mount(self) -> None:
-        self.query_one("#coverage").border_title = plain("Would `init` succeed with this lock file?")
+        self.query_one("#coverage").border_title = render_plain("Would `init` succeed with this lock file?")
         self.watch(self.app, "session", self._draw)
 
     def _draw(self) -> None:
         """Redraw only when the review changes, not on every progress update."""
-        review = app_of(self).session.review
-        if review is None or review is self._drawn:
+        review = get_review_app(self).session.review
+        if review is None or review is self._drawn_review:
             return
-        self._drawn = review
-        providers = sorted(review.providers, key=lambda provider: self._place(provider.address))
-        matrices = [(provider, self._matrix(review, provider)) for provider in providers]
-        pending = decisions_of(app_of(self).session)
-        self.query_one("#coverage").border_subtitle = plain(
-            f"including {counted(pending, 'unsaved decision')}" if pending else ""
+        self._drawn_review = review
+        providers = sorted(review.providers, key=lambda provider: self._get_position(provider.address))
+        matrices = [(provider, self._get_matrix(review, provider)) for provider in providers]
+        pending = count_unsaved_decisions(get_review_app(self).session)
+        self.query_one("#coverage").border_subtitle = render_plain(
+            f"including {format_count(pending, 'unsaved decision')}" if pending else ""
         )
-        self.query_one(ProseView).show(lambda width: lines(*_render(matrices, width)))
+        self.query_one(ProseView).show(lambda width: join_lines(*_render_coverage(matrices, width)))
 
-    def _place(self, address: ProviderAddress) -> int:
+    def _get_position(self, address: ProviderAddress) -> int:
         return self._order.index(address) if address in self._order else len(self._order)
 
-    def _matrix(self, review: Review, provider: ProviderReview) -> CoverageMatrix | None:
+    def _get_matrix(self, review: Review, provider: ProviderReview) -> CoverageMatrix | None:
         """Return the provider's coverage with unsaved decisions applied."""
-        cached, entry = self._matrices.get(provider.address), entry_as_decided(review, provider)
+        cached, entry = self._matrices.get(provider.address), apply_decisions(review, provider)
         if cached is None or cached[0] is not provider or cached[1] != entry:
-            cached = (provider, entry, matrix_of(review, provider, entry))
+            cached = (provider, entry, build_provider_matrix(review, provider, entry))
             self._matrices[provider.address] = cached
         return cached[2]
 
@@ -93,11 +93,11 @@ class CoverageScreen(Screen[None]):
         self.dismiss(None)
 
 
-def _render(found: list[tuple[ProviderReview, CoverageMatrix | None]], width: int) -> Iterator[Content]:
-    yield from overview((matrix for _, matrix in found), width)
-    for provider, matrix in found:
-        yield from heading(f"{provider_name(provider.address)} {provider.entry.version}", width)
+def _render_coverage(matrices: list[tuple[ProviderReview, CoverageMatrix | None]], width: int) -> Iterator[Content]:
+    yield from render_coverage_overview((matrix for _, matrix in matrices), width)
+    for provider, matrix in matrices:
+        yield from render_heading(f"{format_provider_name(provider.address)} {provider.entry.version}", width)
         if matrix is None:
-            yield plain("… not audited yet", QUIET)
+            yield render_plain("… not audited yet", QUIET)
         else:
             yield from render_matrix(matrix, width)

@@ -8,74 +8,74 @@ from textual.screen import Screen
 
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested, decide_next
-from lockwarden.core.review.editing.recording import recordable
-from lockwarden.core.review.editing.stale_rows import keys_of
+from lockwarden.core.review.editing.recording import filter_approvable_rows
+from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.amounts import counted
-from lockwarden.tui.render.decisions import step_in_words
-from lockwarden.tui.render.reasons import provider_name
-from lockwarden.tui.review.stale_input_guard import JUST_CHANGED, Attention
-from lockwarden.tui.screens.review_app import app_of
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.decisions import describe_decision_step
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.review.stale_input_guard import JUST_CHANGED, StaleInputGuard
+from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.review_state import ReviewState
 
 
-class Deciding:
+class DecisionActions:
     """Applies decisions only to results that the user has had time to see."""
 
-    def __init__(self, screen: Screen[None], attention: Attention) -> None:
-        self._app, self._attention = app_of(screen), attention
+    def __init__(self, screen: Screen[None], input_guard: StaleInputGuard) -> None:
+        self._app, self._input_guard = get_review_app(screen), input_guard
 
     def decide(self, review: Review, state: ReviewState) -> None:
         """Cycle the decision for the selected hash or marked range."""
-        provider = transitions.selected_provider(state, review)
+        provider = transitions.get_selected_provider(state, review)
         if provider is None or state.hash is None:
             return
-        marked = transitions.marked(state, review)
-        if self._attention.stands_as_seen(review, *marked, state.hash):
+        marked = transitions.get_marked_keys(state, review)
+        if self._input_guard.has_seen(review, *marked, state.hash):
             step = decide_next(review, provider, marked, state.hash)
-            after = review.decisions.decide(step.made)
-            self.follow(after, step.summary or step_in_words(review.decisions, after, review))
+            after = review.decisions.decide(step.decisions)
+            self.apply(after, step.summary or describe_decision_step(review.decisions, after, review))
         else:
-            self._app.say(JUST_CHANGED)
+            self._app.show_message(JUST_CHANGED)
 
     def accept(self, review: Review, state: ReviewState) -> None:
         """Accept the suggestions for the selected provider."""
-        provider = transitions.selected_provider(state, review)
+        provider = transitions.get_selected_provider(state, review)
         if provider is not None:
-            self._accept(review, state, (provider,), f"{provider_name(provider.address)}: ")
+            self._accept(review, state, (provider,), f"{format_provider_name(provider.address)}: ")
 
     def accept_all(self, review: Review, state: ReviewState) -> None:
         """Accept the suggestions for all providers."""
         self._accept(review, state, review.providers, "")
 
-    def _accept(self, review: Review, state: ReviewState, of: Sequence[ProviderReview], name: str) -> None:
-        step = accept_suggested(review, of, self._attention.seen, transitions.listed_keys(state, review))
-        self.follow(review.decisions.decide(step.made), f"{name}{step.summary}")
+    def _accept(self, review: Review, state: ReviewState, providers: Sequence[ProviderReview], prefix: str) -> None:
+        step = accept_suggested(review, providers, self._input_guard.seen, transitions.get_visible_keys(state, review))
+        self.apply(review.decisions.decide(step.decisions), f"{prefix}{step.summary}")
 
     def undo(self, review: Review) -> None:
         after = review.decisions.undo()
-        self.follow(after, f"undone: {step_in_words(after, review.decisions, review)}")
+        self.apply(after, f"undone: {describe_decision_step(after, review.decisions, review)}")
 
     def redo(self, review: Review) -> None:
         after = review.decisions.redo()
-        self.follow(after, f"redone: {step_in_words(review.decisions, after, review)}")
+        self.apply(after, f"redone: {describe_decision_step(review.decisions, after, review)}")
 
-    def follow(self, decisions: Decisions, summary: str) -> None:
+    def apply(self, decisions: Decisions, summary: str) -> None:
         """Apply decisions to every file with the same entry and show a summary."""
         other_file_count = self._app.decide(decisions)
-        propagation = f"also applied to {counted(other_file_count, 'other file')}" if other_file_count else ""
+        propagation = f"also applied to {format_count(other_file_count, 'other file')}" if other_file_count else ""
         if message := "; ".join(part for part in (summary, propagation) if part):
-            self._app.say(message)
+            self._app.show_message(message)
 
     def record(self, review: Review, state: ReviewState) -> None:
         """Record an approval for the selected hash or marked range."""
-        provider = transitions.selected_provider(state, review)
+        provider = transitions.get_selected_provider(state, review)
         if provider is None:
             return
-        rows = recordable(review, provider, transitions.aimed_at(state, review))
-        if self._attention.stands_as_seen(review, *keys_of(provider, rows)):
-            self._app.standards.record_approval(provider, rows)
+        rows = filter_approvable_rows(review, provider, transitions.get_target_keys(state, review))
+        if self._input_guard.has_seen(review, *build_hash_keys(provider, rows)):
+            self._app.policy_controller.record_approval(provider, rows)
         else:
-            self._app.say(JUST_CHANGED)
+            self._app.show_message(JUST_CHANGED)

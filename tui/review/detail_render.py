@@ -19,280 +19,293 @@ from lockwarden.core.evidence.observations import (
     SignedBy,
 )
 from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.evidence.source_answers import Audit, OciChain, PackageFacts, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, OciChain, PackageFacts, SourceResult
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.text.rereleases import describe_rerelease
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.signers.oci_chains import chains_to, steps_of, token_words
-from lockwarden.core.review.signers.trusted_keys import key_trust, trust_in_words
-from lockwarden.core.review.verdicts.reasons import fingerprint_groups
+from lockwarden.core.review.signers.oci_chains import describe_chain_steps, find_oci_chains, format_token_hosts
+from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
+from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.amounts import counted, in_bytes
+from lockwarden.core.values.amounts import format_count, format_size
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.tui.render.hints import on_screen
-from lockwarden.tui.render.links import linked
-from lockwarden.tui.render.prose import hanging, heading, labelled, sentence
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.links import render_link
+from lockwarden.tui.render.prose import render_field, render_heading, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import (
-    Remark,
-    entry_line,
-    keys_offered,
-    place_of,
-    problems,
-    reasons,
-    remarks,
-    sources,
+    FileNote,
+    describe_hash_location,
+    iter_published_keys,
+    render_entry_line,
+    render_file_notes,
+    render_provider_problems,
+    render_reasons,
+    render_source_results,
 )
-from lockwarden.tui.render.styles import OUTCOMES, SEVERITIES, WAITING, of_row
-from lockwarden.tui.render.text import lines, plain, spaced
+from lockwarden.tui.render.styles import OUTCOMES, SEVERITIES, WAITING, describe_row_verdict
+from lockwarden.tui.render.text import join_lines, join_spaced, render_plain
 from lockwarden.tui.state.progress import ProviderProgress
 
 _UNKNOWN: Final = "unknown"
 
 
-def hash_detail(
+def render_hash_detail(
     provider: ProviderReview,
     row: HashRow,
     decision: Decision,
     width: int,
     *,
-    standards: Standards = NO_STANDARDS,
-    kept: Sequence[Rerelease] = (),
+    review_context: ReviewContext = EMPTY_CONTEXT,
+    rereleases: Sequence[Rerelease] = (),
 ) -> Content:
     """Render a hash, any cached earlier versions of its package, and its provider."""
-    return lines(*_hash_detail(provider, row, decision, width, standards, kept))
+    return join_lines(*_render_hash_lines(provider, row, decision, width, review_context, rereleases))
 
 
-def _hash_detail(
+def _render_hash_lines(
     provider: ProviderReview,
     row: HashRow,
     decision: Decision,
     width: int,
-    standards: Standards,
-    kept: Sequence[Rerelease],
+    review_context: ReviewContext,
+    rereleases: Sequence[Rerelease],
 ) -> Iterator[Content]:
-    indicator, label = of_row(row, waiting=provider.waiting)
-    label = label if provider.waiting or label == row.verdict else f"{row.verdict}, {label}"
-    yield from labelled("hash", plain(row.hash.text, "bold"), width)
-    yield from labelled("verdict", plain(f"{indicator.glyph} {label}", indicator.style), width)
-    yield from labelled("decision", str(decision), width)
-    yield from labelled("lock file", place_of(row), width)
-    yield from labelled("platforms", row.label or "not known yet", width)
-    yield from heading("Reasons", width)
-    yield from reasons(row, width, whole=True)
-    yield from _kept(kept, width)
-    yield from _disposition(row, width)
+    indicator, label = describe_row_verdict(row, waiting=provider.is_pending)
+    label = label if provider.is_pending or label == row.verdict else f"{row.verdict}, {label}"
+    yield from render_field("hash", render_plain(row.hash.text, "bold"), width)
+    yield from render_field("verdict", render_plain(f"{indicator.glyph} {label}", indicator.style), width)
+    yield from render_field("decision", str(decision), width)
+    yield from render_field("lock file", describe_hash_location(row), width)
+    yield from render_field("platforms", row.label or "not known yet", width)
+    yield from render_heading("Reasons", width)
+    yield from render_reasons(row, width, wrap=True)
+    yield from _render_rereleases(rereleases, width)
+    yield from _render_disposition(row, width)
     for number, observation in enumerate(row.observations, 1):
-        yield from heading(f"Observation {number} of {len(row.observations)}: {observation.kind.label}", width)
-        yield from _observation(observation, width)
+        yield from render_heading(f"Observation {number} of {len(row.observations)}: {observation.kind.label}", width)
+        yield from _render_observation(observation, width)
     if provider.audit is not None:
-        yield from _packages(provider.audit, row, width)
-        for result, chain in chains_to(provider.audit, row.hash):
-            yield from _chain(result, chain, width)
-    yield from _provider(provider, width, standards)
+        yield from _render_packages(provider.audit, row, width)
+        for result, chain in find_oci_chains(provider.audit, row.hash):
+            yield from _render_oci_chain(result, chain, width)
+    yield from _render_provider(provider, width, review_context)
 
 
-def _kept(found: Sequence[Rerelease], width: int) -> Iterator[Content]:
-    if found:
-        yield from heading("Package cached by earlier runs", width)
-    for rerelease in found:
-        yield from hanging(Content(""), plain(f"{rerelease.address} {rerelease.version}"), width)
+def _render_rereleases(rereleases: Sequence[Rerelease], width: int) -> Iterator[Content]:
+    if rereleases:
+        yield from render_heading("Package cached by earlier runs", width)
+    for rerelease in rereleases:
+        yield from wrap_hanging(Content(""), render_plain(f"{rerelease.address} {rerelease.version}"), width)
         for line, severity in describe_rerelease(rerelease):
             text = line.lstrip()
             style = "" if severity is None else SEVERITIES[severity].style
-            yield from hanging(Content(" " * (len(line) - len(text))), plain(text, style), width)
+            yield from wrap_hanging(Content(" " * (len(line) - len(text))), render_plain(text, style), width)
 
 
-def _disposition(row: HashRow, width: int) -> Iterator[Content]:
+def _render_disposition(row: HashRow, width: int) -> Iterator[Content]:
     disposition = row.disposition
-    signers = [fingerprint_groups(fingerprint) for fingerprint in sorted(disposition.signed_by_fingerprints)]
+    signers = [format_fingerprint(fingerprint) for fingerprint in sorted(disposition.signed_by_fingerprints)]
     signers += [f"{signer.name} ({signer.scheme})" for signer in sorted(disposition.signed_otherwise_by)]
-    yield from heading("Verification", width)
+    yield from render_heading("Verification", width)
     unchecked = row.verdict is Verdict.UNCHECKED
-    yield from labelled(
+    yield from render_field(
         "signed by", ", ".join(signers) or (_UNKNOWN if unchecked else "no accepted signature on this hash"), width
     )
     reported = disposition.reported_by_registry
-    yield from labelled("listed by registry", _UNKNOWN if unchecked and not reported else _yes(reported), width)
-    yield from labelled("trusted mirror", _yes(disposition.reported_by_trusted_mirror), width)
-    yield from labelled("verified locally", _yes(disposition.verified_locally), width)
+    yield from render_field(
+        "listed by registry", _UNKNOWN if unchecked and not reported else _format_bool(reported), width
+    )
+    yield from render_field("trusted mirror", _format_bool(disposition.reported_by_trusted_mirror), width)
+    yield from render_field("verified locally", _format_bool(disposition.verified_locally), width)
 
 
-def _yes(claim: bool) -> str:
-    return "yes" if claim else "no"
+def _format_bool(value: bool) -> str:
+    return "yes" if value else "no"
 
 
-def _observation(observation: Observation, width: int) -> Iterator[Content]:
-    yield from labelled("source", observation.source, width)
+def _render_observation(observation: Observation, width: int) -> Iterator[Content]:
+    yield from render_field("source", observation.source, width)
     if observation.platform is not None:
-        yield from labelled("platform", str(observation.platform), width)
+        yield from render_field("platform", str(observation.platform), width)
     match observation:
         case SignedBy():
-            yield from _signed(observation, width)
+            yield from _render_gpg_signature(observation, width)
         case ReportedByRegistry():
-            yield from labelled("listed in", observation.shape.label, width)
-            yield from _document(observation.document, observation.line, observation.file_name, width)
+            yield from render_field("listed in", observation.shape.label, width)
+            yield from _render_document(observation.document, observation.line, observation.file_name, width)
         case ReportedByTrustedMirror() | ListedByMirror():
-            yield from _document(observation.document, None, "", width)
+            yield from _render_document(observation.document, None, "", width)
         case ComputedLocally():
-            origin = spaced(plain(observation.basis.label), linked(observation.location), gap=1)
-            yield from labelled("computed from", origin, width)
+            origin = join_spaced(render_plain(observation.basis.label), render_link(observation.location), gap=1)
+            yield from render_field("computed from", origin, width)
             if observation.package_zh is not None:
-                yield from labelled("archive", observation.package_zh.text, width)
+                yield from render_field("archive", observation.package_zh.text, width)
         case OtherSignature():
-            yield from _other_signature(observation.signature, width)
+            yield from _render_other_signature(observation.signature, width)
         case _:
             assert_never(observation)
     if observation.refused:
-        yield from labelled("rejected because", observation.refused, width)
+        yield from render_field("rejected because", observation.refused, width)
 
 
-def _signed(observation: SignedBy, width: int) -> Iterator[Content]:
-    yield from labelled("key", fingerprint_groups(observation.fingerprint), width)
+def _render_gpg_signature(observation: SignedBy, width: int) -> Iterator[Content]:
+    yield from render_field("key", format_fingerprint(observation.fingerprint), width)
     if observation.signing_fingerprint not in {"", observation.fingerprint}:
-        yield from labelled("signing subkey", fingerprint_groups(observation.signing_fingerprint), width)
-    yield from labelled("signature", f"{observation.scheme}: {observation.state.label}", width)
-    yield from labelled("signed on", _day(observation.signed_at), width)
-    yield from labelled("valid when signed", _yes(observation.valid_when_signed), width)
-    yield from _document(observation.document, observation.line, observation.file_name, width)
+        yield from render_field("signing subkey", format_fingerprint(observation.signing_fingerprint), width)
+    yield from render_field("signature", f"{observation.scheme}: {observation.state.label}", width)
+    yield from render_field("signed on", _format_time(observation.signed_at), width)
+    yield from render_field("valid when signed", _format_bool(observation.valid_when_signed), width)
+    yield from _render_document(observation.document, observation.line, observation.file_name, width)
 
 
-def _other_signature(seen: SeenSignature, width: int) -> Iterator[Content]:
-    yield from labelled("signer", seen.signer.name or "not specified", width)
-    yield from labelled("signature", f"{seen.scheme}: {seen.state.label}", width)
-    if seen.detail:
-        yield from labelled("reason", seen.detail, width)
-    yield from labelled("trusted by", seen.rule or "no policy rule, so the signature is not accepted", width)
-    yield from labelled("signed on", _day(seen.signed_at) if seen.signed_at else "no verified timestamp", width)
-    yield from labelled("log", seen.log.label, width)
-    yield from labelled("document", f"{seen.document.kind} {seen.document.digest}", width)
-    yield from labelled("location", seen.found_at, width)
-    for name, value in seen.claims:
-        yield from labelled("signer's claim", f"{name}: {value}", width)
+def _render_other_signature(signature: SeenSignature, width: int) -> Iterator[Content]:
+    yield from render_field("signer", signature.signer.name or "not specified", width)
+    yield from render_field("signature", f"{signature.scheme}: {signature.state.label}", width)
+    if signature.detail:
+        yield from render_field("reason", signature.detail, width)
+    yield from render_field("trusted by", signature.rule or "no policy rule, so the signature is not accepted", width)
+    yield from render_field(
+        "signed on", _format_time(signature.signed_at) if signature.signed_at else "no verified timestamp", width
+    )
+    yield from render_field("log", signature.log.label, width)
+    yield from render_field("document", f"{signature.document.kind} {signature.document.digest}", width)
+    yield from render_field("location", signature.found_at, width)
+    for name, value in signature.claims:
+        yield from render_field("signer's claim", f"{name}: {value}", width)
 
 
-def _document(document: Document, line: int | None, file_name: str, width: int) -> Iterator[Content]:
+def _render_document(document: Document, line: int | None, file_name: str, width: int) -> Iterator[Content]:
     location = document.name if line is None else f"{document.name} line {line}"
-    yield from labelled("document", f"{location} {file_name}".rstrip(), width)
-    yield from labelled("SHA-256", document.sha256, width)
-    yield from labelled("URL", linked(document.url), width)
+    yield from render_field("document", f"{location} {file_name}".rstrip(), width)
+    yield from render_field("SHA-256", document.sha256, width)
+    yield from render_field("URL", render_link(document.url), width)
 
 
-def _day(when: datetime | None) -> str:
-    return "not specified" if when is None else f"{when.astimezone(UTC):%Y-%m-%d %H:%M} UTC"
+def _format_time(timestamp: datetime | None) -> str:
+    return "not specified" if timestamp is None else f"{timestamp.astimezone(UTC):%Y-%m-%d %H:%M} UTC"
 
 
-def _packages(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
+def _render_packages(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
     """Render every package that has this hash or targets one of its platforms."""
     for result in audit.source_answers:
         for package in sorted(result.packages, key=lambda package: by_popularity(package.platform)):
             if package.platform in row.platforms or row.hash in package.hashes:
-                yield from heading(f"Package from {result.source.kind.label}", width)
-                yield from _package(result, package, width)
+                yield from render_heading(f"Package from {result.source.kind.label}", width)
+                yield from _render_package(result, package, width)
 
 
-def _package(answer: SourceAnswer, facts: PackageFacts, width: int) -> Iterator[Content]:
-    indicator = OUTCOMES[facts.outcome]
-    yield from labelled("source", answer.source.id, width)
-    yield from labelled("platform", str(facts.platform), width)
-    text = f"{indicator.glyph} {facts.outcome.label}{f': {on_screen(facts.detail)}' if facts.detail else ''}"
-    yield from labelled("outcome", plain(text, indicator.style), width)
+def _render_package(result: SourceResult, package: PackageFacts, width: int) -> Iterator[Content]:
+    indicator = OUTCOMES[package.outcome]
+    yield from render_field("source", result.source.id, width)
+    yield from render_field("platform", str(package.platform), width)
+    text = (
+        f"{indicator.glyph} {package.outcome.label}{f': {render_hint_text(package.detail)}' if package.detail else ''}"
+    )
+    yield from render_field("outcome", render_plain(text, indicator.style), width)
     for name, value in (
-        ("location", facts.location),
-        ("size", "" if facts.size is None else f"{in_bytes(facts.size)} ({facts.size:,} bytes)"),
-        ("zh", "" if facts.zh is None else facts.zh.text),
-        ("h1 of directory", "" if facts.h1_directory is None else facts.h1_directory.text),
-        ("h1 of archive", "" if facts.h1_archive in {None, facts.h1_directory} else str(facts.h1_archive)),
-        ("rejected by init", facts.client_refusal),
+        ("location", package.location),
+        ("size", "" if package.size is None else f"{format_size(package.size)} ({package.size:,} bytes)"),
+        ("zh", "" if package.zh is None else package.zh.text),
+        ("h1 of directory", "" if package.h1_directory is None else package.h1_directory.text),
+        ("h1 of archive", "" if package.h1_archive in {None, package.h1_directory} else str(package.h1_archive)),
+        ("rejected by init", package.client_refusal),
     ):
         if value:
-            yield from labelled(name, linked(value), width)
+            yield from render_field(name, render_link(value), width)
 
 
-def _chain(answer: SourceAnswer, chain: OciChain, width: int) -> Iterator[Content]:
-    yield from heading(f"Digest chain from {answer.source.kind.label}", width)
-    yield from labelled("source", answer.source.id, width)
+def _render_oci_chain(result: SourceResult, chain: OciChain, width: int) -> Iterator[Content]:
+    yield from render_heading(f"Digest chain from {result.source.kind.label}", width)
+    yield from render_field("source", result.source.id, width)
     if chain.platform is not None:
-        yield from labelled("platform", str(chain.platform), width)
-    for name, value in steps_of(answer, chain):
-        yield from labelled(name, value, width)
+        yield from render_field("platform", str(chain.platform), width)
+    for name, value in describe_chain_steps(result, chain):
+        yield from render_field(name, value, width)
 
 
-def provider_detail(
+def render_provider_detail(
     provider: ProviderReview,
     progress: ProviderProgress,
-    about_file: tuple[Remark, ...],
+    file_notes: tuple[FileNote, ...],
     width: int,
     *,
-    standards: Standards = NO_STANDARDS,
+    review_context: ReviewContext = EMPTY_CONTEXT,
 ) -> Content:
     """Render a provider's entry, problems, sources and keys, followed by notes about the lock file."""
-    rows = [*hanging(Content(""), entry_line(provider), width), *_provider(provider, width, standards)]
+    rows = [
+        *wrap_hanging(Content(""), render_entry_line(provider), width),
+        *_render_provider(provider, width, review_context),
+    ]
     for result in () if provider.audit is None else provider.audit.source_answers:
         if result.token_hosts:
-            rows += [*heading(f"Token for {result.source.kind.label}", width)]
+            rows += [*render_heading(f"Token for {result.source.kind.label}", width)]
             rows += [
-                *labelled("source", result.source.id, width),
-                *labelled("sent to", token_words(result), width),
+                *render_field("source", result.source.id, width),
+                *render_field("sent to", format_token_hosts(result), width),
             ]
         for chain in result.chains:
-            rows += _chain(result, chain, width)
-    if provider.waiting:
-        rows += sentence(WAITING, progress.summary, width)
-    if about_file:
-        rows += [*heading("About the lock file", width), *remarks(about_file, width)]
-    return lines(*rows)
+            rows += _render_oci_chain(result, chain, width)
+    if provider.is_pending:
+        rows += render_message(WAITING, progress.summary, width)
+    if file_notes:
+        rows += [*render_heading("About the lock file", width), *render_file_notes(file_notes, width)]
+    return join_lines(*rows)
 
 
-def _provider(provider: ProviderReview, width: int, standards: Standards) -> Iterator[Content]:
-    yield from heading("Provider", width)
-    yield from labelled("address", str(provider.address), width)
+def _render_provider(provider: ProviderReview, width: int, review_context: ReviewContext) -> Iterator[Content]:
+    yield from render_heading("Provider", width)
+    yield from render_field("address", str(provider.address), width)
     if provider.address.hostname.international:
-        yield from labelled("host in ASCII", provider.address.hostname.ascii, width)
-    yield from labelled("version", str(provider.entry.version), width)
-    yield from labelled("constraints", provider.entry.constraints or "none", width)
-    yield from labelled("lock file", f"line {provider.entry.line}", width)
-    for side in standards.sides:
-        base_entry = side.before(provider.address)
+        yield from render_field("host in ASCII", provider.address.hostname.ascii, width)
+    yield from render_field("version", str(provider.entry.version), width)
+    yield from render_field("constraints", provider.entry.constraints or "none", width)
+    yield from render_field("lock file", f"line {provider.entry.line}", width)
+    for side in review_context.sides:
+        base_entry = side.get_previous_entry(provider.address)
         previous_state = (
             "not locked"
             if base_entry is None
-            else f"{base_entry.version}, {counted(len(base_entry.hash_set), 'hash', 'hashes')}"
+            else f"{base_entry.version}, {format_count(len(base_entry.hash_set), 'hash', 'hashes')}"
         )
         previous_state = "unknown (the lock file cannot be read)" if side.unreadable else previous_state
-        yield from labelled("before", spaced(plain(previous_state), plain(f"at {side.name}"), gap=1), width)
+        yield from render_field(
+            "before", join_spaced(render_plain(previous_state), render_plain(f"at {side.name}"), gap=1), width
+        )
     if provider.audit is not None and provider.audit.summary is not None:
-        yield from labelled("init would report", provider.audit.summary.label, width)
-    yield from problems(provider, width)
+        yield from render_field("init would report", provider.audit.summary.label, width)
+    yield from render_provider_problems(provider, width)
     if provider.audit is None:
         return
-    yield from heading("Sources", width)
-    yield from sources(provider, width)
+    yield from render_heading("Sources", width)
+    yield from render_source_results(provider, width)
     for result in provider.audit.source_answers:
         location = result.source.location if result.source.location != result.source.id else ""
-        yield from labelled(result.source.kind.label, spaced(plain(result.source.id), linked(location)), width)
-    for key, status in keys_offered(provider.audit):
-        yield from heading("Signing key", width)
-        yield from _key(key, status, width)
-        yield from _trust(key, provider, standards.policy, width)
+        yield from render_field(
+            result.source.kind.label, join_spaced(render_plain(result.source.id), render_link(location)), width
+        )
+    for key, status in iter_published_keys(provider.audit):
+        yield from render_heading("Signing key", width)
+        yield from _render_key(key, status, width)
+        yield from _render_trust(key, provider, review_context.policy, width)
 
 
-def _trust(key: KeySeen, provider: ProviderReview, policy: Policy, width: int) -> Iterator[Content]:
-    text = trust_in_words(key_trust(policy, provider.address, key.fingerprint))
-    yield from labelled("trust", text or "no keys are pinned for this provider", width)
+def _render_trust(key: KeySeen, provider: ProviderReview, policy: Policy, width: int) -> Iterator[Content]:
+    text = describe_key_trust(get_key_trust(policy, provider.address, key.fingerprint))
+    yield from render_field("trust", text or "no keys are pinned for this provider", width)
 
 
-def _key(key: KeySeen, told: str, width: int) -> Iterator[Content]:
-    yield from labelled("fingerprint", fingerprint_groups(key.fingerprint), width)
+def _render_key(key: KeySeen, status: str, width: int) -> Iterator[Content]:
+    yield from render_field("fingerprint", format_fingerprint(key.fingerprint), width)
     for user_id in key.user_ids or ("none",):
-        yield from labelled("claimed user ID", user_id, width)
-    yield from labelled("algorithm", key.algorithm, width)
-    yield from labelled("created", _day(key.created), width)
-    yield from labelled("expires", "never" if key.expires is None else _day(key.expires), width)
-    yield from labelled("state", told, width)
+        yield from render_field("claimed user ID", user_id, width)
+    yield from render_field("algorithm", key.algorithm, width)
+    yield from render_field("created", _format_time(key.created), width)
+    yield from render_field("expires", "never" if key.expires is None else _format_time(key.expires), width)
+    yield from render_field("state", status, width)
     for subkey in key.signing_subkeys:
-        yield from labelled("signing subkey", fingerprint_groups(subkey), width)
+        yield from render_field("signing subkey", format_fingerprint(subkey), width)

@@ -14,24 +14,24 @@ from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.render.reasons import about_the_configuration, about_the_file, provider_name
-from lockwarden.tui.render.text import plain
-from lockwarden.tui.review.detail_render import hash_detail, provider_detail
-from lockwarden.tui.screens.base_screen import SpeakingScreen
-from lockwarden.tui.screens.bindings import help_key
-from lockwarden.tui.screens.review_overlay import ReviewBelow
+from lockwarden.tui.render.reasons import collect_configuration_notes, collect_file_notes, format_provider_name
+from lockwarden.tui.render.text import render_plain
+from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
+from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.review_overlay import UnderlyingReview
 from lockwarden.tui.state import review_state as state
-from lockwarden.tui.state.ports import KeptPackages
+from lockwarden.tui.state.ports import RereleaseLookup
 from lockwarden.tui.state.review_state import Pane
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import ProseView
 
-_OF_A_HASH: Final = frozenset({"decide", "copy", "record"})
-_SHOWS_NO_HASH: Final = "no hash is shown here; go back, select a hash and press ⟨open⟩"
+_HASH_ACTIONS: Final = frozenset({"decide", "copy", "record"})
+_NO_HASH_MESSAGE: Final = "no hash is shown here; go back, select a hash and press ⟨open⟩"
 
 
-class DetailScreen(SpeakingScreen):
+class DetailScreen(BaseScreen):
     """Follows the underlying review as results arrive, and forwards decision keys to it."""
 
     CSS_PATH = "detail_screen.tcss"
@@ -48,22 +48,22 @@ class DetailScreen(SpeakingScreen):
         Binding("N", "finding(-1)", "Previous", show=False, id="review.previous", tooltip="Go to the previous finding"),
         Binding("j", "scroll(1)", "Down", show=False, id="detail.down"),
         Binding("k", "scroll(-1)", "Up", show=False, id="detail.up"),
-        help_key("detail"),
+        bind_help("detail"),
         Binding("escape,q,enter,left,h,i", "close", "Back", id="detail.close", tooltip="Go back to the review"),
     ]
 
-    def __init__(self, review: ReviewBelow, *, about_provider: bool = False) -> None:
+    def __init__(self, review: UnderlyingReview, *, about_provider: bool = False) -> None:
         """Show the selected provider if `about_provider` is true, otherwise the subject of the reason pane."""
         super().__init__()
         self._review_screen = review
         self._about_provider = about_provider
-        self._kept: dict[HashKey, tuple[ProviderReview, tuple[Rerelease, ...]]] = {}
+        self._rereleases: dict[HashKey, tuple[ProviderReview, tuple[Rerelease, ...]]] = {}
         """Cache lookup results per hash, with the provider review they were computed for."""
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="detail"):
             yield ProseView()
-        yield KeyLine()
+        yield KeyFooter()
         yield Notice()
 
     def on_mount(self) -> None:
@@ -71,79 +71,85 @@ class DetailScreen(SpeakingScreen):
 
     def _draw(self) -> None:
         screen = self._review_screen
-        provider = None if screen.session.review is None else state.selected_provider(screen.state, screen.review)
-        name = "" if provider is None else f"{provider_name(provider.address)} {provider.entry.version}"
-        self.query_one("#detail").border_title = plain(name)
-        self.query_one(ProseView).show(self._prose)
+        provider = None if screen.session.review is None else state.get_selected_provider(screen.state, screen.review)
+        name = "" if provider is None else f"{format_provider_name(provider.address)} {provider.entry.version}"
+        self.query_one("#detail").border_title = render_plain(name)
+        self.query_one(ProseView).show(self._render_body)
         self.refresh_bindings()
-        self._look_for_kept()
+        self._start_cache_lookup()
 
-    def _look_for_kept(self) -> None:
+    def _start_cache_lookup(self) -> None:
         """Search the cache for an earlier package that matches the selected blocking hash."""
-        screen, lookup = self._review_screen, self.lockwarden.setup.kept
+        screen, lookup = self._review_screen, self.lockwarden.setup.find_rereleases
         if lookup is None or screen.session.review is None or self._shows_provider:
             return
-        provider = state.selected_provider(screen.state, screen.review)
-        row = state.selected_row(screen.state, screen.review)
-        if provider is None or row is None or not row.objects or screen.session.progress.running:
+        provider = state.get_selected_provider(screen.state, screen.review)
+        row = state.get_selected_row(screen.state, screen.review)
+        if provider is None or row is None or not row.is_blocking or screen.session.progress.running:
             return
-        key = HashKey.of(provider.address, row.hash)
-        if (cached := self._kept.get(key)) is None or cached[0] is not provider:
-            self._kept[key] = (provider, ())
-            self._find_kept(key, provider, lookup)
+        key = HashKey.from_hash(provider.address, row.hash)
+        if (cached := self._rereleases.get(key)) is None or cached[0] is not provider:
+            self._rereleases[key] = (provider, ())
+            self._find_rereleases(key, provider, lookup)
 
     @work(group="kept", exit_on_error=False)
-    async def _find_kept(self, key: HashKey, provider: ProviderReview, kept: KeptPackages) -> None:
+    async def _find_rereleases(self, key: HashKey, provider: ProviderReview, lookup: RereleaseLookup) -> None:
         try:
             rereleases = tuple(
-                rerelease for rerelease in await kept(provider) if key.hash in map(str, rerelease.locked)
+                rerelease for rerelease in await lookup(provider) if key.hash in map(str, rerelease.locked)
             )
         except LockwardenError as error:
-            self.say(f"cannot use the cached package: {error.message}")
+            self.show_message(f"cannot use the cached package: {error.message}")
             return
         if rereleases:
-            self._kept[key] = (provider, rereleases)
-            self.query_one(ProseView).show(self._prose)
+            self._rereleases[key] = (provider, rereleases)
+            self.query_one(ProseView).show(self._render_body)
 
-    def _prose(self, width: int) -> Content:
+    def _render_body(self, width: int) -> Content:
         screen = self._review_screen
         if screen.session.review is None:
             return Content("")
-        provider = state.selected_provider(screen.state, screen.review)
-        row = state.selected_row(screen.state, screen.review)
+        provider = state.get_selected_provider(screen.state, screen.review)
+        row = state.get_selected_row(screen.state, screen.review)
         if provider is None:
             return Content("")
         if row is None or self._shows_provider:
-            progress = screen.session.progress.of(provider.address)
+            progress = screen.session.progress.get_provider(provider.address)
             setup = self.lockwarden.setup
             notes = (
-                *about_the_file(screen.review),
-                *about_the_configuration(setup.configuration, setup.notes),
+                *collect_file_notes(screen.review),
+                *collect_configuration_notes(setup.configuration, setup.notes),
             )
-            return provider_detail(provider, progress, notes, width, standards=screen.review.standards)
-        decision = screen.review.decision(provider, row)
-        _, rereleases = self._kept.get(HashKey.of(provider.address, row.hash), (None, ()))
-        return hash_detail(provider, row, decision, width, standards=screen.review.standards, kept=rereleases)
+            return render_provider_detail(provider, progress, notes, width, review_context=screen.review.context)
+        decision = screen.review.get_decision(provider, row)
+        _, rereleases = self._rereleases.get(HashKey.from_hash(provider.address, row.hash), (None, ()))
+        return render_hash_detail(
+            provider, row, decision, width, review_context=screen.review.context, rereleases=rereleases
+        )
 
     @property
     def _shows_provider(self) -> bool:
         return self._about_provider or self._review_screen.state.subject is Pane.PROVIDERS
 
-    def why_not(self, action: str) -> str:
+    def explain_disabled(self, action: str) -> str:
         """Apply the review's rules, and disable hash actions when no hash is displayed."""
         name = action.partition("(")[0]
-        if name in _OF_A_HASH and self._shows_provider:
-            return _SHOWS_NO_HASH
-        return self._review_screen.why_not(action) if name in _OF_A_HASH | {"undo", "finding", "browse"} else ""
+        if name in _HASH_ACTIONS and self._shows_provider:
+            return _NO_HASH_MESSAGE
+        return (
+            self._review_screen.explain_disabled(action)
+            if name in _HASH_ACTIONS | {"undo", "finding", "browse"}
+            else ""
+        )
 
     def action_decide(self) -> None:
         """Cycle the decision for this hash only, clearing any marked range."""
-        self._review_screen.give_up_marks()
+        self._review_screen.clear_marks()
         self._review_screen.action_decide()
 
     def action_record(self) -> None:
         """Approve this hash only, clearing any marked range."""
-        self._review_screen.give_up_marks()
+        self._review_screen.clear_marks()
         self._review_screen.action_record()
 
     def action_browse(self) -> None:

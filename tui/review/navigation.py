@@ -11,44 +11,44 @@ from typing import Final
 
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.tui.screens.base_screen import SpeakingScreen
+from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state.review_state import ReviewState
 
 _NO_MODULES: Final = "no configuration is available to read modules from"
 
 
-def why_no_modules(screen: SpeakingScreen) -> str:
+def explain_modules_disabled(screen: BaseScreen) -> str:
     """Return why the modules screen is unavailable, or an empty string."""
     return _NO_MODULES if screen.lockwarden.setup.modules is None else ""
 
 
-def open_modules(screen: SpeakingScreen) -> None:
+def open_modules(screen: BaseScreen) -> None:
     """Show the module calls in the selected lock file's directory."""
     from lockwarden.tui.modules.screen import ModulesScreen
 
-    screen.lockwarden.module_work.open()
+    screen.lockwarden.modules_controller.open()
     screen.app.push_screen(ModulesScreen())
 
 
-def open_conflict(screen: SpeakingScreen) -> None:
+def open_conflict(screen: BaseScreen) -> None:
     """Show the merge conflict in the selected lock file."""
-    from lockwarden.tui.conflicts.screen import ResolvingScreen
+    from lockwarden.tui.conflicts.screen import ConflictScreen
 
-    screen.lockwarden.resolving_work.open()
-    screen.app.push_screen(ResolvingScreen())
+    screen.lockwarden.conflict_controller.open()
+    screen.app.push_screen(ConflictScreen())
 
 
-def open_sources(screen: SpeakingScreen, provider: ProviderAddress | None = None) -> None:
+def open_sources(screen: BaseScreen, provider: ProviderAddress | None = None) -> None:
     """Open the sources screen, showing which sources serve `provider`."""
     from lockwarden.tui.sources.screen import SourcesScreen
     from lockwarden.tui.state.source_choice import SourceChoice
 
     session, setup = screen.lockwarden.session, screen.lockwarden.setup
-    draft = SourceChoice.of(session.sources, session.platforms, setup.current_platform)
+    draft = SourceChoice.from_current(session.sources, session.platforms, setup.current_platform)
     screen.app.push_screen(SourcesScreen(draft, provider))
 
 
-def open_coverage(screen: SpeakingScreen, state: ReviewState) -> None:
+def open_coverage(screen: BaseScreen, state: ReviewState) -> None:
     """Show platform coverage, starting with the selected provider."""
     from lockwarden.tui.review.coverage_screen import CoverageScreen
 
@@ -56,25 +56,25 @@ def open_coverage(screen: SpeakingScreen, state: ReviewState) -> None:
     screen.app.push_screen(CoverageScreen(tuple(dict.fromkeys((*first, *state.order)))))
 
 
-def open_bases(screen: SpeakingScreen, lock_file: LockFile) -> None:
+def open_bases(screen: BaseScreen, lock_file: LockFile) -> None:
     """Prompt for a base revision and apply it if it changed."""
-    from lockwarden.tui.screens.base_picker import BasesScreen
+    from lockwarden.tui.screens.base_picker import BasePickerScreen
 
     app = screen.lockwarden
 
     def on_dismiss(base: str | None) -> None:
         if base is not None and base != app.session.base:
-            app.standards.compare_with(base)
+            app.policy_controller.compare_with(base)
 
-    screen.app.push_screen(BasesScreen(lock_file, app.session.base), on_dismiss)
+    screen.app.push_screen(BasePickerScreen(lock_file, app.session.base), on_dismiss)
 
 
-def open_export(screen: SpeakingScreen, what: str, paths: Callable[[], Iterable[Path]]) -> None:
+def open_export(screen: BaseScreen, subject: str, paths: Callable[[], Iterable[Path]]) -> None:
     """Prompt for a file name and export the reviews of `paths`. `subject` appears in the dialog title."""
     from lockwarden.tui.screens.export import ExportScreen
 
     def on_dismiss(name: str | None) -> None:
         if name:
-            screen.lockwarden.outside.export(Path(name), paths())
+            screen.lockwarden.launcher.export(Path(name), paths())
 
-    screen.app.push_screen(ExportScreen(what), on_dismiss)
+    screen.app.push_screen(ExportScreen(subject), on_dismiss)

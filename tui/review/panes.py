@@ -12,7 +12,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.provider_list import ProviderList
 from lockwarden.tui.review.provider_summary import ProviderSummary
-from lockwarden.tui.review.reason_pane import WhyPane
+from lockwarden.tui.review.reason_pane import ReasonPane
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.review_state import Pane, ReviewState
 
@@ -20,7 +20,7 @@ _IDS: Final = {Pane.PROVIDERS: "providers", Pane.HASHES: "table", Pane.WHY: "why
 """The ID of each pane's focusable widget."""
 
 
-def pane_of(widget: Widget) -> Pane | None:
+def find_pane(widget: Widget) -> Pane | None:
     """Return the pane whose focusable widget this is, if any."""
     return next((pane for pane, name in _IDS.items() if widget.id == name), None)
 
@@ -38,13 +38,13 @@ class ReviewPanes(Vertical):
             with Vertical(id="hashes"):
                 yield ProviderSummary(id="summary")
                 yield HashTable(self._columns)
-        yield WhyPane()
+        yield ReasonPane()
 
-    def take_keys(self, pane: Pane) -> None:
+    def focus_pane(self, pane: Pane) -> None:
         """Focus a pane immediately, so that one repaint covers both the focus and the state change."""
         self.screen.set_focus(self.query_one(f"#{_IDS[pane]}"))
 
-    def caught_up(self, state: ReviewState, review: Review) -> ReviewState:
+    def sync_selection(self, state: ReviewState, review: Review) -> ReviewState:
         """Select the row at the cursor, since the next key can arrive before the cursor's message."""
         address, key = self.query_one(ProviderList).pending_cursor, self.query_one(HashTable).pending_cursor
         if address is not None:

@@ -14,15 +14,15 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.printable import reveal
-from lockwarden.tui.render.provider_lines import describe_findings, of_provider
-from lockwarden.tui.render.styles import REMOVED, STYLES, Hue, Look
-from lockwarden.tui.render.text import cells, plain, shorten, shorten_start
+from lockwarden.core.values.printable import escape_controls
+from lockwarden.tui.render.provider_lines import describe_findings, get_provider_indicator
+from lockwarden.tui.render.styles import REMOVED, STYLES, ColorRole, Indicator
+from lockwarden.tui.render.text import measure_width, render_plain, shorten, shorten_start
 from lockwarden.tui.state.progress import Progress
 from lockwarden.tui.widgets.line_list import LineList
 from lockwarden.tui.widgets.titles import retitle
 
-_ONE_LINE = 48
+_SINGLE_LINE_WIDTH = 48
 
 
 class ProviderListing(Struct, frozen=True, kw_only=True):
@@ -36,21 +36,21 @@ class ProviderListing(Struct, frozen=True, kw_only=True):
     subtitle: str = ""
 
 
-class _LaidOut(Struct, frozen=True):
+class _RowInputs(Struct, frozen=True):
     """The cache key for a provider's row."""
 
     provider: ProviderReview
     sides: tuple[BaseSide, ...]
-    said: str
+    activity: str
     width: int
     longest: int
 
-    def is_same(self, other: _LaidOut) -> bool:
+    def is_same(self, other: _RowInputs) -> bool:
         """Compare reviews by identity, so that a re-evaluated provider is always redrawn."""
         return (
             self.provider is other.provider
             and self.sides is other.sides
-            and (self.said, self.width, self.longest) == (other.said, other.width, other.longest)
+            and (self.activity, self.width, self.longest) == (other.activity, other.width, other.longest)
         )
 
 
@@ -69,15 +69,15 @@ class ProviderList(LineList[ProviderAddress]):
 
     def __init__(self) -> None:
         super().__init__(id="providers")
-        self._drawn: dict[ProviderAddress, tuple[_LaidOut, Content]] = {}
+        self._row_cache: dict[ProviderAddress, tuple[_RowInputs, Content]] = {}
         """Each provider's last rendered row, with its inputs."""
-        self._gone: dict[ProviderAddress, tuple[int, Content]] = {}
+        self._removed_row_cache: dict[ProviderAddress, tuple[int, Content]] = {}
         """Each removed provider's last rendered row, with its width."""
         self._listing = ProviderListing()
         self._providers: dict[ProviderAddress, ProviderReview] = {}
         self._removed: dict[ProviderAddress, LockedProvider] = {}
         self._progress = Progress()
-        self._longest = 0
+        self._max_name_width = 0
 
     def show(self, listing: ProviderListing, progress: Progress, selected: ProviderAddress | None) -> None:
         """Show the providers in order, redrawing only changed rows."""
@@ -85,8 +85,8 @@ class ProviderList(LineList[ProviderAddress]):
         providers = {provider.address: provider for provider in listing.providers}
         removed = {provider.address: provider for provider in listing.removed}
         if providers.keys() != self._providers.keys() or removed.keys() != self._removed.keys():
-            self._longest = max((cells(address.short) for address in (*providers, *removed)), default=0)
-            self._gone.clear()
+            self._max_name_width = max((measure_width(address.short) for address in (*providers, *removed)), default=0)
+            self._removed_row_cache.clear()
         self._providers, self._removed = providers, removed
         retitle(self, Content(listing.title), Content(listing.subtitle))
         self.show_entries(tuple(providers), selected, fixed=tuple(removed))
@@ -94,80 +94,89 @@ class ProviderList(LineList[ProviderAddress]):
     @property
     def entry_height(self) -> int:
         """One line if the pane is wide enough, otherwise two."""
-        return 1 if self.line_width > _ONE_LINE else 2
+        return 1 if self.line_width > _SINGLE_LINE_WIDTH else 2
 
-    def content_of(self, key: ProviderAddress, width: int) -> Content:
+    def render_entry(self, key: ProviderAddress, width: int) -> Content:
         """Render a provider, leaving a one-cell margin."""
         width = max(1, width - 1)
         if (entry := self._removed.get(key)) is not None:
-            if self._gone.get(key, (0,))[0] != width:
-                self._gone[key] = (width, self._draw_removed(entry, width))
-            return self._gone[key][1]
+            if self._removed_row_cache.get(key, (0,))[0] != width:
+                self._removed_row_cache[key] = (width, self._draw_removed(entry, width))
+            return self._removed_row_cache[key][1]
         provider = self._providers[key]
-        activity = self._progress.of(key).summary if provider.waiting and self._progress.running else ""
-        inputs = _LaidOut(provider, self._listing.sides, activity, width, self._longest)
-        cached = self._drawn.get(key)
+        activity = self._progress.get_provider(key).summary if provider.is_pending and self._progress.running else ""
+        inputs = _RowInputs(provider, self._listing.sides, activity, width, self._max_name_width)
+        cached = self._row_cache.get(key)
         if cached is None or not inputs.is_same(cached[0]):
-            self._drawn[key] = cached = (inputs, self._draw(provider, activity, width))
+            self._row_cache[key] = cached = (inputs, self._draw(provider, activity, width))
         return cached[1]
 
-    def tell(self, key: ProviderAddress, *, opened: bool) -> None:
+    def post_selection(self, key: ProviderAddress, *, opened: bool) -> None:
         self.post_message(self.ProviderChosen(key, opened=opened))
 
-    def clicked(self, key: ProviderAddress) -> None:
-        self.tell(key, opened=True)
+    def handle_entry_click(self, key: ProviderAddress) -> None:
+        self.post_selection(key, opened=True)
 
-    def _draw(self, provider: ProviderReview, said: str, width: int) -> Content:
-        indicator = of_provider(provider)
-        text = said or ("not audited" if provider.waiting else "")
-        name_style = "bold" if provider.objected else ""
+    def _draw(self, provider: ProviderReview, activity: str, width: int) -> Content:
+        indicator = get_provider_indicator(provider)
+        text = activity or ("not audited" if provider.is_pending else "")
+        name_style = "bold" if provider.has_failed else ""
 
         def format_status(available: int) -> str:
             return shorten(text or describe_findings(provider, self._listing.sides, width=max(1, available)), available)
 
-        return self._laid_out(indicator, provider.entry, name_style, format_status, width)
+        return self._lay_out_row(indicator, provider.entry, name_style, format_status, width)
 
     def _draw_removed(self, entry: LockedProvider, width: int) -> Content:
         def format_status(available: int) -> str:
             return shorten("removed", available)
 
-        return self._laid_out(REMOVED, entry, STYLES[Hue.QUIET], format_status, width)
+        return self._lay_out_row(REMOVED, entry, STYLES[ColorRole.MUTED], format_status, width)
 
-    def _laid_out(
-        self, look: Look, entry: LockedProvider, name_style: str, found: Callable[[int], str], width: int
+    def _lay_out_row(
+        self,
+        indicator: Indicator,
+        entry: LockedProvider,
+        name_style: str,
+        format_status: Callable[[int], str],
+        width: int,
     ) -> Content:
         address, version = entry.address, str(entry.version)
         version = shorten(version, max(6, width // 3))
         if self.entry_height == 1:
-            name_width = min(34, width // 2 - 2, self._longest)
-            return _one_line(look, address, version, name_style, found, width, name_width)
-        name = fitting_name(address, width - len(version) - 3)
+            name_width = min(34, width // 2 - 2, self._max_name_width)
+            return _lay_out_single_line(indicator, address, version, name_style, format_status, width, name_width)
+        name = shorten_provider_name(address, width - len(version) - 3)
         gap = " " * (width - 2 - Content(name).cell_length - len(version))
-        first = Content.assemble((look.glyph, look.style), " ", (name, name_style), gap, (version, STYLES[Hue.QUIET]))
-        return Content("\n").join([first, Content("  ") + plain(found(max(1, width - 2)), look.style)])
+        first = Content.assemble(
+            (indicator.glyph, indicator.style), " ", (name, name_style), gap, (version, STYLES[ColorRole.MUTED])
+        )
+        return Content("\n").join(
+            [first, Content("  ") + render_plain(format_status(max(1, width - 2)), indicator.style)]
+        )
 
 
-def _one_line(
-    look: Look,
+def _lay_out_single_line(
+    indicator: Indicator,
     address: ProviderAddress,
     version: str,
     name_style: str,
-    found: Callable[[int], str],
+    format_status: Callable[[int], str],
     width: int,
     name_width: int,
 ) -> Content:
-    name = Content.styled(fitting_name(address, name_width), name_style)
+    name = Content.styled(shorten_provider_name(address, name_width), name_style)
     head = Content.assemble(
-        (look.glyph, look.style),
+        (indicator.glyph, indicator.style),
         " ",
         name.pad_right(name_width - name.cell_length + 2),
-        plain(f"{version:<8}  ", STYLES[Hue.QUIET]),
+        render_plain(f"{version:<8}  ", STYLES[ColorRole.MUTED]),
     )
-    return head + plain(found(max(1, width - head.cell_length)), look.style)
+    return head + render_plain(format_status(max(1, width - head.cell_length)), indicator.style)
 
 
-def fitting_name(address: ProviderAddress, width: int) -> str:
+def shorten_provider_name(address: ProviderAddress, width: int) -> str:
     """Fit an address in `width` cells, dropping the host if necessary. The hash pane shows the full address."""
-    if cells(address.short) <= width:
-        return reveal(address.short)
+    if measure_width(address.short) <= width:
+        return escape_controls(address.short)
     return shorten_start(f"…/{address.namespace}/{address.type}", width)

@@ -12,35 +12,35 @@ from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.signers.trusted_keys import Trust, key_trust
-from lockwarden.core.review.verdicts.reasons import fingerprint_groups
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_key_trust
+from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.signing_keys import KeySeen, KeyState
-from lockwarden.tui.render.styles import KEYS, STYLES, Hue, of_answer
-from lockwarden.tui.render.text import cells, plain, shorten, spaced
+from lockwarden.tui.render.styles import KEYS, STYLES, ColorRole, describe_source_result
+from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten
 from lockwarden.tui.state.progress import ProviderProgress
 
-_QUIET: Final = STYLES[Hue.QUIET]
-_NAME: Final = 14
+_QUIET: Final = STYLES[ColorRole.MUTED]
+_MIN_NAME_WIDTH: Final = 14
 """The space reserved for a key's user ID, including the gap before it."""
-_ROOMY: Final = 70
+_WIDE_LAYOUT_WIDTH: Final = 70
 """The minimum width at which the user ID is shown next to the key ID."""
-_WORDS: Final = {
-    Summary.SIGNED: ("✓ signed", Hue.GOOD),
-    Summary.SIGNING_SKIPPED: ("! signing skipped", Hue.OPEN),
-    Summary.VERIFIED_CHECKSUM: ("! verified checksum", Hue.OPEN),
-    Summary.UNAUTHENTICATED: ("! unauthenticated", Hue.OPEN),
+_LABELS: Final = {
+    Summary.SIGNED: ("✓ signed", ColorRole.SUCCESS),
+    Summary.SIGNING_SKIPPED: ("! signing skipped", ColorRole.WARNING),
+    Summary.VERIFIED_CHECKSUM: ("! verified checksum", ColorRole.WARNING),
+    Summary.UNAUTHENTICATED: ("! unauthenticated", ColorRole.WARNING),
 }
 
 
-def signing_keys(audit: Audit) -> tuple[KeySeen, ...]:
+def get_signing_keys(audit: Audit) -> tuple[KeySeen, ...]:
     """Return the distinct keys that made an accepted signature."""
     accepted = {
         evaluation.fingerprint
         for result in audit.source_answers
         for signature in result.signatures
         for evaluation in signature.judgements
-        if evaluation.vouches
+        if evaluation.is_accepted
     }
     by_fingerprint = {key.fingerprint: key for result in audit.source_answers for key in result.keys}
     return tuple(key for fingerprint, key in by_fingerprint.items() if fingerprint in accepted)
@@ -67,74 +67,76 @@ class ProviderSummary(Widget):
         if provider.audit is None:
             return Content.styled(shorten(f"… {self.progress.summary or 'waiting'}", width), _QUIET)
         if self.has_class("-two-lines"):
-            label = _word(provider, provider.audit)
-            first = spaced(label, self._keys(provider.audit, width - label.cell_length - 2))
-            return Content("\n").join([first, _sources(provider, provider.audit, width)])
-        label = _word(provider, provider.audit)
-        key_width = 24 if width >= _ROOMY else 10
-        sources = _sources(provider, provider.audit, max(10, width - label.cell_length - key_width - 2))
+            label = _render_authentication(provider, provider.audit)
+            first = join_spaced(label, self._render_key(provider.audit, width - label.cell_length - 2))
+            return Content("\n").join([first, _render_sources(provider, provider.audit, width)])
+        label = _render_authentication(provider, provider.audit)
+        key_width = 24 if width >= _WIDE_LAYOUT_WIDTH else 10
+        sources = _render_sources(provider, provider.audit, max(10, width - label.cell_length - key_width - 2))
         available = width - label.cell_length - sources.cell_length - 4
-        return spaced(label, self._keys(provider.audit, available), sources).truncate(width, ellipsis=True)
+        return join_spaced(label, self._render_key(provider.audit, available), sources).truncate(width, ellipsis=True)
 
-    def _keys(self, audit: Audit, width: int) -> Content:
+    def _render_key(self, audit: Audit, width: int) -> Content:
         """Render as much as fits of the main key's ID, state, user ID and trust. A trusted key is preferred."""
-        trusts = {key: key_trust(self.policy, audit.address, key.fingerprint) for key in signing_keys(audit)}
+        trusts = {key: get_key_trust(self.policy, audit.address, key.fingerprint) for key in get_signing_keys(audit)}
         keys = sorted(trusts, key=lambda key: not trusts[key])
         if not keys or width < 8:
             return Content("")
         key = keys[0]
         name = key.user_ids[0] if key.user_ids else "no user ID"
-        id_ = fingerprint_groups(key.key_id) if width >= 40 else key.key_id[-8:]
+        id_ = format_fingerprint(key.key_id) if width >= 40 else key.key_id[-8:]
         state = "" if key.state is KeyState.VALID else f"{KEYS[key.state].glyph} {key.state.label}"
-        suffix = f"+{counted(len(keys) - 1, 'key')}" if len(keys) > 1 else ""
+        suffix = f"+{format_count(len(keys) - 1, 'key')}" if len(keys) > 1 else ""
         available = width - len(id_) - len(state) - len(suffix) - 2 * (1 + bool(state) + bool(suffix))
-        trust = _trust(trusts[key], available)
+        trust = _render_trust(trusts[key], available)
         available -= trust.cell_length + 2 if trust else 0
-        return spaced(
-            plain(id_),
-            plain(shorten(name, available), _QUIET) if available > 3 else Content(""),
-            plain(state, KEYS[key.state].style),
+        return join_spaced(
+            render_plain(id_),
+            render_plain(shorten(name, available), _QUIET) if available > 3 else Content(""),
+            render_plain(state, KEYS[key.state].style),
             trust,
-            plain(suffix, _QUIET),
+            render_plain(suffix, _QUIET),
         )
 
 
-def _trust(trust: Trust, room: int) -> Content:
+def _render_trust(trust: KeyTrust, available: int) -> Content:
     """Render the key's trust status, leaving room for its user ID. Empty if the policy pins no keys."""
     if trust is None:
         return Content("")
     long, short, color = (
-        (f"trusted by {trust}", "trusted", Hue.GOOD) if trust else ("not trusted by the policy", "not trusted", Hue.BAD)
+        (f"trusted by {trust}", "trusted", ColorRole.SUCCESS)
+        if trust
+        else ("not trusted by the policy", "not trusted", ColorRole.ERROR)
     )
     text = next(
-        (candidate for candidate in (long, short) if cells(candidate) + _NAME <= room),
-        short if cells(short) <= room else "",
+        (candidate for candidate in (long, short) if measure_width(candidate) + _MIN_NAME_WIDTH <= available),
+        short if measure_width(short) <= available else "",
     )
-    return plain(text, STYLES[color])
+    return render_plain(text, STYLES[color])
 
 
-def _word(provider: ProviderReview, audit: Audit) -> Content:
+def _render_authentication(provider: ProviderReview, audit: Audit) -> Content:
     """Render the result that `init` would report, or an alarm if the signer is not the expected key.
 
     Empty if no source responded, since `init` would install nothing.
     """
-    if provider.alarmed:
-        text, color = "✗ unexpected signing key", Hue.BAD
+    if provider.key_changed:
+        text, color = "✗ unexpected signing key", ColorRole.ERROR
     elif audit.summary is None:
         return Content("" if audit.source_answers else "? no source")
     else:
-        text, color = _WORDS[audit.summary]
+        text, color = _LABELS[audit.summary]
     return Content.styled(text, STYLES[color])
 
 
-def _sources(provider: ProviderReview, audit: Audit, width: int) -> Content:
+def _render_sources(provider: ProviderReview, audit: Audit, width: int) -> Content:
     """Render each source's result and, if it fits, the number of platforms hashed."""
     parts = []
     for source_result in audit.source_answers:
-        indicator, label = of_answer(provider, source_result)
+        indicator, label = describe_source_result(provider, source_result)
         parts.append(
             Content.assemble(
-                plain(f"{source_result.source.id} "), (f"{indicator.glyph} {label}".rstrip(), indicator.style)
+                render_plain(f"{source_result.source.id} "), (f"{indicator.glyph} {label}".rstrip(), indicator.style)
             )
         )
     hashed = {
@@ -146,8 +148,8 @@ def _sources(provider: ProviderReview, audit: Audit, width: int) -> Content:
     published: set[object] = set()
     for source_result in audit.source_answers:
         published |= source_result.platforms or frozenset()
-    statuses = spaced(*parts)
-    platforms = plain(f"{len(hashed)} of {counted(len(published), 'platform')} hashed", _QUIET)
+    statuses = join_spaced(*parts)
+    platforms = render_plain(f"{len(hashed)} of {format_count(len(published), 'platform')} hashed", _QUIET)
     if published and statuses.cell_length + platforms.cell_length + 2 <= width:
-        return spaced(statuses, platforms)
+        return join_spaced(statuses, platforms)
     return statuses.truncate(width, ellipsis=True)

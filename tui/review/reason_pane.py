@@ -15,7 +15,7 @@ from lockwarden.tui.widgets.prose_view import Prose, ProseView
 from lockwarden.tui.widgets.titles import retitle
 
 
-class WhyPane(VerticalScroll, can_focus=True):
+class ReasonPane(VerticalScroll, can_focus=True):
     """Scrollable text, wrapped to the pane's width."""
 
     BINDINGS: ClassVar[list[BindingType]] = [

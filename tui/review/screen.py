@@ -15,51 +15,51 @@ from textual.widgets import Input, Static
 from lockwarden.core.review.editing.writing import Undo
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.keys.screen import SigningKeysScreen
-from lockwarden.tui.render.reasons import provider_name
-from lockwarden.tui.review.decision_actions import Deciding
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.review.decision_actions import DecisionActions
 from lockwarden.tui.review.detail_screen import DetailScreen
-from lockwarden.tui.review.drawing import ReviewDrawing
+from lockwarden.tui.review.drawing import ReviewRenderer
 from lockwarden.tui.review.hash_table import HashTable
-from lockwarden.tui.review.lock_file_writing import open_diff, open_step_back
+from lockwarden.tui.review.lock_file_writing import open_diff, open_revert_diff
 from lockwarden.tui.review.navigation import (
+    explain_modules_disabled,
     open_bases,
     open_conflict,
     open_coverage,
     open_export,
     open_modules,
     open_sources,
-    why_no_modules,
 )
-from lockwarden.tui.review.panes import ReviewPanes, pane_of
+from lockwarden.tui.review.panes import ReviewPanes, find_pane
 from lockwarden.tui.review.provider_list import ProviderList
-from lockwarden.tui.review.reason_pane import WhyPane
-from lockwarden.tui.review.stale_input_guard import Attention
-from lockwarden.tui.review.status_line import AnswerLine
-from lockwarden.tui.screens.base_screen import SpeakingScreen
+from lockwarden.tui.review.reason_pane import ReasonPane
+from lockwarden.tui.review.stale_input_guard import StaleInputGuard
+from lockwarden.tui.review.status_line import StatusLine
+from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import REVIEW_BINDINGS
 from lockwarden.tui.screens.cancelling import cancel_audit
 from lockwarden.tui.screens.help import HelpScreen
-from lockwarden.tui.screens.links import browse, links_of_selected
+from lockwarden.tui.screens.links import browse, collect_selection_links
 from lockwarden.tui.screens.palette import Destinations, ReviewCommands
 from lockwarden.tui.state import availability
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.filters import EXAMPLES, NO_FILTER, Filter, parse_filter
 from lockwarden.tui.state.review_state import Pane, ReviewState
 from lockwarden.tui.state.session import Session
-from lockwarden.tui.widgets.activity_line import PulseLine
+from lockwarden.tui.widgets.activity_line import ActivityLine
 from lockwarden.tui.widgets.audit_progress import AuditProgress
 from lockwarden.tui.widgets.filter_line import FilterLine
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import PlaceholderView
 
-_PANES_BESIDE: Final = 70
+_MULTI_PANE_WIDTH: Final = 70
 _ACTIONS: Final = frozenset(getattr(key, "action", "").partition("(")[0] for key in REVIEW_BINDINGS)
 
 
-class ReviewScreen(SpeakingScreen):
+class ReviewScreen(BaseScreen):
     """Shows the app's session through an immutable view state."""
 
     CSS_PATH = "screen.tcss"
@@ -74,12 +74,12 @@ class ReviewScreen(SpeakingScreen):
 
     def __init__(self) -> None:
         super().__init__()
-        self.attention = Attention(self)
-        self._drawing = ReviewDrawing(self)
+        self.input_guard = StaleInputGuard(self)
+        self._renderer = ReviewRenderer(self)
 
     @property
-    def _deciding(self) -> Deciding:
-        return Deciding(self, self.attention)
+    def _decision_actions(self) -> DecisionActions:
+        return DecisionActions(self, self.input_guard)
 
     @property
     def session(self) -> Session:
@@ -94,35 +94,35 @@ class ReviewScreen(SpeakingScreen):
 
     def compose(self) -> ComposeResult:
         yield AuditProgress(id="title")
-        yield AnswerLine(id="answer")
-        yield PulseLine(self.lockwarden.audits.moment)
+        yield StatusLine(id="answer")
+        yield ActivityLine(self.lockwarden.audits.get_progress)
         yield Static(id="banner", markup=False)
         yield FilterLine(EXAMPLES)
         yield PlaceholderView(id="placeholder")
-        yield ReviewPanes(self.lockwarden.setup.look.columns)
-        yield KeyLine()
+        yield ReviewPanes(self.lockwarden.setup.appearance.columns)
+        yield KeyFooter()
         yield Notice()
 
     def on_mount(self) -> None:
         header = self.query_one("#title", AuditProgress)
         header.title = self.lockwarden.setup.title or str(self.lockwarden.files.current)
         header.note = self.lockwarden.setup.title_note
-        self.watch(self.app, "session", self._session_changed, init=False)
-        self._session_changed(self.session, self.session)
+        self.watch(self.app, "session", self._handle_session_change, init=False)
+        self._handle_session_change(self.session, self.session)
 
-    def _session_changed(self, before: Session, now: Session) -> None:
-        if now.review is not None:
-            phase_changed = before.progress.running != now.progress.running
-            file_changed = before.review is None or before.review.lock_file is not now.review.lock_file
+    def _handle_session_change(self, previous: Session, session: Session) -> None:
+        if session.review is not None:
+            phase_changed = previous.progress.running != session.progress.running
+            file_changed = previous.review is None or previous.review.lock_file is not session.review.lock_file
             needs_sort = phase_changed or file_changed or not self.state.order
-            arrange = transitions.arranged if needs_sort else transitions.settled
-            self.set_reactive(ReviewScreen.state, arrange(self.state, now.review))
-            self.results_arrived()
-        self._drawing.everything(now, self.state)
-        if _in_conflict(now) and not (_in_conflict(before) and before is not now):
+            arrange = transitions.sort_providers if needs_sort else transitions.ensure_selection
+            self.set_reactive(ReviewScreen.state, arrange(self.state, session.review))
+            self.note_new_results()
+        self._renderer.draw_all(session, self.state)
+        if _has_conflict(session) and not (_has_conflict(previous) and previous is not session):
             self._open_conflict()
-        if (before.placeholder is None) != (now.placeholder is None) or self.focused is None:
-            self._focus_after_placeholder(now)
+        if (previous.placeholder is None) != (session.placeholder is None) or self.focused is None:
+            self._focus_after_placeholder(session)
         self.refresh_bindings()
 
     def _open_conflict(self) -> None:
@@ -130,55 +130,57 @@ class ReviewScreen(SpeakingScreen):
         if self.lockwarden.setup.conflicts is not None and self.app.screen is self:
             self.action_resolve()
 
-    def results_arrived(self) -> None:
+    def note_new_results(self) -> None:
         """Notify the input guard that rows may have changed."""
-        self.attention.results_arrived(self.session.review, self.state.hash)
+        self.input_guard.note_new_results(self.session.review, self.state.hash)
 
     def on_screen_resume(self) -> None:
         """Treat results that arrived behind another screen as new."""
-        self.results_arrived()
+        self.note_new_results()
 
-    def _focus_after_placeholder(self, now: Session) -> None:
-        if now.placeholder is not None:
+    def _focus_after_placeholder(self, session: Session) -> None:
+        if session.placeholder is not None:
             self.call_after_refresh(self.query_one(PlaceholderView).focus)
-        elif now.review is not None:
+        elif session.review is not None:
             self.call_after_refresh(self.focus_pane)
 
-    def watch_state(self, before: ReviewState, now: ReviewState) -> None:
+    def watch_state(self, previous: ReviewState, current: ReviewState) -> None:
         """Redraw after user navigation, and record the selection as intentional."""
-        self.attention.moved(now.hash)
+        self.input_guard.note_selection(current.hash)
         review = self.session.review
         if review is None or not self.is_mounted:
             return
-        if before.filter != now.filter or before.pane != now.pane:
-            self._drawing.frame(self.session, now)
-        self._drawing.panes(self.session, review, now, listed=_listed_by(before) != _listed_by(now))
+        if previous.filter != current.filter or previous.pane != current.pane:
+            self._renderer.draw_frame(self.session, current)
+        self._renderer.draw_panes(
+            self.session, review, current, list_changed=_get_listing_key(previous) != _get_listing_key(current)
+        )
         self.refresh_bindings()
 
     def on_resize(self) -> None:
         if self.session.review is not None and self.session.placeholder is None:
-            self._drawing.hashes(self.session, self.session.review, self.state)
+            self._renderer.draw_hashes(self.session, self.session.review, self.state)
 
-    def notice_a_person(self) -> None:
+    def note_user_input(self) -> None:
         """Stop moving the selection automatically and dismiss the last message."""
         if self.state.order and not self.state.touched:
             self.set_reactive(ReviewScreen.state, replace(self.state, touched=True))
-        super().notice_a_person()
+        super().note_user_input()
 
-    def why_not(self, action: str) -> str:
+    def explain_disabled(self, action: str) -> str:
         name = action.partition("(")[0]
-        if name == "browse" and not availability.why_not(name, self.session, self.state):
+        if name == "browse" and not availability.explain_disabled(name, self.session, self.state):
             return "" if self.links else "there is no URL for this selection"
         if name == "modules":
-            return why_no_modules(self)
+            return explain_modules_disabled(self)
         if name == "resolve":
-            resolvable = _in_conflict(self.session) and self.lockwarden.setup.conflicts is not None
+            resolvable = _has_conflict(self.session) and self.lockwarden.setup.conflicts is not None
             return "" if resolvable else "this lock file has no merge conflict"
-        return availability.why_not(name, self.session, self.state) if name in _ACTIONS else ""
+        return availability.explain_disabled(name, self.session, self.state) if name in _ACTIONS else ""
 
-    def show(self, chosen: Filter) -> None:
+    def apply_filter(self, row_filter: Filter) -> None:
         if self.session.review is not None:
-            self.state = transitions.with_filter(self.state, self.session.review, chosen)
+            self.state = transitions.with_filter(self.state, self.session.review, row_filter)
 
     @property
     def destinations(self) -> tuple[tuple[str, ProviderAddress], ...]:
@@ -187,54 +189,54 @@ class ReviewScreen(SpeakingScreen):
         if review is None or self.session.placeholder is not None:
             return ()
         return tuple(
-            (f"{provider_name(provider.address)} {provider.entry.version}", provider.address)
+            (f"{format_provider_name(provider.address)} {provider.entry.version}", provider.address)
             for provider in review.providers
         )
 
     def go_to(self, address: ProviderAddress) -> None:
         """Select a provider, clearing any filter that hides it."""
         if self.session.review is not None:
-            self.state = transitions.gone_to(self.state, self.review, address)
+            self.state = transitions.go_to_provider(self.state, self.review, address)
             self.focus_pane()
 
     # Decisions
 
     def action_decide(self) -> None:
         """Cycle the decision for the selected hash or marked range."""
-        self._catch_up()
-        self._deciding.decide(self.review, self.state)
+        self._sync_selection()
+        self._decision_actions.decide(self.review, self.state)
 
-    def _catch_up(self) -> None:
+    def _sync_selection(self) -> None:
         """Select the line at the cursor, which may be ahead of the state."""
         review = self.session.review
         if review is not None:
-            self.state = self._panes.caught_up(self.state, review)
+            self.state = self._panes.sync_selection(self.state, review)
 
     def action_accept(self) -> None:
         """Accept the suggestions for the selected provider."""
-        self._catch_up()
-        self._deciding.accept(self.review, self.state)
+        self._sync_selection()
+        self._decision_actions.accept(self.review, self.state)
 
     def action_accept_all(self) -> None:
         """Accept the suggestions for all providers."""
-        self._deciding.accept_all(self.review, self.state)
+        self._decision_actions.accept_all(self.review, self.state)
 
     def action_undo(self) -> None:
         """Undo the last decision or, if there is none, offer to revert the last write."""
-        if self.session.undoes is Undo.DECISION:
-            self._deciding.undo(self.review)
+        if self.session.undo_target is Undo.DECISION:
+            self._decision_actions.undo(self.review)
         else:
-            open_step_back(self)
+            open_revert_diff(self)
 
     def action_redo(self) -> None:
-        self._deciding.redo(self.review)
+        self._decision_actions.redo(self.review)
 
     def action_mark(self) -> None:
         """Start or clear a marked range."""
-        self._catch_up()
-        self.state = transitions.with_mark(self.state)
+        self._sync_selection()
+        self.state = transitions.toggle_mark(self.state)
 
-    def give_up_marks(self) -> None:
+    def clear_marks(self) -> None:
         if self.state.anchor is not None:
             self.state = transitions.without_marks(self.state)
 
@@ -247,23 +249,23 @@ class ReviewScreen(SpeakingScreen):
 
     def action_pane_left(self) -> None:
         """Move to the providers, or from the reasons back to the hashes."""
-        self._go(Pane.HASHES if self.state.pane is Pane.WHY else Pane.PROVIDERS)
+        self._switch_pane(Pane.HASHES if self.state.pane is Pane.WHY else Pane.PROVIDERS)
 
     def action_pane_right(self) -> None:
         """Move to the hashes, or on to the reasons."""
-        self._go(Pane.HASHES if self.state.pane is Pane.PROVIDERS else Pane.WHY)
+        self._switch_pane(Pane.HASHES if self.state.pane is Pane.PROVIDERS else Pane.WHY)
 
-    def _go(self, pane: Pane) -> None:
+    def _switch_pane(self, pane: Pane) -> None:
         self.state = transitions.with_pane(self.state, pane)
         self.focus_pane()
 
     def focus_pane(self) -> None:
         """Focus the pane recorded in the view state."""
-        self._panes.take_keys(self.state.pane)
+        self._panes.focus_pane(self.state.pane)
 
     def action_detail(self) -> None:
         """Open the details of the selected hash or provider."""
-        self._catch_up()
+        self._sync_selection()
         self.app.push_screen(DetailScreen(self))
 
     def action_about(self) -> None:
@@ -271,27 +273,27 @@ class ReviewScreen(SpeakingScreen):
         self.app.push_screen(DetailScreen(self, about_provider=True))
 
     def action_copy(self) -> None:
-        self._catch_up()
+        self._sync_selection()
         if self.state.hash is not None:
             self.app.copy_to_clipboard(self.state.hash.hash)
-            self.say(f"copied {reveal(self.state.hash.hash)}")
+            self.show_message(f"copied {escape_controls(self.state.hash.hash)}")
 
     def action_browse(self) -> None:
         """Open the selection's URL, prompting if there are several."""
-        self._catch_up()
+        self._sync_selection()
         browse(self, self.links)
 
     @property
     def links(self) -> tuple[tuple[str, str], ...]:
         """The (label, URL) pairs for the selection."""
-        return links_of_selected(self.state, self.review)
+        return collect_selection_links(self.state, self.review)
 
     def action_edit(self) -> None:
         """Open the lock file in the user's editor at the selected line."""
-        self._catch_up()
+        self._sync_selection()
         review = None if self.session.placeholder is not None else self.session.review
-        line = 1 if review is None else transitions.selected_line(self.state, review)
-        self.lockwarden.outside.edit(self.lockwarden.files.current, line)
+        line = 1 if review is None else transitions.get_selected_line(self.state, review)
+        self.lockwarden.launcher.edit(self.lockwarden.files.current, line)
 
     def action_export(self) -> None:
         open_export(self, "this review", lambda: (self.lockwarden.files.current,))
@@ -307,16 +309,16 @@ class ReviewScreen(SpeakingScreen):
 
         With several files the audit is shared and keeps running, and the last step returns to the file list.
         """
-        several = self.lockwarden.files.several
+        several = self.lockwarden.files.has_multiple
         if isinstance(self.focused, Input):
             self._close_filter(keep=False)
         elif self.state.anchor is not None:
-            self.state = transitions.with_mark(self.state)
+            self.state = transitions.toggle_mark(self.state)
         elif self.session.progress.running and not several:
             cancel_audit(self)
         elif self.state.filter.text:
             self._close_filter(keep=False)
-        elif self.state.pane is not Pane.PROVIDERS and (not several or self.size.width < _PANES_BESIDE):
+        elif self.state.pane is not Pane.PROVIDERS and (not several or self.size.width < _MULTI_PANE_WIDTH):
             self.action_pane_left()
         elif several:
             self.dismiss(None)
@@ -325,9 +327,9 @@ class ReviewScreen(SpeakingScreen):
         """Close the filter input, keeping or clearing the filter."""
         if not keep:
             self._filter_line.clear()
-            self.show(NO_FILTER)
+            self.apply_filter(NO_FILTER)
         self.focus_pane()
-        self._filter_line.stay(shown=bool(self.state.filter.text))
+        self._filter_line.set_shown(shown=bool(self.state.filter.text))
 
     # Other screens, writing and quitting
 
@@ -358,12 +360,12 @@ class ReviewScreen(SpeakingScreen):
 
     def action_changes_only(self) -> None:
         """Toggle between changed providers and all providers."""
-        self.state = transitions.with_changes_only(self.state, self.review)
+        self.state = transitions.toggle_changes_only(self.state, self.review)
 
     def action_record(self) -> None:
         """Record an approval for the selected hash or marked range."""
-        self._catch_up()
-        self._deciding.record(self.review, self.state)
+        self._sync_selection()
+        self._decision_actions.record(self.review, self.state)
 
     def action_diff(self) -> None:
         open_diff(self, writing=False)
@@ -373,7 +375,7 @@ class ReviewScreen(SpeakingScreen):
 
     async def action_leave(self) -> None:
         """Return to the file list if there is one, otherwise quit."""
-        if self.lockwarden.files.several:
+        if self.lockwarden.files.has_multiple:
             self.dismiss(None)
         else:
             await self.app.run_action("app.quit")
@@ -381,52 +383,52 @@ class ReviewScreen(SpeakingScreen):
     # Widget messages
 
     @on(ProviderList.ProviderChosen)
-    def _provider_chosen(self, event: ProviderList.ProviderChosen) -> None:
+    def _select_provider(self, event: ProviderList.ProviderChosen) -> None:
         self.state = transitions.with_provider(self.state, self.review, event.address)
         if event.opened:
-            self._go(Pane.HASHES)
+            self._switch_pane(Pane.HASHES)
 
     @on(HashTable.HashMoved)
-    def _hash_moved(self, event: HashTable.HashMoved) -> None:
+    def _select_hash(self, event: HashTable.HashMoved) -> None:
         if self.state.provider is not None and event.key.address == str(self.state.provider):
             self.state = transitions.with_hash(self.state, self.review, event.key)
 
     @on(HashTable.HashOpened)
-    @on(WhyPane.Opened)
-    def _opened(self) -> None:
+    @on(ReasonPane.Opened)
+    def _open_detail(self) -> None:
         self.action_detail()
 
-    @on(AnswerLine.CountChosen)
-    def _count_chosen(self, event: AnswerLine.CountChosen) -> None:
-        self.show(NO_FILTER if self.state.filter == event.chosen else event.chosen)
+    @on(StatusLine.CountChosen)
+    def _toggle_count_filter(self, event: StatusLine.CountChosen) -> None:
+        self.apply_filter(NO_FILTER if self.state.filter == event.row_filter else event.row_filter)
 
-    @on(AnswerLine.CountOpened)
-    async def _count_opened(self, event: AnswerLine.CountOpened) -> None:
+    @on(StatusLine.CountOpened)
+    async def _run_count_action(self, event: StatusLine.CountOpened) -> None:
         await self.perform(event.action)
 
     @on(Input.Changed, "#filter")
-    def _filter_typed(self, event: Input.Changed) -> None:
+    def _handle_filter_input(self, event: Input.Changed) -> None:
         row_filter = parse_filter(event.value)
         if row_filter != self.state.filter:
-            self.show(replace(row_filter, text=event.value.strip()))
+            self.apply_filter(replace(row_filter, text=event.value.strip()))
 
     @on(Input.Submitted, "#filter")
-    def _filter_submitted(self) -> None:
+    def _submit_filter(self) -> None:
         """Close the input unless the filter is invalid, so that typed corrections do not trigger shortcuts."""
         if not self.state.filter.problem:
             self._close_filter(keep=True)
 
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
         """Record the focused pane in the view state."""
-        pane = pane_of(event.widget)
+        pane = find_pane(event.widget)
         if pane is not None and pane is not self.state.pane:
             self.state = transitions.with_pane(self.state, pane)
 
 
-def _in_conflict(session: Session) -> bool:
+def _has_conflict(session: Session) -> bool:
     return session.placeholder is not None and session.placeholder.in_conflict
 
 
-def _listed_by(now: ReviewState) -> tuple[object, ...]:
+def _get_listing_key(state: ReviewState) -> tuple[object, ...]:
     """Return the parts of the state that affect the provider list."""
-    return (now.order, now.filter, now.provider, now.everything)
+    return (state.order, state.filter, state.provider, state.show_unchanged)

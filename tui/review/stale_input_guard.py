@@ -8,46 +8,46 @@ from typing import Final
 from textual.screen import Screen
 
 from lockwarden.core.review.decisions import HashKey
-from lockwarden.core.review.editing.stale_rows import as_seen
+from lockwarden.core.review.editing.stale_rows import are_rows_unchanged
 from lockwarden.core.review.review import Review
 from lockwarden.tui.review.detail_screen import DetailScreen
-from lockwarden.tui.screens.review_app import app_of
+from lockwarden.tui.screens.review_app import get_review_app
 
 JUST_CHANGED: Final = "the results just changed, so your key press was ignored; review them and try again"
 
 
-class Attention:
+class StaleInputGuard:
     """Tracks which results have been on screen long enough to act on."""
 
     def __init__(self, screen: Screen[None]) -> None:
         self._screen = screen
         self.seen: Review | None = None
         """The latest review that the user has had time to see."""
-        self._aimed: HashKey | None = None
+        self._intended: HashKey | None = None
         """The hash selected in that review, or selected by the user since."""
         self._selected: HashKey | None = None
 
-    def moved(self, selected: HashKey | None) -> None:
+    def note_selection(self, selected: HashKey | None) -> None:
         """Record a selection made by the user."""
-        self._aimed = self._selected = selected
+        self._intended = self._selected = selected
 
-    def results_arrived(self, review: Review | None, selected: HashKey | None) -> None:
+    def note_new_results(self, review: Review | None, selected: HashKey | None) -> None:
         """Schedule new results to be marked as seen after the reaction time."""
         self._selected = selected
-        mark_seen = partial(self._see, review, selected)
-        if reaction := app_of(self._screen).reaction:
+        mark_seen = partial(self._mark_seen, review, selected)
+        if reaction := get_review_app(self._screen).reaction_seconds:
             self._screen.set_timer(reaction, mark_seen)
         else:
             self._screen.call_after_refresh(mark_seen)
 
-    def _see(self, review: Review | None, selected: HashKey | None) -> None:
+    def _mark_seen(self, review: Review | None, selected: HashKey | None) -> None:
         # Results behind another screen are not visible, except through the detail screen.
         active_screen = self._screen.app.screen
         if active_screen is self._screen or isinstance(active_screen, DetailScreen):
             self.seen = review
             if selected == self._selected:
-                self._aimed = selected
+                self._intended = selected
 
-    def stands_as_seen(self, now: Review, *keys: HashKey) -> bool:
+    def has_seen(self, current: Review, *keys: HashKey) -> bool:
         """Return True if the user has had time to see the current results for these hashes."""
-        return self._aimed == self._selected and as_seen(self.seen, now, keys)
+        return self._intended == self._selected and are_rows_unchanged(self.seen, current, keys)

@@ -18,18 +18,18 @@ from textual.widgets import Button, Input, Label, Static
 
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.values.printable import reveal
-from lockwarden.tui.render.prose import hanging
-from lockwarden.tui.render.reasons import provider_name
-from lockwarden.tui.render.styles import of_row
-from lockwarden.tui.render.text import lines, plain
-from lockwarden.tui.screens.bindings import help_key
+from lockwarden.core.values.printable import escape_controls
+from lockwarden.tui.render.prose import wrap_hanging
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.render.styles import describe_row_verdict
+from lockwarden.tui.render.text import join_lines, render_plain
+from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.widgets.line_input import LineInput
 from lockwarden.tui.widgets.prose_view import ProseView
 
-_NOBODY: Final = "Git's user.name and user.email are not set. Enter your name for the approval."
-_LONGEST_NAME: Final = 300
-_ALARMED: Final = "The signing key has changed. An approval does not resolve that finding."
+_NO_IDENTITY_WARNING: Final = "Git's user.name and user.email are not set. Enter your name for the approval."
+_MAX_NAME_LENGTH: Final = 300
+_KEY_CHANGED_WARNING: Final = "The signing key has changed. An approval does not resolve that finding."
 
 
 class ApprovalDraft(Struct, frozen=True, kw_only=True):
@@ -47,12 +47,12 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
     CSS_PATH = "approval.tcss"
     AUTO_FOCUS = "#reason"
     BINDINGS: ClassVar[list[BindingType]] = [
-        help_key("approval", show=False),
+        bind_help("approval", show=False),
         Binding("escape", "give_up", "Back", id="approval.back", tooltip="Cancel the approval"),
     ]
 
     def __init__(
-        self, provider: ProviderReview, rows: tuple[HashRow, ...], *, today: date, who: Callable[[], str]
+        self, provider: ProviderReview, rows: tuple[HashRow, ...], *, today: date, get_identity: Callable[[], str]
     ) -> None:
         """`today` (UTC) is the earliest valid expiry date.
 
@@ -62,17 +62,17 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
         self._provider = provider
         self._rows = rows
         self._today = today
-        self._who = who
-        self._by: str | None = None
+        self._get_identity = get_identity
+        self._approver: str | None = None
         """None while Git is being queried. The dialog opens first so that early typing cannot trigger shortcuts."""
-        self._finishing = False
+        self._submit_pending = False
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
-            yield Static(plain("Record an approval", "bold"), markup=False)
+            yield Static(render_plain("Record an approval", "bold"), markup=False)
             with VerticalScroll(id="hashes", can_focus=False):
                 yield ProseView()
-            yield Static(plain(_NOBODY, "$text-warning"), id="no-identity", markup=False)
+            yield Static(render_plain(_NO_IDENTITY_WARNING, "$text-warning"), id="no-identity", markup=False)
             with Horizontal(id="name", classes="line"):
                 yield Label("Your name")
                 yield LineInput(id="by", placeholder="Name <mail@example.org>", compact=True)
@@ -93,33 +93,33 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
             field.cursor_blink = False
         for hidden in ("#problem", "#no-identity", "#name"):
             self.query_one(hidden).display = False
-        self._find_who()
-        self.query_one(ProseView).show(lambda width: lines(*self._prose(width)))
+        self._load_identity()
+        self.query_one(ProseView).show(lambda width: join_lines(*self._render_body(width)))
 
     @work(group="who", exit_on_error=False)
-    async def _find_who(self) -> None:
+    async def _load_identity(self) -> None:
         """Read the user's identity from Git, and show the name field if it is not set."""
-        self._by = await asyncio.to_thread(self._who)
-        if not self._by:
+        self._approver = await asyncio.to_thread(self._get_identity)
+        if not self._approver:
             self.query_one("#no-identity").display = self.query_one("#name").display = True
             if not self.query_one("#reason", Input).value:
                 self.query_one("#by", Input).focus()
-        if self._finishing:
+        if self._submit_pending:
             self._finish()
 
-    def _prose(self, width: int) -> Iterator[Content]:
-        name = f"{provider_name(self._provider.address)} {self._provider.entry.version}"
-        yield from hanging(Content(""), plain(name), width)
+    def _render_body(self, width: int) -> Iterator[Content]:
+        name = f"{format_provider_name(self._provider.address)} {self._provider.entry.version}"
+        yield from wrap_hanging(Content(""), render_plain(name), width)
         for row in self._rows:
-            indicator, label = of_row(row)
-            yield from hanging(
-                Content.styled(f"{indicator.glyph} {label} ", indicator.style), plain(row.hash.text), width
+            indicator, label = describe_row_verdict(row)
+            yield from wrap_hanging(
+                Content.styled(f"{indicator.glyph} {label} ", indicator.style), render_plain(row.hash.text), width
             )
-        if self._provider.alarmed:
-            yield from hanging(Content(""), plain(_ALARMED, "$text-error"), width)
+        if self._provider.key_changed:
+            yield from wrap_hanging(Content(""), render_plain(_KEY_CHANGED_WARNING, "$text-error"), width)
 
     @on(Input.Submitted)
-    def _submitted(self, event: Input.Submitted) -> None:
+    def _handle_submit(self, event: Input.Submitted) -> None:
         next_field = {"by": "#reason", "reason": "#until"}.get(event.input.id or "")
         if next_field is None:
             self._finish()
@@ -127,42 +127,42 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
             self.query_one(next_field, Input).focus()
 
     @on(Button.Pressed)
-    def _pressed(self, event: Button.Pressed) -> None:
+    def _handle_button(self, event: Button.Pressed) -> None:
         if event.button.id == "look":
             self._finish()
         else:
             self.dismiss(None)
 
     def _finish(self) -> None:
-        self._finishing = self._by is None
-        if self._finishing:
+        self._submit_pending = self._approver is None
+        if self._submit_pending:
             return
         reason = self.query_one("#reason", Input).value.strip()
         text = self.query_one("#until", Input).value.strip()
-        until = _day(text)
-        by = self._by or reveal(self.query_one("#by", Input).value.strip())[:_LONGEST_NAME]
+        until = _parse_date(text)
+        by = self._approver or escape_controls(self.query_one("#by", Input).value.strip())[:_MAX_NAME_LENGTH]
         if not by:
-            self._complain("enter your name", "#by")
+            self._show_error("enter your name", "#by")
         elif not reason:
-            self._complain("enter a reason so that others can review this approval", "#reason")
+            self._show_error("enter a reason so that others can review this approval", "#reason")
         elif text and until is None:
-            self._complain("enter the date as YYYY-MM-DD, for example 2027-01-31", "#until")
+            self._show_error("enter the date as YYYY-MM-DD, for example 2027-01-31", "#until")
         elif until is not None and until < self._today:
-            self._complain(f"the date is in the past (today is {self._today} in UTC)", "#until")
+            self._show_error(f"the date is in the past (today is {self._today} in UTC)", "#until")
         else:
             self.dismiss(ApprovalDraft(reason=reason, until=until, by=by))
 
-    def _complain(self, problem: str, where: str) -> None:
+    def _show_error(self, problem: str, selector: str) -> None:
         widget = self.query_one("#problem", Static)
-        widget.update(plain(problem, "$text-warning"))
+        widget.update(render_plain(problem, "$text-warning"))
         widget.display = True
-        self.query_one(where, Input).focus()
+        self.query_one(selector, Input).focus()
 
     def action_give_up(self) -> None:
         self.dismiss(None)
 
 
-def _day(text: str) -> date | None:
+def _parse_date(text: str) -> date | None:
     try:
         return date.fromisoformat(text)
     except ValueError:

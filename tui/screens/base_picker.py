@@ -17,26 +17,26 @@ from textual.widgets.option_list import Option
 from lockwarden.core.git.model import PastRevision, Revision, Suggestion
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.render.hints import on_screen
+from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET
-from lockwarden.tui.render.text import lines, plain, shorten, spaced
-from lockwarden.tui.screens.bindings import help_key
-from lockwarden.tui.screens.review_app import app_of
+from lockwarden.tui.render.text import join_lines, join_spaced, render_plain, shorten
+from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.widgets.line_input import LineInput
 from lockwarden.tui.widgets.picker import VimList
 
-_NOTHING: Final = "-"
+_NO_BASE: Final = "-"
 """The option ID for disabling the comparison. It is not a valid revision name."""
 _HEAD: Final = "HEAD"
 
 
-class BasesScreen(ModalScreen[str]):
+class BasePickerScreen(ModalScreen[str]):
     """Returns a revision name, an empty string for no base, or None if cancelled."""
 
     CSS_PATH = "base_picker.tcss"
     AUTO_FOCUS = "#revisions"
     BINDINGS: ClassVar[list[BindingType]] = [
-        help_key("bases", show=False),
+        bind_help("bases", show=False),
         Binding("escape", "give_up", "Back", id="bases.back", tooltip="Keep the current base revision"),
     ]
 
@@ -44,13 +44,13 @@ class BasesScreen(ModalScreen[str]):
         super().__init__()
         self._lock_file = lock_file
         self._base = base
-        self._asked = False
+        self._revisions_loaded = False
         """Whether Git has responded, so the cursor can be placed."""
-        self._found: tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]] = ((), ())
+        self._revisions: tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]] = ((), ())
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
-            yield Static(plain("Compare the lock file with", "bold"), markup=False)
+            yield Static(render_plain("Compare the lock file with", "bold"), markup=False)
             yield VimList(id="revisions", markup=False, compact=True)
             yield Static(id="message", markup=False)
             with Horizontal(classes="line"):
@@ -62,24 +62,27 @@ class BasesScreen(ModalScreen[str]):
     def on_mount(self) -> None:
         """Load the revisions in the background."""
         self.query_one("#revision", Input).cursor_blink = False
-        self._show_message(plain("Loading revisions…", QUIET))
+        self._show_message(render_plain("Loading revisions…", QUIET))
         self._load()
 
     @work(group="bases", exclusive=True, exit_on_error=False)
     async def _load(self) -> None:
-        store = app_of(self).setup.store
+        store = get_review_app(self).setup.store
         try:
-            self._found = await asyncio.to_thread(store.revisions, self._lock_file)
-            self._asked = True
+            self._revisions = await asyncio.to_thread(store.list_revisions, self._lock_file)
+            self._revisions_loaded = True
         except LockwardenError as error:
-            self._asked = True
+            self._revisions_loaded = True
             self._show()
             self._show_message(
-                lines(plain(f"✗ {on_screen(error.message)}", "$text-error"), plain(f"→ {on_screen(error.hint)}", QUIET))
+                join_lines(
+                    render_plain(f"✗ {render_hint_text(error.message)}", "$text-error"),
+                    render_plain(f"→ {render_hint_text(error.hint)}", QUIET),
+                )
             )
             return
         self._show_message(
-            Content("") if any(self._found) else plain("This lock file has not been committed yet.", QUIET)
+            Content("") if any(self._revisions) else render_plain("This lock file has not been committed yet.", QUIET)
         )
         self._show()
 
@@ -90,18 +93,22 @@ class BasesScreen(ModalScreen[str]):
         """List the revisions with the current base highlighted, so that Enter changes nothing."""
         revisions = self.query_one("#revisions", VimList)
         width = max(20, self.query_one("#question").scrollable_content_region.width - 2)
-        suggestions, past = self._found
-        if not past and not suggestions and not self._asked:
+        suggestions, past = self._revisions
+        if not past and not suggestions and not self._revisions_loaded:
             return
-        rows = {_NOTHING: plain("no base (review the whole lock file)")} if self._base else {}
+        rows = {_NO_BASE: render_plain("no base (review the whole lock file)")} if self._base else {}
         if past or suggestions:
-            rows[_HEAD] = _line(_HEAD, "", "uncommitted changes", width)
+            rows[_HEAD] = _render_option(_HEAD, "", "uncommitted changes", width)
         rows |= {
-            suggestion.revision.name: _row(suggestion.revision, suggestion.reason, width) for suggestion in suggestions
+            suggestion.revision.name: _render_revision(suggestion.revision, suggestion.reason, width)
+            for suggestion in suggestions
         }
-        rows |= {revision.revision.id: _row(revision.revision, revision.revision.subject, width) for revision in past}
+        rows |= {
+            revision.revision.id: _render_revision(revision.revision, revision.revision.subject, width)
+            for revision in past
+        }
         if self._base and self._base not in rows:
-            rows = {self._base: _line(self._base, "", "current base", width), **rows}
+            rows = {self._base: _render_option(self._base, "", "current base", width), **rows}
         index = revisions.highlighted
         revisions.set_options(Option(row, id=name) for name, row in rows.items())
         if rows:
@@ -110,33 +117,33 @@ class BasesScreen(ModalScreen[str]):
                 index if index is not None else names.index(self._base) if self._base in names else 0
             )
 
-    def _show_message(self, told: Content) -> None:
+    def _show_message(self, message: Content) -> None:
         widget = self.query_one("#message", Static)
-        widget.update(told)
-        widget.display = bool(told)
+        widget.update(message)
+        widget.display = bool(message)
 
     @on(OptionList.OptionSelected)
-    def _chosen(self, event: OptionList.OptionSelected) -> None:
+    def _handle_selection(self, event: OptionList.OptionSelected) -> None:
         name = event.option_id or ""
-        self.dismiss("" if name == _NOTHING else name)
+        self.dismiss("" if name == _NO_BASE else name)
 
     @on(Input.Submitted)
-    def _typed(self, event: Input.Submitted) -> None:
+    def _handle_submit(self, event: Input.Submitted) -> None:
         self.dismiss(event.value.strip())
 
     @on(Button.Pressed)
-    def _pressed(self) -> None:
+    def _handle_button(self) -> None:
         self.dismiss(None)
 
     def action_give_up(self) -> None:
         self.dismiss(None)
 
 
-def _row(revision: Revision, told: str, width: int) -> Content:
+def _render_revision(revision: Revision, description: str, width: int) -> Content:
     day = f"{revision.authored:%Y-%m-%d}" if revision.authored is not None else ""
-    return _line(revision.name, day, told, width)
+    return _render_option(revision.name, day, description, width)
 
 
-def _line(name: str, day: str, told: str, width: int) -> Content:
-    head = spaced(plain(shorten(name, 24), "bold"), plain(day, QUIET))
-    return spaced(head, plain(shorten(told, max(1, width - head.cell_length - 2))))
+def _render_option(name: str, day: str, description: str, width: int) -> Content:
+    head = join_spaced(render_plain(shorten(name, 24), "bold"), render_plain(day, QUIET))
+    return join_spaced(head, render_plain(shorten(description, max(1, width - head.cell_length - 2))))

@@ -7,19 +7,19 @@ from textual.reactive import Reactive
 from textual.screen import Screen
 from textual.widget import Widget
 
-from lockwarden.tui.render.hints import on_screen, with_keys
-from lockwarden.tui.screens.review_app import ReviewApp, app_of
+from lockwarden.tui.render.hints import expand_keys, render_hint_text
+from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
 from lockwarden.tui.widgets.notice import Notice
 
 
-def fit_at_once(screen: Screen[None]) -> None:
+def apply_width_class(screen: Screen[None]) -> None:
     """Set the breakpoint class before the first paint. Textual sets it afterwards, which costs a repaint."""
     width = screen.app.size.width
     names = [name for min_width, name in sorted(screen.app.HORIZONTAL_BREAKPOINTS or ()) if width >= min_width]
     screen.add_class(*names[-1:], update=False)
 
 
-class SpeakingScreen(Screen[None]):
+class BaseScreen(Screen[None]):
     """Subclasses compose a `KeyFooter` and a `Notice` last, and override `explain_disabled`."""
 
     focused: Reactive[Widget | None] = Reactive(None, repaint=False)
@@ -27,66 +27,68 @@ class SpeakingScreen(Screen[None]):
 
     def __init__(self) -> None:
         super().__init__()
-        self._refused = ("", "")
+        self._disabled_notice = ("", "")
         """The disabled action and reason currently displayed, or empty strings."""
-        fit_at_once(self)
+        apply_width_class(self)
 
     @property
     def lockwarden(self) -> ReviewApp:
-        return app_of(self)
+        return get_review_app(self)
 
-    def why_not(self, action: str) -> str:  # noqa: ARG002 - used by subclasses
+    def explain_disabled(self, action: str) -> str:  # noqa: ARG002 - used by subclasses
         """Return why an action is disabled, or an empty string. May contain key placeholders such as ⟨undo⟩."""
         return ""
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:  # noqa: ARG002
         """Dim disabled actions instead of hiding them."""
-        return None if self.why_not(action) else True
+        return None if self.explain_disabled(action) else True
 
-    def takes(self, event: events.Key) -> bool:
+    def intercept_key(self, event: events.Key) -> bool:
         """Consume the key of a disabled action and show the reason. Return True if the key was consumed.
 
         Called for each key after the previous key's action has finished.
         """
         bindings = self._bindings.key_to_bindings.get(event.key, ())
-        if not self.lockwarden.setup.look.keymap and not any(self.why_not(binding.action) for binding in bindings):
+        if not self.lockwarden.setup.appearance.keymap and not any(
+            self.explain_disabled(binding.action) for binding in bindings
+        ):
             return False  # Computing `active_bindings` is slower than most actions.
         active = self.active_bindings.get(event.key)
-        if active is None or active.enabled or not (reason := self.why_not(active.binding.action)):
+        if active is None or active.enabled or not (reason := self.explain_disabled(active.binding.action)):
             return False
-        self._refuse(active.binding.action, reason)
+        self._show_disabled_reason(active.binding.action, reason)
         return True
 
     async def perform(self, action: str) -> None:
         """Run an action, or show why it is disabled."""
-        if reason := self.why_not(action):
-            self._refuse(action, reason)
+        if reason := self.explain_disabled(action):
+            self._show_disabled_reason(action, reason)
         else:
             await self.run_action(action)
 
-    def _refuse(self, action: str, reason: str) -> None:
-        self.say(with_keys(on_screen(reason)))
-        self._refused = (action, reason)
+    def _show_disabled_reason(self, action: str, reason: str) -> None:
+        self.show_message(expand_keys(render_hint_text(reason)))
+        self._disabled_notice = (action, reason)
 
     def refresh_bindings(self) -> None:
         """Update the footer and dismiss a reason that no longer applies."""
         super().refresh_bindings()
-        action, reason = self._refused
-        if action and self.why_not(action) != reason:
+        action, reason = self._disabled_notice
+        if action and self.explain_disabled(action) != reason:
             self.hide_message()
 
-    def say(self, sentence: str) -> None:
+    def show_message(self, message: str) -> None:
         """Show a message in the footer until the next key. Ignored while the screen is opening or closing."""
-        self._refused = ("", "")
+        self._disabled_notice = ("", "")
         for line in self.query(Notice):
-            line.say(sentence)
+            line.show_message(message)
 
-    def notice_a_person(self) -> None:
+    def note_user_input(self) -> None:
         """Dismiss the last message on a key press or click."""
         self.hide_message()
 
     def hide_message(self) -> None:
-        self._refused = ("", "")
+        self._disabled_notice = ("", "")
         self.query_one(Notice).hide()
 
     def on_resize(self) -> None:

@@ -13,10 +13,10 @@ from textual.content import Content
 from textual.screen import ModalScreen
 from textual.widgets import Button
 
-from lockwarden.tui.render.hints import on_screen
-from lockwarden.tui.render.prose import hanging
-from lockwarden.tui.render.text import lines, plain
-from lockwarden.tui.screens.bindings import help_key
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.prose import wrap_hanging
+from lockwarden.tui.render.text import join_lines, render_plain
+from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.widgets.prose_view import ProseView
 
 
@@ -24,11 +24,11 @@ class Alternative(Struct, frozen=True):
     """A choice other than the safe default."""
 
     key: str
-    word: str
+    label: str
 
 
 WRITE: Final = Alternative("w", "Write")
-LEAVE: Final = Alternative("y", "Quit")
+QUIT: Final = Alternative("y", "Quit")
 
 
 class ChoiceScreen(ModalScreen[str]):
@@ -37,46 +37,52 @@ class ChoiceScreen(ModalScreen[str]):
     CSS_PATH = "choice.tcss"
     AUTO_FOCUS = "#stay"
     BINDINGS: ClassVar[list[BindingType]] = [
-        help_key("choice", show=False),
+        bind_help("choice", show=False),
         Binding("escape", "stay", "Cancel", id="choice.stay", tooltip="Close this dialog"),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="choice.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="choice.next"),
     ]
 
-    def __init__(self, title: str, text: str, answers: tuple[Alternative, ...], *, stay: str = "Cancel") -> None:
+    def __init__(
+        self, title: str, text: str, alternatives: tuple[Alternative, ...], *, cancel_label: str = "Cancel"
+    ) -> None:
         super().__init__()
         self._title, self._text = title, text
-        self._answers, self._stay = answers, stay
+        self._alternatives, self._cancel_label = alternatives, cancel_label
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
             with VerticalScroll(can_focus=False):
                 yield ProseView(id="text")
             with Horizontal(id="answers"):
-                yield Button(plain(f"{self._stay} (esc)"), id="stay")
-                for alternative in self._answers:
-                    yield Button(plain(f"{alternative.word} ({alternative.key})"), id=f"answer-{alternative.key}")
+                yield Button(render_plain(f"{self._cancel_label} (esc)"), id="stay")
+                for alternative in self._alternatives:
+                    yield Button(
+                        render_plain(f"{alternative.label} ({alternative.key})"), id=f"answer-{alternative.key}"
+                    )
 
     def on_mount(self) -> None:
-        self.query_one(ProseView).show(self._prose)
+        self.query_one(ProseView).show(self._render_body)
 
-    def _prose(self, width: int) -> Content:
-        head = hanging(Content(""), plain(self._title, "bold"), width)
-        return lines(*head, Content(""), *hanging(Content(""), plain(on_screen(self._text)), width))
+    def _render_body(self, width: int) -> Content:
+        head = wrap_hanging(Content(""), render_plain(self._title, "bold"), width)
+        return join_lines(
+            *head, Content(""), *wrap_hanging(Content(""), render_plain(render_hint_text(self._text)), width)
+        )
 
     def on_key(self, event: events.Key) -> None:
         """Select an alternative by its shortcut key."""
-        if any(event.key == alternative.key for alternative in self._answers):
+        if any(event.key == alternative.key for alternative in self._alternatives):
             event.stop()
             self.dismiss(event.key)
 
     @on(Button.Pressed)
-    def _pressed(self, event: Button.Pressed) -> None:
+    def _handle_button(self, event: Button.Pressed) -> None:
         self.dismiss((event.button.id or "").removeprefix("answer-") if event.button.id != "stay" else "")
 
     def action_stay(self) -> None:
         self.dismiss("")
 
 
-class LeaveScreen(ChoiceScreen):
+class QuitScreen(ChoiceScreen):
     """The prompt for quitting with unsaved decisions."""

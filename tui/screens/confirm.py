@@ -13,10 +13,10 @@ from textual.content import Content
 from textual.screen import ModalScreen
 from textual.widgets import Button
 
-from lockwarden.tui.render.hints import on_screen
-from lockwarden.tui.render.prose import advice, hanging
-from lockwarden.tui.render.text import lines, plain
-from lockwarden.tui.screens.bindings import help_key
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.prose import render_hint, wrap_hanging
+from lockwarden.tui.render.text import join_lines, render_plain
+from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.widgets.prose_view import ProseView
 
 
@@ -36,38 +36,38 @@ class ConfirmScreen(ModalScreen[bool]):
     CSS_PATH = "confirm.tcss"
     AUTO_FOCUS = "#safe"
     BINDINGS: ClassVar[list[BindingType]] = [
-        help_key("confirm", show=False),
+        bind_help("confirm", show=False),
         Binding("escape", "answer(False)", "Back", id="confirm.back", tooltip="Close this dialog"),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="confirm.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="confirm.next"),
     ]
 
-    def __init__(self, question: Confirmation) -> None:
+    def __init__(self, dialog: Confirmation) -> None:
         super().__init__()
-        self._question = question
+        self._dialog = dialog
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
             with VerticalScroll(can_focus=False):
                 yield ProseView(id="text")
             with Horizontal(id="answers"):
-                yield Button(plain(self._question.safe), id="safe")
-                if self._question.risky:
-                    yield Button(plain(self._question.risky), id="risky")
+                yield Button(render_plain(self._dialog.safe), id="safe")
+                if self._dialog.risky:
+                    yield Button(render_plain(self._dialog.risky), id="risky")
 
     def on_mount(self) -> None:
-        self.query_one(ProseView).show(self._prose)
+        self.query_one(ProseView).show(self._render_body)
 
-    def _prose(self, width: int) -> Content:
-        rows: list[Content] = [*hanging(Content(""), plain(self._question.title, "bold"), width)]
-        for text, hint in self._question.rows:
-            rows += [Content(""), *hanging(Content(""), plain(on_screen(text)), width)]
-            rows += advice(hint, width, prefix="→ ")
-        return lines(*rows)
+    def _render_body(self, width: int) -> Content:
+        rows: list[Content] = [*wrap_hanging(Content(""), render_plain(self._dialog.title, "bold"), width)]
+        for text, hint in self._dialog.rows:
+            rows += [Content(""), *wrap_hanging(Content(""), render_plain(render_hint_text(text)), width)]
+            rows += render_hint(hint, width, prefix="→ ")
+        return join_lines(*rows)
 
     @on(Button.Pressed)
-    def _pressed(self, event: Button.Pressed) -> None:
+    def _handle_button(self, event: Button.Pressed) -> None:
         self.dismiss(event.button.id == "risky")
 
-    def action_answer(self, agreed: bool) -> None:
-        self.dismiss(agreed)
+    def action_answer(self, confirmed: bool) -> None:
+        self.dismiss(confirmed)

@@ -12,14 +12,14 @@ from textual.containers import Horizontal, Vertical
 from textual.screen import ModalScreen
 from textual.widgets import Button, Input, Label, Static
 
-from lockwarden.core.reports.export import ENDINGS
+from lockwarden.core.reports.export import EXPORT_SUFFIXES
 from lockwarden.tui.render.prose import QUIET
-from lockwarden.tui.render.text import plain
-from lockwarden.tui.screens.bindings import help_key
+from lockwarden.tui.render.text import render_plain
+from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.widgets.line_input import LineInput
 
-_NAME: Final = "lockwarden-review"
-_TOLD: Final = "The export includes your decisions. The file extension selects the format: .md, .json or .html."
+_DEFAULT_STEM: Final = "lockwarden-review"
+_INSTRUCTIONS: Final = "The export includes your decisions. The file extension selects the format: .md, .json or .html."
 
 
 class ExportScreen(ModalScreen[str]):
@@ -28,22 +28,22 @@ class ExportScreen(ModalScreen[str]):
     CSS_PATH = "export.tcss"
     AUTO_FOCUS = "#file"
     BINDINGS: ClassVar[list[BindingType]] = [
-        help_key("export", show=False),
+        bind_help("export", show=False),
         Binding("escape", "give_up", "Back", id="export.back", tooltip="Cancel the export"),
     ]
 
-    def __init__(self, what: str) -> None:
+    def __init__(self, subject: str) -> None:
         """`subject` completes the dialog title."""
         super().__init__()
-        self._what = what
+        self._subject = subject
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
-            yield Static(plain(f"Export {self._what}", "bold"), markup=False)
-            yield Static(plain(_TOLD, QUIET), markup=False)
+            yield Static(render_plain(f"Export {self._subject}", "bold"), markup=False)
+            yield Static(render_plain(_INSTRUCTIONS, QUIET), markup=False)
             with Horizontal(classes="line"):
                 yield Label("File")
-                yield LineInput(f"{_NAME}.md", id="file", placeholder=f"{_NAME}.html", compact=True)
+                yield LineInput(f"{_DEFAULT_STEM}.md", id="file", placeholder=f"{_DEFAULT_STEM}.html", compact=True)
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
                 yield Button("Cancel", id="cancel")
@@ -54,11 +54,11 @@ class ExportScreen(ModalScreen[str]):
         self.query_one("#problem").display = False
 
     @on(Input.Submitted)
-    def _submitted(self) -> None:
+    def _handle_submit(self) -> None:
         self._finish()
 
     @on(Button.Pressed)
-    def _pressed(self, event: Button.Pressed) -> None:
+    def _handle_button(self, event: Button.Pressed) -> None:
         if event.button.id == "export":
             self._finish()
         else:
@@ -66,11 +66,11 @@ class ExportScreen(ModalScreen[str]):
 
     def _finish(self) -> None:
         name = self.query_one("#file", Input).value.strip()
-        if Path(name).suffix.lower() in ENDINGS:
+        if Path(name).suffix.lower() in EXPORT_SUFFIXES:
             self.dismiss(name)
             return
         problem = self.query_one("#problem", Static)
-        problem.update(plain(f"the file name must end in one of {', '.join(ENDINGS)}"))
+        problem.update(render_plain(f"the file name must end in one of {', '.join(EXPORT_SUFFIXES)}"))
         problem.display = True
         self.query_one("#file", Input).focus()
 

@@ -14,22 +14,22 @@ from textual.screen import Screen
 from textual.widgets import Button
 
 from lockwarden.core.reports.model.diffs import DiffLine, Sign
-from lockwarden.core.values.amounts import counted
-from lockwarden.tui.render.hints import on_screen
-from lockwarden.tui.render.prose import QUIET, hanging
-from lockwarden.tui.render.text import lines, plain
-from lockwarden.tui.screens.bindings import help_key
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.prose import QUIET, wrap_hanging
+from lockwarden.tui.render.text import join_lines, render_plain
+from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.prose_view import ProseView
 
 _STYLES: Final = {
     Sign.FILE: "bold",
-    Sign.PLACE: "$text-primary",
+    Sign.HUNK: "$text-primary",
     Sign.SAME: QUIET,
     Sign.ADDED: "$text-success",
     Sign.REMOVED: "$text-error",
 }
-CHANGED_MEANWHILE: Final = "the results changed, so nothing was written; review the diff again"
+RESULTS_CHANGED: Final = "the results changed, so nothing was written; review the diff again"
 MAX_LINES: Final = 5000
 """The maximum number of diff lines to draw. The rest are counted."""
 
@@ -38,7 +38,7 @@ class FileDiffScreen(Screen[bool]):
     """Returns True if the user confirms the write."""
 
     CSS_PATH = "file_diff.tcss"
-    AGREED: ClassVar[str] = "Write"
+    CONFIRM_LABEL: ClassVar[str] = "Write"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("j", "scroll(1)", "Down", show=False, id="diff.down"),
         Binding("k", "scroll(-1)", "Up", show=False, id="diff.up"),
@@ -48,7 +48,7 @@ class FileDiffScreen(Screen[bool]):
         Binding("pageup", "scroll(-10)", "Up", show=False, id="diff.page_up"),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="diff.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="diff.next"),
-        help_key("diff"),
+        bind_help("diff"),
         Binding("escape,q", "close", "Back", id="diff.close", tooltip="Go back without writing"),
     ]
 
@@ -65,7 +65,7 @@ class FileDiffScreen(Screen[bool]):
         self._title = title
         self._notes = notes
         self._writing = writing
-        self._difference = difference
+        self._diff_lines = difference
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="summary", can_focus=False):
@@ -75,41 +75,43 @@ class FileDiffScreen(Screen[bool]):
         if self._writing:
             with Horizontal(id="answers"):
                 yield Button("Cancel", id="cancel")
-                yield Button(self.AGREED, id="write")
-        yield KeyLine()
+                yield Button(self.CONFIRM_LABEL, id="write")
+        yield KeyFooter()
 
     def on_mount(self) -> None:
         """Show the diff and focus Cancel. Lines are wrapped because truncation could hide a change."""
-        self.query_one("#summary ProseView", ProseView).show(lambda width: lines(*self.summary(width)))
-        self.query_one("#diff ProseView", ProseView).show(lambda width: lines(*self._rows(width)))
-        self.query_one("#diff").border_title = plain(self._title)
+        self.query_one("#summary ProseView", ProseView).show(lambda width: join_lines(*self.render_header(width)))
+        self.query_one("#diff ProseView", ProseView).show(lambda width: join_lines(*self._render_rows(width)))
+        self.query_one("#diff").border_title = render_plain(self._title)
         if self._writing:
             self.query_one("#cancel", Button).focus()
 
-    def summary(self, width: int) -> Iterator[Content]:
+    def render_header(self, width: int) -> Iterator[Content]:
         """Render the lines above the diff."""
         for number, note in enumerate(self._notes):
-            yield from hanging(Content(""), plain(on_screen(note), "bold" if number == 0 else ""), width)
+            yield from wrap_hanging(
+                Content(""), render_plain(render_hint_text(note), "bold" if number == 0 else ""), width
+            )
 
-    def below(self, width: int) -> Iterator[Content]:  # noqa: ARG002 - used by subclasses
+    def render_footer(self, width: int) -> Iterator[Content]:  # noqa: ARG002 - used by subclasses
         """Render the lines below the diff."""
         return iter(())
 
-    def _rows(self, width: int) -> Iterator[Content]:
-        for line in self._difference[:MAX_LINES]:
+    def _render_rows(self, width: int) -> Iterator[Content]:
+        for line in self._diff_lines[:MAX_LINES]:
             style = _STYLES[line.sign]
             if line.sign is Sign.FILE:
-                yield from hanging(Content(""), plain(line.text, style), width)
-            elif line.sign is Sign.PLACE:
-                yield plain(line.text, style)
+                yield from wrap_hanging(Content(""), render_plain(line.text, style), width)
+            elif line.sign is Sign.HUNK:
+                yield render_plain(line.text, style)
             else:
-                yield from hanging(Content.styled(f"{line.sign} ", style), plain(line.text, style), width)
-        if len(self._difference) > MAX_LINES:
-            yield Content(f"… and {counted(len(self._difference) - MAX_LINES, 'more line')}")
-        yield from self.below(width)
+                yield from wrap_hanging(Content.styled(f"{line.sign} ", style), render_plain(line.text, style), width)
+        if len(self._diff_lines) > MAX_LINES:
+            yield Content(f"… and {format_count(len(self._diff_lines) - MAX_LINES, 'more line')}")
+        yield from self.render_footer(width)
 
     @on(Button.Pressed)
-    def _pressed(self, event: Button.Pressed) -> None:
+    def _handle_button(self, event: Button.Pressed) -> None:
         self.dismiss(event.button.id == "write")
 
     def action_scroll(self, step: int) -> None:

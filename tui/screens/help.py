@@ -20,10 +20,10 @@ from textual.widgets import Input
 
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.render.files import DRIFT
-from lockwarden.tui.render.glossary import sections
-from lockwarden.tui.render.prose import hanging, heading
+from lockwarden.tui.render.glossary import iter_glossary_sections
+from lockwarden.tui.render.prose import render_heading, wrap_hanging
 from lockwarden.tui.render.styles import APPROVED, UNWRITTEN, VERDICTS
-from lockwarden.tui.screens.base_screen import fit_at_once
+from lockwarden.tui.screens.base_screen import apply_width_class
 from lockwarden.tui.screens.bindings import (
     FILES,
     FILES_BINDINGS,
@@ -38,11 +38,11 @@ from lockwarden.tui.screens.bindings import (
     SOURCES,
     SOURCES_BINDINGS,
 )
-from lockwarden.tui.screens.review_app import app_of
+from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.prose_view import ProseView
 
-MEANINGS: Final = {
+VERDICT_DEFINITIONS: Final = {
     Verdict.DISOWNED: "the locked hash is not in the origin registry's complete, signed checksum list",
     Verdict.UNEXPLAINED: "all relevant sources responded, and none confirms the locked hash",
     Verdict.UNCHECKED: "a source that could confirm the locked hash was not queried or did not respond",
@@ -55,10 +55,10 @@ _MARKS: Final = (
     (f"{DRIFT.glyph} drifts", "a provider's version or zh hashes differ from most other lock files"),
     (f"{UNWRITTEN.glyph} unsaved", "the number of decisions not yet written to the lock file"),
 )
-_TERM: Final = 15
-_KEPT: Final = 1_000
+_TERM_WIDTH: Final = 15
+_CACHE_SIZE: Final = 1_000
 """Large enough to hold every entry at two widths."""
-_ELSEWHERE: Final = (
+_BUILTIN_KEYS: Final = (
     ("tab", "Move from pane to pane"),
     ("↑ ↓ j k", "Move in a list or scroll text"),
     ("g G", "Go to the top or bottom of a list (also home and end)"),
@@ -74,10 +74,10 @@ class _Entry(Struct, frozen=True, kw_only=True):
     text: str
     style: str = "bold $text-accent"
 
-    def has(self, words: Sequence[str]) -> bool:
+    def matches(self, terms: Sequence[str]) -> bool:
         """Return True if the entry contains all of the lower-case terms."""
         haystack = f"{self.section}\n{self.term}\n{self.text}".lower()
-        return all(term in haystack for term in words)
+        return all(term in haystack for term in terms)
 
 
 class HelpScreen(ModalScreen[None]):
@@ -93,12 +93,12 @@ class HelpScreen(ModalScreen[None]):
         Binding("q,question_mark,f1", "close", "Close", id="help.close", tooltip="Go back"),
     ]
 
-    def __init__(self, below: Screen[Any]) -> None:
+    def __init__(self, opener: Screen[Any]) -> None:
         """List the keys as they are bound on `opener`, with that screen's keys first."""
         super().__init__()
-        fit_at_once(self)
-        self._below = below
-        self._words: tuple[str, ...] = ()
+        apply_width_class(self)
+        self._opener = opener
+        self._search_terms: tuple[str, ...] = ()
         self._entries: tuple[_Entry, ...] = ()
 
     def compose(self) -> ComposeResult:
@@ -108,32 +108,34 @@ class HelpScreen(ModalScreen[None]):
 
     def on_mount(self) -> None:
         self.query_one("#help-box").border_title = Content("Help")
-        self._entries = tuple(self._all())
+        self._entries = tuple(self._iter_entries())
         self._show()
 
     def _show(self) -> None:
-        matches = [entry for entry in self._entries if entry.has(self._words)]
+        matches = [entry for entry in self._entries if entry.matches(self._search_terms)]
         subtitle = (
-            f"{len(matches)} of {len(self._entries)}, esc to show all" if self._words else "/ to search, esc to close"
+            f"{len(matches)} of {len(self._entries)}, esc to show all"
+            if self._search_terms
+            else "/ to search, esc to close"
         )
         self.query_one("#help-box").border_subtitle = Content(subtitle)
         for line in self.query(FilterLine):
-            line.show(" ".join(self._words), Content(""))
-        self.query_one(ProseView).show(lambda width: tuple(_rows(matches, width))[1:])
+            line.show(" ".join(self._search_terms), Content(""))
+        self.query_one(ProseView).show(lambda width: tuple(_render_entries(matches, width))[1:])
 
-    def _all(self) -> Iterator[_Entry]:
-        yield from self._keys()
-        for verdict, definition in MEANINGS.items():
+    def _iter_entries(self) -> Iterator[_Entry]:
+        yield from self._iter_key_entries()
+        for verdict, definition in VERDICT_DEFINITIONS.items():
             indicator = VERDICTS[verdict]
             yield _Entry(
                 section="Verdicts", term=f"{indicator.glyph} {verdict}", text=definition, style=indicator.style
             )
         yield _Entry(section="Verdicts", term=f"{APPROVED.glyph} approved", text=_APPROVED, style=APPROVED.style)
-        for title, definitions in sections():
+        for title, definitions in iter_glossary_sections():
             for term, text in definitions:
                 yield _Entry(section=title, term=term, text=text)
 
-    def _keys(self) -> Iterator[_Entry]:
+    def _iter_key_entries(self) -> Iterator[_Entry]:
         all_bindings = (
             *REVIEW_BINDINGS,
             *SIGNING_KEY_BINDINGS,
@@ -142,29 +144,31 @@ class HelpScreen(ModalScreen[None]):
             *FILES_BINDINGS,
             *RESOLVING_BINDINGS,
         )
-        active = [candidate.binding for candidate in self._below.active_bindings.values()]
+        active = [candidate.binding for candidate in self._opener.active_bindings.values()]
         active_groups = {binding.group for binding in active}
         ungrouped_ids = dict.fromkeys(
             candidate.id for candidate in active if candidate.group is None and candidate.id and candidate.tooltip
         )
         for name in ungrouped_ids:
             binding = next(candidate for candidate in active if candidate.id == name)
-            yield _Entry(section="On this screen", term=self._keys_of(binding, active), text=binding.tooltip)
-        file_groups = (FILES,) if app_of(self).files.several else ()
+            yield _Entry(section="On this screen", term=self._format_keys(binding, active), text=binding.tooltip)
+        file_groups = (FILES,) if get_review_app(self).files.has_multiple else ()
         for group in sorted(
             (*GROUPS, SIGNING_KEYS, SOURCES, MODULES, RESOLVING, *file_groups),
             key=lambda candidate: candidate not in active_groups,
         ):
             for binding in all_bindings:
                 if binding.group == group and binding.tooltip:
-                    yield _Entry(section=group.description, term=self._keys_of(binding, active), text=binding.tooltip)
-            extra = _ELSEWHERE if group is GROUPS[0] else _MARKS if group is FILES else ()
+                    yield _Entry(
+                        section=group.description, term=self._format_keys(binding, active), text=binding.tooltip
+                    )
+            extra = _BUILTIN_KEYS if group is GROUPS[0] else _MARKS if group is FILES else ()
             for term, text in extra:
                 yield _Entry(section=group.description, term=term, text=text)
 
-    def _keys_of(self, binding: Binding, now: Iterable[Binding]) -> str:
+    def _format_keys(self, binding: Binding, active: Iterable[Binding]) -> str:
         """Return the keys currently bound to an action, including keymap overrides."""
-        matching = [candidate for candidate in now if candidate.id == binding.id]
+        matching = [candidate for candidate in active if candidate.id == binding.id]
         labels = dict.fromkeys(
             self.app.get_key_display(candidate)
             for candidate in matching
@@ -181,25 +185,25 @@ class HelpScreen(ModalScreen[None]):
         self.query_one(FilterLine).open()
 
     @on(Input.Changed, "#filter")
-    def _typed(self, event: Input.Changed) -> None:
-        self._words = tuple(event.value.lower().split())
+    def _update_search(self, event: Input.Changed) -> None:
+        self._search_terms = tuple(event.value.lower().split())
         self._show()
         self.query_one("#help", VerticalScroll).scroll_home(animate=False)
 
     @on(Input.Submitted, "#filter")
-    def _submitted(self) -> None:
+    def _handle_submit(self) -> None:
         self.query_one("#help").focus()
-        self.query_one(FilterLine).stay(shown=bool(self._words))
+        self.query_one(FilterLine).set_shown(shown=bool(self._search_terms))
 
     def action_scroll(self, step: int) -> None:
         self.query_one("#help", VerticalScroll).scroll_relative(y=step, animate=False)
 
     def action_back(self) -> None:
         """Clear the search, or close the help if there is none."""
-        if self._words or isinstance(self.focused, Input):
+        if self._search_terms or isinstance(self.focused, Input):
             self.query_one(FilterLine).clear()
-            self._words = ()
-            self._submitted()
+            self._search_terms = ()
+            self._handle_submit()
             self._show()
         else:
             self.action_close()
@@ -208,7 +212,7 @@ class HelpScreen(ModalScreen[None]):
         self.dismiss(None)
 
 
-def _rows(entries: Sequence[_Entry], width: int) -> Iterator[Content]:
+def _render_entries(entries: Sequence[_Entry], width: int) -> Iterator[Content]:
     if not entries:
         yield Content("")
         yield Content("No matches.")
@@ -216,15 +220,15 @@ def _rows(entries: Sequence[_Entry], width: int) -> Iterator[Content]:
     for entry in entries:
         if entry.section != section:
             section = entry.section
-            yield from heading(section, width)
-        yield from _lines_of(entry, width)
+            yield from render_heading(section, width)
+        yield from _wrap_entry(entry, width)
 
 
-@lru_cache(maxsize=_KEPT)
-def _lines_of(entry: _Entry, width: int) -> tuple[Content, ...]:
+@lru_cache(maxsize=_CACHE_SIZE)
+def _wrap_entry(entry: _Entry, width: int) -> tuple[Content, ...]:
     """Wrap an entry. Cached to avoid rewrapping on every keystroke of a search."""
-    return tuple(hanging(Content.styled(_padded(entry.term), entry.style), Content(entry.text), width))
+    return tuple(wrap_hanging(Content.styled(_pad_term(entry.term), entry.style), Content(entry.text), width))
 
 
-def _padded(term: str) -> str:
-    return f"{term:<{_TERM}}" if len(term) < _TERM else f"{term}  "
+def _pad_term(term: str) -> str:
+    return f"{term:<{_TERM_WIDTH}}" if len(term) < _TERM_WIDTH else f"{term}  "

@@ -14,12 +14,12 @@ from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
 from lockwarden.core.review.review import Review
-from lockwarden.tui.render.links import links_of
+from lockwarden.tui.render.links import collect_links
 from lockwarden.tui.render.prose import QUIET
-from lockwarden.tui.render.text import plain, shorten_middle
-from lockwarden.tui.screens.base_screen import SpeakingScreen
-from lockwarden.tui.screens.bindings import help_key
-from lockwarden.tui.state.review_state import Pane, ReviewState, selected_provider, selected_row
+from lockwarden.tui.render.text import render_plain, shorten_middle
+from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.state.review_state import Pane, ReviewState, get_selected_provider, get_selected_row
 from lockwarden.tui.widgets.picker import VimList
 
 
@@ -29,7 +29,7 @@ class LinksScreen(ModalScreen[str]):
     CSS_PATH = "links.tcss"
     AUTO_FOCUS = "#links"
     BINDINGS: ClassVar[list[BindingType]] = [
-        help_key("links", show=False),
+        bind_help("links", show=False),
         Binding("escape,q", "give_up", "Back", id="links.back", tooltip="Go back without opening anything"),
     ]
 
@@ -40,7 +40,7 @@ class LinksScreen(ModalScreen[str]):
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
-            yield Static(plain("Open in the browser", "bold"), markup=False)
+            yield Static(render_plain("Open in the browser", "bold"), markup=False)
             yield VimList(id="links", markup=False, compact=True)
 
     def on_mount(self) -> None:
@@ -53,29 +53,29 @@ class LinksScreen(ModalScreen[str]):
         links = self.query_one("#links", VimList)
         index, width = links.highlighted, max(20, self.size.width - 20)
         links.set_options(
-            Option(Content("\n").join([plain(label, QUIET), plain(shorten_middle(url, width))]), id=url)
+            Option(Content("\n").join([render_plain(label, QUIET), render_plain(shorten_middle(url, width))]), id=url)
             for label, url in self._links
         )
         links.highlighted = index or 0
 
     @on(OptionList.OptionSelected)
-    def _chosen(self, event: OptionList.OptionSelected) -> None:
+    def _handle_selection(self, event: OptionList.OptionSelected) -> None:
         self.dismiss(event.option_id or "")
 
     def action_give_up(self) -> None:
         self.dismiss("")
 
 
-def links_of_selected(state: ReviewState, review: Review) -> tuple[tuple[str, str], ...]:
+def collect_selection_links(state: ReviewState, review: Review) -> tuple[tuple[str, str], ...]:
     """Return the (label, URL) pairs for the selected hash or provider."""
-    provider = selected_provider(state, review)
-    row = None if state.subject is Pane.PROVIDERS else selected_row(state, review)
-    return () if provider is None else links_of(provider, row)
+    provider = get_selected_provider(state, review)
+    row = None if state.subject is Pane.PROVIDERS else get_selected_row(state, review)
+    return () if provider is None else collect_links(provider, row)
 
 
-def browse(screen: SpeakingScreen, links: tuple[tuple[str, str], ...]) -> None:
+def browse(screen: BaseScreen, links: tuple[tuple[str, str], ...]) -> None:
     """Open the only link, or prompt if there are several."""
-    launcher = screen.lockwarden.outside
+    launcher = screen.lockwarden.launcher
 
     def open_url(address: str | None) -> None:
         if address:

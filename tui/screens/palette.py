@@ -18,12 +18,12 @@ from textual.worker import Worker
 
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.tui.render.text import plain
-from lockwarden.tui.screens.review_app import app_of
+from lockwarden.tui.render.text import render_plain
+from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state.filters import APPROVED, NO_FILTER, Filter, parse_filter
 from lockwarden.tui.widgets.line_input import LineInput
 
-_OFFERED: Final = 20
+_MAX_INITIAL_DESTINATIONS: Final = 20
 _Command = tuple[str, str, str, IgnoreReturnCallbackType]
 _FILTERS: Final = (
     *((f"Show only {verdict} hashes", f"verdict:{verdict}") for verdict in Verdict),
@@ -38,7 +38,7 @@ _ID: Final = "--command-palette"
 
 
 @runtime_checkable
-class Performing(Protocol):
+class SupportsPerform(Protocol):
     """A screen whose actions can be disabled."""
 
     async def perform(self, action: str) -> None:
@@ -47,36 +47,36 @@ class Performing(Protocol):
 
 
 @runtime_checkable
-class Filtered(Protocol):
+class SupportsFilter(Protocol):
     """A screen that can be filtered."""
 
-    def show(self, chosen: Filter) -> None: ...
+    def apply_filter(self, row_filter: Filter) -> None: ...
 
 
 class _Commands(Provider, ABC):
     """The base class for commands whose names contain only trusted text."""
 
     async def discover(self) -> Hits:
-        for name, _, key, run in self._commands():
+        for name, _, key, run in self._iter_commands():
             yield DiscoveryHit(name, run, help=key)
 
     async def search(self, query: str) -> Hits:
         """Match the query against each command's description and footer label."""
         matcher = self.matcher(query)
-        for name, label, key, run in self._commands():
+        for name, label, key, run in self._iter_commands():
             score = max(matcher.match(name), matcher.match(label))
             if score > 0:
                 yield Hit(score, matcher.highlight(name), run, help=key)
 
     @abstractmethod
-    def _commands(self) -> Iterator[_Command]:
+    def _iter_commands(self) -> Iterator[_Command]:
         """Yield each command's name, short label, key and callback."""
 
 
 class KeyCommands(_Commands):
     """Commands for the key bindings of the underlying screen."""
 
-    def _commands(self) -> Iterator[_Command]:
+    def _iter_commands(self) -> Iterator[_Command]:
         seen: set[str] = set()
         for active in self.screen.active_bindings.values():
             binding = active.binding
@@ -87,14 +87,14 @@ class KeyCommands(_Commands):
 
     async def _perform(self, action: str) -> None:
         """Run an action, letting the screen explain if it is disabled."""
-        if isinstance(self.screen, Performing):
+        if isinstance(self.screen, SupportsPerform):
             await self.screen.perform(action)
         else:
             await self.screen.run_action(action)
 
 
 @runtime_checkable
-class Reviewing(Protocol):
+class SupportsGoTo(Protocol):
     """A screen that can jump to a provider."""
 
     @property
@@ -120,26 +120,26 @@ class Destinations(Provider):
     """Commands that jump to a provider or lock file. Names are untrusted and never parsed as markup."""
 
     async def discover(self) -> Hits:
-        for name, callback in list(self._all())[:_OFFERED]:
-            yield DiscoveryHit(plain(name), callback, text=name)
+        for name, callback in list(self._iter_destinations())[:_MAX_INITIAL_DESTINATIONS]:
+            yield DiscoveryHit(render_plain(name), callback, text=name)
 
     async def search(self, query: str) -> Hits:
         matcher = self.matcher(query)
-        for name, callback in self._all():
+        for name, callback in self._iter_destinations():
             score = matcher.match(name)
             if score > 0:
-                yield Hit(score, plain(name), callback, text=name)
+                yield Hit(score, render_plain(name), callback, text=name)
 
-    def _all(self) -> Iterator[tuple[str, IgnoreReturnCallbackType]]:
+    def _iter_destinations(self) -> Iterator[tuple[str, IgnoreReturnCallbackType]]:
         screen: object = self.screen
-        if isinstance(screen, Reviewing):
+        if isinstance(screen, SupportsGoTo):
             for name, address in screen.destinations:
                 yield f"Go to {name}", partial(screen.go_to, address)
-        files = app_of(self.screen).files
+        files = get_review_app(self.screen).files
         file_list = next(
             (candidate for candidate in self.app.screen_stack if isinstance(candidate, FileListScreen)), None
         )
-        if isinstance(file_list, FileListScreen) and isinstance(screen, Reviewing | FileListScreen):
+        if isinstance(file_list, FileListScreen) and isinstance(screen, SupportsGoTo | FileListScreen):
             for path in files.sessions:
                 yield f"Go to {path}", partial(file_list.go_to_file, path)
 
@@ -147,19 +147,19 @@ class Destinations(Provider):
 class ReviewCommands(_Commands):
     """Commands that filter the review."""
 
-    def _commands(self) -> Iterator[_Command]:
+    def _iter_commands(self) -> Iterator[_Command]:
         screen: object = self.screen
-        if isinstance(screen, Filtered):
+        if isinstance(screen, SupportsFilter):
             for name, text in _FILTERS:
-                yield name, text, f"filter {text}", partial(screen.show, parse_filter(text))
-            yield "Show all hashes", "", "no filter", partial(screen.show, NO_FILTER)
+                yield name, text, f"filter {text}", partial(screen.apply_filter, parse_filter(text))
+            yield "Show all hashes", "", "no filter", partial(screen.apply_filter, NO_FILTER)
 
 
-class _PaletteLine(CommandInput, LineInput):
+class _PaletteInput(CommandInput, LineInput):
     """The palette's input field."""
 
 
-class HelpfulPalette(CommandPalette):
+class ReviewPalette(CommandPalette):
     """A palette that waits for the search to finish before handling Enter.
 
     Textual's palette runs the highlighted command immediately, which may be a result of the previous query.
@@ -169,38 +169,38 @@ class HelpfulPalette(CommandPalette):
 
     def __init__(self) -> None:
         super().__init__(id=_ID, placeholder="Search commands (F1: help, esc: back)")
-        self._entered_ahead = False
+        self._submit_pending = False
         """Whether Enter was pressed while a search was running."""
 
     def compose(self) -> ComposeResult:
         """Compose Textual's palette with `LineInput` as its input."""
         for part in super().compose():
             if isinstance(part, CommandInput):
-                yield _PaletteLine(placeholder=part.placeholder, select_on_focus=False)
+                yield _PaletteInput(placeholder=part.placeholder, select_on_focus=False)
             else:
                 yield part
 
     @property
-    def _searching(self) -> bool:
+    def _is_searching(self) -> bool:
         return any(worker.node is self and not worker.is_finished for worker in self.workers)
 
     @on(Input.Changed)
-    def _typed_on(self) -> None:
+    def _cancel_pending_submit(self) -> None:
         """Discard a pending Enter when the query changes."""
-        self._entered_ahead = False
+        self._submit_pending = False
 
     @on(Input.Submitted)
-    def _entered(self, event: Input.Submitted) -> None:
+    def _defer_submit(self, event: Input.Submitted) -> None:
         """Defer Enter until the search has finished."""
-        if self._searching:
+        if self._is_searching:
             event.stop()
             event.prevent_default()
-            self._entered_ahead = True
+            self._submit_pending = True
 
     async def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         """Submit a deferred Enter once the search has finished."""
-        if event.worker.is_finished and self._entered_ahead and not self._searching:
-            self._entered_ahead = False
+        if event.worker.is_finished and self._submit_pending and not self._is_searching:
+            self._submit_pending = False
             await self.query_one(Input).action_submit()
 
     def action_help(self) -> None:

@@ -13,8 +13,8 @@ from textual.widgets import Button, OptionList, Static
 
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.tui.render.text import plain, shorten_start
-from lockwarden.tui.screens.bindings import help_key
+from lockwarden.tui.render.text import render_plain, shorten_start
+from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.widgets.picker import Picker
 
 
@@ -24,7 +24,7 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
     CSS_PATH = "patterns.tcss"
     AUTO_FOCUS = "#patterns"
     BINDINGS: ClassVar[list[BindingType]] = [
-        help_key("patterns", show=False),
+        bind_help("patterns", show=False),
         Binding("escape", "answer(False)", "Back", id="patterns.back", tooltip="Go back without changing the policy"),
         Binding("left", "app.focus_previous", "Previous", show=False, id="patterns.previous"),
         Binding("right", "app.focus_next", "Next", show=False, id="patterns.next"),
@@ -35,15 +35,15 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
         super().__init__()
         self._title = title
         self._warning = warning
-        self._patterns = _patterns(addresses)
-        self._chosen = {str(address) for address in addresses}
+        self._patterns = _build_patterns(addresses)
+        self._selected = {str(address) for address in addresses}
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
-            yield Static(plain(self._title, "bold"), markup=False)
+            yield Static(render_plain(self._title, "bold"), markup=False)
             if self._warning:
-                yield Static(plain(self._warning, "$text-error"), markup=False)
-            yield Picker(id="patterns", one=False)
+                yield Static(render_plain(self._warning, "$text-error"), markup=False)
+            yield Picker(id="patterns", single=False)
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
                 yield Button("Cancel", id="cancel")
@@ -58,28 +58,30 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
     def _draw(self) -> None:
         picker = self.query_one(Picker)
         width = max(10, self.size.width - 16)
-        picker.show((text, plain(shorten_start(text, width)), text in self._chosen) for text in self._patterns)
-        self.query_one("#look", Button).disabled = not self._chosen
+        picker.show((text, render_plain(shorten_start(text, width)), text in self._selected) for text in self._patterns)
+        self.query_one("#look", Button).disabled = not self._selected
         problem = self.query_one("#problem", Static)
-        problem.update(plain("press space to select at least one", "$text-warning"))
-        problem.display = not self._chosen
+        problem.update(render_plain("press space to select at least one", "$text-warning"))
+        problem.display = not self._selected
 
     @on(OptionList.OptionSelected)
-    def _toggled(self, event: OptionList.OptionSelected) -> None:
-        self._chosen ^= {event.option_id or ""}
+    def _toggle_pattern(self, event: OptionList.OptionSelected) -> None:
+        self._selected ^= {event.option_id or ""}
         self._draw()
 
     @on(Button.Pressed)
-    def _pressed(self, event: Button.Pressed) -> None:
+    def _handle_button(self, event: Button.Pressed) -> None:
         self.action_answer(event.button.id == "look")
 
-    def action_answer(self, agreed: bool) -> None:
+    def action_answer(self, confirmed: bool) -> None:
         self.dismiss(
-            tuple(self._patterns[pattern] for pattern in self._patterns if pattern in self._chosen) if agreed else ()
+            tuple(self._patterns[pattern] for pattern in self._patterns if pattern in self._selected)
+            if confirmed
+            else ()
         )
 
 
-def _patterns(addresses: tuple[ProviderAddress, ...]) -> dict[str, ProviderPattern]:
+def _build_patterns(addresses: tuple[ProviderAddress, ...]) -> dict[str, ProviderPattern]:
     """Return patterns keyed by their text: the addresses, then their namespaces."""
     texts = dict.fromkeys(str(address) for address in addresses)
     texts |= dict.fromkeys(f"{address.hostname.display}/{address.namespace}/*" for address in addresses)

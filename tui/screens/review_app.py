@@ -12,7 +12,7 @@ from textual.screen import Screen
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.conflicts.merge import ResolvedProvider
-from lockwarden.core.evidence.pulse import Pulse
+from lockwarden.core.evidence.pulse import ProgressSnapshot
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.review.decisions import Decisions
@@ -21,21 +21,21 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.tui.state.file_changes import Changed
+from lockwarden.tui.state.file_changes import PendingChange
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.modules import ModulesState
 from lockwarden.tui.state.ports import ReviewSetup
-from lockwarden.tui.state.resolving import ResolvingState
+from lockwarden.tui.state.resolving import ConflictState
 from lockwarden.tui.state.session import Session
 
 
-class Audits(Protocol):
+class AuditActions(Protocol):
     """Reads the lock files, and audits all of them in one run."""
 
-    begun_at: datetime | None
+    started_at: datetime | None
     """Start time of the latest audit."""
 
-    def moment(self) -> Pulse | None:
+    def get_progress(self) -> ProgressSnapshot | None:
         """Return the running audit's progress, or None if no audit is running."""
         ...
 
@@ -56,23 +56,23 @@ class Audits(Protocol):
         ...
 
 
-class Writing(Protocol):
+class WriteActions(Protocol):
     """Writes lock files, unless they have changed on disk since they were read."""
 
     def write(self, before: LockFile, data: bytes) -> None:
         """Write `data` if the file on disk still matches `before`."""
         ...
 
-    def write_all(self, changed: Sequence[Changed]) -> None:
+    def write_all(self, changed: Sequence[PendingChange]) -> None:
         """Write each file independently, continuing after failures."""
         ...
 
-    def take_back(self, before: LockFile, last: LastWrite) -> None:
+    def revert(self, before: LockFile, last: LastWrite) -> None:
         """Revert the last write, unless the file has changed on disk since."""
         ...
 
 
-class StandardsChanges(Protocol):
+class PolicyActions(Protocol):
     """Changes the policy, approvals or base revision. File edits are previewed first."""
 
     def compare_with(self, base: str) -> None:
@@ -94,25 +94,25 @@ class StandardsChanges(Protocol):
         ...
 
 
-class ModuleWork(Protocol):
+class ModuleActions(Protocol):
     """Reads, resolves, accepts and pins module calls. File edits are previewed first."""
 
-    begun_at: datetime | None
+    started_at: datetime | None
     """Start time of the latest operation."""
 
     def open(self) -> None:
         """Read the module calls in the selected lock file's directory."""
         ...
 
-    def moment(self) -> Pulse | None:
+    def get_progress(self) -> ProgressSnapshot | None:
         """Return the progress of the running query or download, or None if idle."""
         ...
 
-    def read_again(self) -> None:
+    def reload(self) -> None:
         """Reload the module calls, keeping the results of unchanged calls."""
         ...
 
-    def ask(self) -> None:
+    def resolve_sources(self) -> None:
         """Resolve every module source to its current revision."""
         ...
 
@@ -133,7 +133,7 @@ class ModuleWork(Protocol):
         ...
 
 
-class ResolvingWork(Protocol):
+class ConflictActions(Protocol):
     """Resolves a conflicted lock file. The result is previewed first."""
 
     def open(self) -> None:
@@ -142,20 +142,20 @@ class ResolvingWork(Protocol):
 
     def cancel(self) -> None: ...
 
-    def take_next(self, provider: ResolvedProvider) -> None:
+    def select_next_version(self, provider: ResolvedProvider) -> None:
         """Select the provider's next candidate version."""
         ...
 
-    def take_all(self, which: str) -> None:
+    def select_all(self, which: str) -> None:
         """Select one side's version, or the higher version, for every provider."""
         ...
 
-    def look(self, *, writing: bool) -> None:
+    def preview(self, *, writing: bool) -> None:
         """Show the diff. If `writing` is true, write the file once the user confirms."""
         ...
 
 
-class OutsideWork(Protocol):
+class LauncherActions(Protocol):
     """Launches external programs and exports reports."""
 
     def edit(self, path: Path, line: int) -> None:
@@ -178,32 +178,32 @@ class ReviewApp(Protocol):
     session: Session
     """The selected file's session."""
     modules: ModulesState
-    resolving: ResolvingState
+    resolving: ConflictState
     setup: ReviewSetup
     """The run's configuration. Replaced when the base revision changes."""
-    reaction: float
+    reaction_seconds: float
     """How long a change must be visible before it is treated as seen. Zero means as soon as it is drawn."""
 
     @property
     def lock_file_title(self) -> str: ...
 
     @property
-    def audits(self) -> Audits: ...
+    def audits(self) -> AuditActions: ...
 
     @property
-    def writing(self) -> Writing: ...
+    def writer(self) -> WriteActions: ...
 
     @property
-    def standards(self) -> StandardsChanges: ...
+    def policy_controller(self) -> PolicyActions: ...
 
     @property
-    def module_work(self) -> ModuleWork: ...
+    def modules_controller(self) -> ModuleActions: ...
 
     @property
-    def resolving_work(self) -> ResolvingWork: ...
+    def conflict_controller(self) -> ConflictActions: ...
 
     @property
-    def outside(self) -> OutsideWork: ...
+    def launcher(self) -> LauncherActions: ...
 
     def show(self, files: Files) -> None:
         """Replace the file state, which updates every screen."""
@@ -213,12 +213,12 @@ class ReviewApp(Protocol):
         """Apply decisions and return how many other files with the same entry they affected."""
         ...
 
-    def say(self, sentence: str) -> None:
+    def show_message(self, message: str) -> None:
         """Show a short message on the topmost screen that supports it."""
         ...
 
-    def show_fault(self, error: BaseException) -> None: ...
+    def show_internal_error(self, error: BaseException) -> None: ...
 
 
-def app_of(screen: Screen[Any]) -> ReviewApp:
+def get_review_app(screen: Screen[Any]) -> ReviewApp:
     return cast("ReviewApp", screen.app)

@@ -9,7 +9,7 @@ from lockwarden.tui.state.review_state import ReviewState
 from lockwarden.tui.state.session import Session
 
 
-class ReviewBelow(Protocol):
+class UnderlyingReview(Protocol):
     """The state and actions of a review screen."""
 
     state: ReviewState
@@ -22,11 +22,11 @@ class ReviewBelow(Protocol):
         """The current review. Only valid once the lock file has loaded."""
         ...
 
-    def why_not(self, action: str) -> str:
+    def explain_disabled(self, action: str) -> str:
         """Return why an action is disabled, or an empty string."""
         ...
 
-    def give_up_marks(self) -> None: ...
+    def clear_marks(self) -> None: ...
 
     def focus_pane(self) -> None: ...
 

@@ -11,13 +11,13 @@ from textual.worker import Worker, WorkerCancelled, WorkerFailed
 
 
 def run_in_worker(
-    host: App[int], work: Callable[[], Coroutine[Any, Any, None]], *, group: str, exclusive: bool = True
+    host: App[int], task: Callable[[], Coroutine[Any, Any, None]], *, group: str, exclusive: bool = True
 ) -> Worker[None]:
     """Start a worker whose failure is reported to the app. An `exclusive` worker cancels the others in its group."""
-    return host.run_worker(work, group=group, exclusive=exclusive, exit_on_error=False)
+    return host.run_worker(task, group=group, exclusive=exclusive, exit_on_error=False)
 
 
-async def end_of(worker: Worker[None] | None) -> None:
+async def wait_for_worker(worker: Worker[None] | None) -> None:
     """Wait for a worker to finish, ignoring cancellation and failure."""
     if worker is not None and not worker.is_finished:
         with contextlib.suppress(WorkerCancelled, WorkerFailed):

@@ -18,30 +18,30 @@ from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.platforms import Platform
-from lockwarden.tui.render.hints import on_screen
-from lockwarden.tui.render.prose import QUIET, hanging
-from lockwarden.tui.render.text import lines, plain, spaced
-from lockwarden.tui.screens.base_screen import SpeakingScreen
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.prose import QUIET, wrap_hanging
+from lockwarden.tui.render.text import join_lines, join_spaced, render_plain
+from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import SOURCES_BINDINGS
 from lockwarden.tui.screens.choice import Alternative, ChoiceScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.sources.repository_view import RepositoryView
-from lockwarden.tui.sources.source_lines import drawn_source, source_lines
-from lockwarden.tui.sources.type_ahead import TypingAhead
-from lockwarden.tui.state.source_choice import PlatformMode, SourceChoice, known_platforms
-from lockwarden.tui.widgets.footer import KeyLine
-from lockwarden.tui.widgets.line_input import LineInput, said_lines
+from lockwarden.tui.sources.source_lines import build_source_lines, render_source_line
+from lockwarden.tui.sources.type_ahead import TypeAhead
+from lockwarden.tui.state.source_choice import PlatformMode, SourceChoice, list_platform_options
+from lockwarden.tui.widgets.footer import KeyFooter
+from lockwarden.tui.widgets.line_input import LineInput, split_nonblank_lines
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.picker import Picker, VimList
 
-_PLACES: Final = "direct, https://mirror/, oci://registry/{namespace}/{type} or a path"
+_SOURCE_EXAMPLES: Final = "direct, https://mirror/, oci://registry/{namespace}/{type} or a path"
 _MIRRORS: Final = frozenset({SourceKind.NETWORK_MIRROR, SourceKind.FILESYSTEM_MIRROR, SourceKind.OCI_MIRROR})
-_ASK: Final = Alternative("r", "Re-run audit")
+_RERUN: Final = Alternative("r", "Re-run audit")
 _DISCARD: Final = Alternative("y", "Discard")
-_EVERYWHERE: Final = "plus others needed to check all locked hashes"
+_AUTO_MODE_SUFFIX: Final = "plus others needed to check all locked hashes"
 
 
-class SourcesScreen(SpeakingScreen):
+class SourcesScreen(BaseScreen):
     """Edits a draft that takes effect when the audit is re-run."""
 
     CSS_PATH = "screen.tcss"
@@ -53,22 +53,22 @@ class SourcesScreen(SpeakingScreen):
         super().__init__()
         self._choice = self._in_use = choice
         self._selected = selected
-        self._typing = TypingAhead(self, self._type)
+        self._type_ahead = TypeAhead(self, self._append_input)
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="body", can_focus=False):
             with Vertical(id="source-box", classes="box"):
                 yield VimList(id="sources", markup=False, compact=True)
                 yield RepositoryView(
-                    self.lockwarden.setup.list_repositories, self._addresses, self.lockwarden.show_fault
+                    self.lockwarden.setup.list_repositories, self._get_addresses, self.lockwarden.show_internal_error
                 )
                 with Horizontal(classes="line"):
                     yield Label("Add ")
-                    yield LineInput(id="new-source", placeholder=_PLACES, compact=True, select_on_focus=False)
+                    yield LineInput(id="new-source", placeholder=_SOURCE_EXAMPLES, compact=True, select_on_focus=False)
                 yield Static(id="source-problem", classes="problem", markup=False)
             with Vertical(id="platform-box", classes="box"):
-                yield Picker(id="mode", one=True)
-                yield Picker(id="ticks", one=False)
+                yield Picker(id="mode", single=True)
+                yield Picker(id="ticks", single=False)
                 with Horizontal(classes="line", id="other"):
                     yield Label("Other ")
                     yield LineInput(id="new-platform", placeholder="os_arch, such as linux_arm64", compact=True)
@@ -76,19 +76,19 @@ class SourcesScreen(SpeakingScreen):
         with Horizontal(id="answers"):
             yield Button("Re-run audit", id="run")
             yield Button("Back", id="back")
-        yield KeyLine()
+        yield KeyFooter()
         yield Notice()
 
-    def _modes(self) -> Iterator[tuple[str, Content, bool]]:
-        platform_names = ", ".join(sorted(str(platform) for platform in self._choice.named))
+    def _iter_mode_options(self) -> Iterator[tuple[str, Content, bool]]:
+        platform_names = ", ".join(sorted(str(platform) for platform in self._choice.auto_platforms))
         descriptions = {
-            PlatformMode.AUTO: f"{platform_names}, {_EVERYWHERE}",
+            PlatformMode.AUTO: f"{platform_names}, {_AUTO_MODE_SUFFIX}",
             PlatformMode.CURRENT: f"{self._choice.current} only",
             PlatformMode.ALL: "every platform of each release",
             PlatformMode.CHOSEN: "the platforms selected below",
         }
         for mode in PlatformMode:
-            text = spaced(Content.styled(f"{mode:<8}", "bold"), plain(descriptions[mode]), gap=1)
+            text = join_spaced(Content.styled(f"{mode:<8}", "bold"), render_plain(descriptions[mode]), gap=1)
             yield mode, text, mode is self._choice.mode
 
     def on_mount(self) -> None:
@@ -107,90 +107,103 @@ class SourcesScreen(SpeakingScreen):
         option_list = self.query_one("#sources", OptionList)
         index = option_list.highlighted
         width = max(20, self.size.width - 6)
-        rows = source_lines(self._choice, session.sources, session.review, self._selected)
+        rows = build_source_lines(self._choice, session.sources, session.review, self._selected)
         name = "" if self._selected is None else f"{self._selected.namespace}/{self._selected.type}"
-        option_list.set_options(Option(drawn_source(line, width, name)) for line in rows)
+        option_list.set_options(Option(render_source_line(line, width, name)) for line in rows)
         if option_list.option_count:
             option_list.highlighted = min(index or 0, option_list.option_count - 1)
         self._show_repositories()
 
-    def _addresses(self) -> tuple[ProviderAddress, ...]:
+    def _get_addresses(self) -> tuple[ProviderAddress, ...]:
         review = self.lockwarden.session.review
         return () if review is None else tuple(provider.address for provider in review.providers)
 
     @property
-    def _chosen(self) -> SourceSpec | None:
+    def _highlighted_source(self) -> SourceSpec | None:
         index = self.query_one("#sources", OptionList).highlighted
         return self._choice.sources[index] if index is not None and index < len(self._choice.sources) else None
 
     @on(OptionList.OptionHighlighted, "#sources")
     def _show_repositories(self) -> None:
-        self.query_one(RepositoryView).show_source(self._chosen)
+        self.query_one(RepositoryView).show_source(self._highlighted_source)
         self.refresh_bindings()
 
     @on(OptionList.OptionSelected, "#sources")
-    def _ask_again(self) -> None:
-        self.query_one(RepositoryView).ask_again()
+    def _retry_listing(self) -> None:
+        self.query_one(RepositoryView).retry()
 
     def _draw_platforms(self) -> None:
-        self.query_one("#mode", Picker).show(self._modes())
-        platforms = known_platforms(self.lockwarden.session.review, self._choice)
-        options = ((str(platform), plain(str(platform)), platform in self._choice.chosen) for platform in platforms)
+        self.query_one("#mode", Picker).show(self._iter_mode_options())
+        platforms = list_platform_options(self.lockwarden.session.review, self._choice)
+        options = (
+            (str(platform), render_plain(str(platform)), platform in self._choice.selected_platforms)
+            for platform in platforms
+        )
         self.query_one("#ticks", Picker).show(options)
         is_manual = self._choice.mode is PlatformMode.CHOSEN
         self.query_one("#ticks").display = is_manual
         self.query_one("#other").display = is_manual
 
-    def _show_problem(self, where: str, message: str, hint: str = "") -> None:
-        rows = [*hanging(Content("✗ "), plain(on_screen(message), "$text-error"), max(20, self.size.width - 6))]
-        rows += [*hanging(Content("  "), plain(on_screen(hint), QUIET), max(20, self.size.width - 6))] if hint else []
-        problem = self.query_one(where, Static)
-        problem.update(lines(*rows))
+    def _show_problem(self, selector: str, message: str, hint: str = "") -> None:
+        rows = [
+            *wrap_hanging(
+                Content("✗ "), render_plain(render_hint_text(message), "$text-error"), max(20, self.size.width - 6)
+            )
+        ]
+        rows += (
+            [*wrap_hanging(Content("  "), render_plain(render_hint_text(hint), QUIET), max(20, self.size.width - 6))]
+            if hint
+            else []
+        )
+        problem = self.query_one(selector, Static)
+        problem.update(join_lines(*rows))
         problem.set_class(bool(message), "-shown")
 
     @on(Input.Submitted)
-    def _typed(self, event: Input.Submitted) -> None:
+    def _handle_submit(self, event: Input.Submitted) -> None:
         if event.input.id == "new-platform":
-            self._take_platform(event.input)
+            self._add_platform(event.input)
         elif event.value.strip():
-            self._take_source(event.input)
+            self._add_source(event.input)
 
-    def _take_source(self, line: Input) -> bool:
+    def _add_source(self, field: Input) -> bool:
         """Add the entered source. If it is invalid, show an error and return False."""
         try:
-            spec = self.lockwarden.setup.parse_source(line.value.strip())
+            spec = self.lockwarden.setup.parse_source(field.value.strip())
         except InputError as error:
             self._show_problem("#source-problem", error.message, error.hint)
             return False
         is_duplicate = spec in self._choice.sources
         self._choice = self._choice.with_source(spec)
         self._show_problem("#source-problem", "this source is already listed" if is_duplicate else "")
-        line.value = "" if not is_duplicate else line.value
+        field.value = "" if not is_duplicate else field.value
         self._draw_sources()
         self.query_one("#sources", OptionList).highlighted = self._choice.sources.index(spec)
         return True
 
-    def _take_platform(self, line: Input) -> bool:
+    def _add_platform(self, field: Input) -> bool:
         """Add the entered platform. If it is invalid, show an error and return False."""
         try:
-            platform = Platform.parse(line.value.strip())
+            platform = Platform.parse(field.value.strip())
         except InputError as error:
             self._show_problem("#platform-problem", error.message, error.hint)
             return False
         self._show_problem("#platform-problem", "")
-        self._choice = self._choice.with_chosen(self._choice.chosen | {platform})
+        self._choice = self._choice.with_platforms(self._choice.selected_platforms | {platform})
         self._draw_platforms()
-        line.value = ""
+        field.value = ""
         return True
 
     @on(OptionList.OptionSelected, "#mode")
-    def _mode_chosen(self, event: OptionList.OptionSelected) -> None:
+    def _select_mode(self, event: OptionList.OptionSelected) -> None:
         self._choice = self._choice.with_mode(PlatformMode(event.option_id or PlatformMode.AUTO))
         self._draw_platforms()
 
     @on(OptionList.OptionSelected, "#ticks")
-    def _ticked(self, event: OptionList.OptionSelected) -> None:
-        self._choice = self._choice.with_chosen(self._choice.chosen ^ {Platform.parse(event.option_id or "")})
+    def _toggle_platform(self, event: OptionList.OptionSelected) -> None:
+        self._choice = self._choice.with_platforms(
+            self._choice.selected_platforms ^ {Platform.parse(event.option_id or "")}
+        )
         self._draw_platforms()
 
     @on(Button.Pressed, "#run")
@@ -205,10 +218,10 @@ class SourcesScreen(SpeakingScreen):
         running = app.session.progress.running
         self.dismiss(None)
         app.audits.start(self._choice.sources, self._choice.choice)
-        app.say("cancelled the running audit and started a new one" if running else "re-running the audit")
+        app.show_message("cancelled the running audit and started a new one" if running else "re-running the audit")
 
     @property
-    def _changed(self) -> bool:
+    def _has_changes(self) -> bool:
         """Whether the draft differs from the last audit's sources and platforms."""
         applied, draft = self._in_use, self._choice
         has_input = any(field.value.strip() for field in self.query(Input))
@@ -219,58 +232,61 @@ class SourcesScreen(SpeakingScreen):
         """Leave the focused input, or close the screen after prompting about unapplied changes."""
         if isinstance(self.focused, Input):
             self.query_one("#sources", OptionList).focus()
-        elif self._changed:
+        elif self._has_changes:
             text = "You changed sources or platforms but have not re-run the audit."
             self.app.push_screen(
-                ChoiceScreen("Apply your changes?", text, (_ASK, _DISCARD), stay="Keep editing"), self._left
+                ChoiceScreen("Apply your changes?", text, (_RERUN, _DISCARD), cancel_label="Keep editing"),
+                self._handle_close_choice,
             )
         else:
             self.dismiss(None)
 
-    def _left(self, key: str | None) -> None:
+    def _handle_close_choice(self, key: str | None) -> None:
         if key == _DISCARD.key:
             self.dismiss(None)
-        elif key == _ASK.key:
-            self._ask_with_what_is_typed()
+        elif key == _RERUN.key:
+            self._apply_inputs_and_run()
 
-    def _ask_with_what_is_typed(self) -> None:
+    def _apply_inputs_and_run(self) -> None:
         """Add any pending input and run the audit. Stay on the screen if an input is invalid."""
         source, platform = self.query_one("#new-source", Input), self.query_one("#new-platform", Input)
-        if source.value.strip() and not self._take_source(source):
+        if source.value.strip() and not self._add_source(source):
             source.focus()
-        elif platform.value.strip() and not self._take_platform(platform):
+        elif platform.value.strip() and not self._add_platform(platform):
             platform.focus()
         else:
             self.action_run()
 
     def on_paste(self, event: events.Paste) -> None:
         """Paste into the source input, even if it is not focused."""
-        lines = said_lines(event.text)
-        self._type("".join(lines[:1]))
+        lines = split_nonblank_lines(event.text)
+        self._append_input("".join(lines[:1]))
         if len(lines) > 1:
-            self.say(LineInput.LinesLeftOut(len(lines)).told)
+            self.show_message(LineInput.LinesLeftOut(len(lines)).notice)
 
-    def takes(self, event: events.Key) -> bool:
+    def intercept_key(self, event: events.Key) -> bool:
         """Redirect typing from the source list to the source input."""
         in_list = self.focused is not None and self.focused.id == "sources"
-        return self._typing.takes(event, self.lockwarden.reaction if in_list else None) or super().takes(event)
+        return self._type_ahead.intercept_key(
+            event, self.lockwarden.reaction_seconds if in_list else None
+        ) or super().intercept_key(event)
 
-    def _type(self, text: str) -> None:
+    def _append_input(self, text: str) -> None:
         field = self.query_one("#new-source", Input)
         self.set_focus(field)
         field.value += text
         field.cursor_position = len(field.value)
 
-    def why_not(self, action: str) -> str:
+    def explain_disabled(self, action: str) -> str:
         """Disable the trust action unless a mirror is selected."""
-        source = self._chosen if action == "trust" and self.is_mounted else None
+        source = self._highlighted_source if action == "trust" and self.is_mounted else None
         mirror = source is not None and source.kind in _MIRRORS
         return "" if action != "trust" or mirror else "select a mirror first; only mirrors can be marked as trusted"
 
     def action_trust(self) -> None:
         """Trust the selected mirror in the policy."""
-        if (source := self._chosen) is not None:
-            self.lockwarden.standards.trust_mirror(source)
+        if (source := self._highlighted_source) is not None:
+            self.lockwarden.policy_controller.trust_mirror(source)
 
     def action_add(self) -> None:
         """Focus the source input."""
@@ -280,6 +296,6 @@ class SourcesScreen(SpeakingScreen):
         self.app.push_screen(HelpScreen(self))
 
     def action_remove(self) -> None:
-        if (source := self._chosen) is not None:
+        if (source := self._highlighted_source) is not None:
             self._choice = self._choice.without_source(source)
             self._draw_sources()

@@ -2,24 +2,24 @@
 
 from __future__ import annotations
 
-from lockwarden.core.review.decisions import choices
-from lockwarden.core.review.editing.recording import recordable
-from lockwarden.core.review.editing.stale_rows import row_of
+from lockwarden.core.review.decisions import list_allowed_decisions
+from lockwarden.core.review.editing.recording import filter_approvable_rows
+from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.editing.writing import Undo
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.state.review_state import (
     Pane,
     ReviewState,
-    aimed_at,
+    get_marked_keys,
+    get_selected_provider,
+    get_selected_row,
+    get_target_keys,
     has_finding,
-    marked,
-    selected_provider,
-    selected_row,
 )
 from lockwarden.tui.state.session import Session
 
-_ALWAYS = frozenset({"back", "help", "leave"})
+_ALWAYS_ENABLED = frozenset({"back", "help", "leave"})
 _NO_REVIEW = "no lock file is loaded"
 _NO_HASH = "no hash is selected"
 _NONE_RECORDABLE = (
@@ -32,15 +32,15 @@ _NOT_RECORDABLE = {
     Verdict.CONFIRMED: "this hash is confirmed and satisfies the policy, so it needs no approval",
 }
 _NOT_ADDED = "only locked or added hashes can be approved"
-_ALARMED = "the signing key changed; press ⟨keys⟩ to inspect it, then decide on each hash"
-_UNSEEN = "select a hash first (press ⟨right⟩)"
-_ABOUT_ONE_HASH = frozenset({"decide", "record", "mark", "copy"})
+_KEY_CHANGED = "the signing key changed; press ⟨keys⟩ to inspect it, then decide on each hash"
+_HASH_NOT_FOCUSED = "select a hash first (press ⟨right⟩)"
+_HASH_ACTIONS = frozenset({"decide", "record", "mark", "copy"})
 _NO_CHANGE = "no unsaved changes"
 
 
-def why_not(action: str, session: Session, state: ReviewState) -> str:
+def explain_disabled(action: str, session: Session, state: ReviewState) -> str:
     """Return why an action is disabled, or an empty string if it is available."""
-    if action in _ALWAYS:
+    if action in _ALWAYS_ENABLED:
         return ""
     if action == "ask_again":
         running = session.progress.running and not session.stale
@@ -48,72 +48,72 @@ def why_not(action: str, session: Session, state: ReviewState) -> str:
     review = session.review
     if review is None or session.placeholder is not None:
         return _NO_REVIEW
-    if action in _ABOUT_ONE_HASH and state.hash is not None and state.subject is Pane.PROVIDERS:
-        return _UNSEEN
+    if action in _HASH_ACTIONS and state.hash is not None and state.subject is Pane.PROVIDERS:
+        return _HASH_NOT_FOCUSED
     match action:
         case "decide":
-            return _why_not_decide(review, state)
+            return _explain_decide_disabled(review, state)
         case "accept":
-            return _why_not_accept(review, state)
+            return _explain_accept_disabled(review, state)
         case "accept_all":
-            return "" if review.suggested(review.providers) else "no suggestions for any provider"
+            return "" if review.list_suggestions(review.providers) else "no suggestions for any provider"
         case "about" | "browse":
             return "" if state.provider is not None else "no provider is selected"
         case "mark" | "copy":
             return "" if state.hash is not None else _NO_HASH
         case "undo":
-            return _why_not_undo(session) if session.undoes is Undo.NOTHING else ""
+            return _explain_undo_disabled(session) if session.undo_target is Undo.NOTHING else ""
         case "redo":
             return "" if review.decisions.future else "nothing to redo"
         case "diff" | "write":
             return "" if session.unwritten else _NO_CHANGE
         case "changes_only":
-            return "" if review.standards.compares else "no base revision is selected; press ⟨base⟩ to choose one"
+            return "" if review.context.can_compare else "no base revision is selected; press ⟨base⟩ to choose one"
         case "record":
-            return _why_not_record(review, state)
+            return _explain_record_disabled(review, state)
         case "finding":
             return "" if has_finding(state, review) else "no findings in this view"
         case _:
             return ""
 
 
-def _why_not_undo(session: Session) -> str:
+def _explain_undo_disabled(session: Session) -> str:
     if session.last_write is None:
         return "nothing to undo"
     return "cannot revert: the lock file has changed since it was written"
 
 
-def _why_not_accept(review: Review, state: ReviewState) -> str:
-    provider = selected_provider(state, review)
-    if provider is not None and provider.alarmed:
-        return _ALARMED
-    return "" if provider and review.suggested([provider]) else "no suggestions for this provider"
+def _explain_accept_disabled(review: Review, state: ReviewState) -> str:
+    provider = get_selected_provider(state, review)
+    if provider is not None and provider.key_changed:
+        return _KEY_CHANGED
+    return "" if provider and review.list_suggestions([provider]) else "no suggestions for this provider"
 
 
-def _why_not_record(review: Review, state: ReviewState) -> str:
-    provider = selected_provider(state, review)
+def _explain_record_disabled(review: Review, state: ReviewState) -> str:
+    provider = get_selected_provider(state, review)
     if provider is None or state.hash is None:
         return _NO_HASH
-    if provider.waiting:
+    if provider.is_pending:
         return "this provider has not been audited yet"
-    if provider.alarmed and len(marked(state, review)) > 1:
+    if provider.key_changed and len(get_marked_keys(state, review)) > 1:
         return "the signing key changed, so hashes must be approved one at a time"
-    keys = aimed_at(state, review)
-    if recordable(review, provider, keys):
+    keys = get_target_keys(state, review)
+    if filter_approvable_rows(review, provider, keys):
         return ""
-    row = row_of(provider, keys[0])
+    row = find_hash_row(provider, keys[0])
     if len(keys) > 1 or row is None:
         return _NONE_RECORDABLE
     return _NOT_RECORDABLE.get(row.verdict, _NOT_ADDED)
 
 
-def _why_not_decide(review: Review, state: ReviewState) -> str:
-    provider = selected_provider(state, review)
-    row = selected_row(state, review)
+def _explain_decide_disabled(review: Review, state: ReviewState) -> str:
+    provider = get_selected_provider(state, review)
+    row = get_selected_row(state, review)
     if provider is None or row is None:
         return _NO_HASH
-    if provider.waiting:
+    if provider.is_pending:
         return "this provider has not been audited yet"
-    if len(choices(row.verdict, usable=row.hash.usable)) < 2:
+    if len(list_allowed_decisions(row.verdict, usable=row.hash.usable)) < 2:
         return "this hash cannot be added because it can never match a package"
     return ""

@@ -9,13 +9,13 @@ from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.review.editing.write_warnings import WriteWarning, write_warnings
-from lockwarden.core.review.editing.writing import to_think_of
+from lockwarden.core.review.editing.write_warnings import WriteWarning, collect_write_warnings
+from lockwarden.core.review.editing.writing import snapshot_write_concerns
 from lockwarden.core.review.review import Review
 from lockwarden.tui.state.files import Files
 
 
-class Changed(Struct, frozen=True, kw_only=True):
+class PendingChange(Struct, frozen=True, kw_only=True):
     """A lock file as it was read, and its contents with the decisions applied."""
 
     path: Path
@@ -26,25 +26,25 @@ class Changed(Struct, frozen=True, kw_only=True):
     """Warnings for this write. Identical entries in other files produce equal warnings."""
 
 
-def changed_files(files: Files, second_reader: SecondReader) -> tuple[Changed, ...]:
+def build_pending_changes(files: Files, second_reader: SecondReader) -> tuple[PendingChange, ...]:
     """Apply the unsaved decisions in memory. Slow for many files, and may raise LockwardenError."""
     reviews = ((path, files.sessions[path].review) for path in files.unwritten)
     return tuple(
-        Changed(
+        PendingChange(
             path=path,
             before=review.lock_file,
-            after=review.next_lock_file(second_reader),
+            after=review.render_lock_file(second_reader),
             review=review,
-            warnings=write_warnings(review),
+            warnings=collect_write_warnings(review),
         )
         for path, review in reviews
         if review is not None
     )
 
 
-def shown_of(changed: Sequence[Changed]) -> list[object]:
+def get_preview_key(changed: Sequence[PendingChange]) -> list[object]:
     """Return everything that the preview shows, to detect whether it is out of date."""
     return [
-        (change.path, change.before.data, change.after, to_think_of(change.review), change.warnings)
+        (change.path, change.before.data, change.after, snapshot_write_concerns(change.review), change.warnings)
         for change in changed
     ]

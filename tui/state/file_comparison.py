@@ -7,11 +7,17 @@ from types import MappingProxyType
 
 from msgspec.structs import replace
 
-from lockwarden.core.review.drift import BothRegistries, Drift, drift_of, loudest_drift_first, under_both_registries
-from lockwarden.tui.state.files import Files, held_against_each_other, reviews_of
+from lockwarden.core.review.drift import (
+    BothRegistries,
+    Drift,
+    find_drift,
+    find_dual_registry_providers,
+    sort_drift_by_severity,
+)
+from lockwarden.tui.state.files import Files, iter_reviews, share_locked_versions
 
 
-def compared(files: Files) -> Files:
+def compare_files(files: Files) -> Files:
     """Sort changed files first and recompute drift.
 
     With a base revision, unreadable files come before all others, since the change may have broken them. The first file
@@ -23,21 +29,21 @@ def compared(files: Files) -> Files:
     files = replace(files, sessions=MappingProxyType(dict(order)), current=order[0][0] if untouched else files.current)
     by_path: defaultdict[str, list[Drift]] = defaultdict(list)
     drift_counts = Counter[str]()
-    lock_files = tuple(review.lock_file for review in reviews_of(files))
-    for drift in loudest_drift_first(drift_of(lock_files)):
-        for variant in drift.forms:
+    lock_files = tuple(review.lock_file for review in iter_reviews(files))
+    for drift in sort_drift_by_severity(find_drift(lock_files)):
+        for variant in drift.variants:
             for path in variant.paths:
                 by_path[path].append(drift)
-                drift_counts[path] += variant.stands_out
+                drift_counts[path] += variant.is_notable
     duplicates: defaultdict[str, dict[BothRegistries, None]] = defaultdict(dict)
-    for duplicate in under_both_registries(lock_files):
-        for _, paths in duplicate.places:
+    for duplicate in find_dual_registry_providers(lock_files):
+        for _, paths in duplicate.locations:
             for path in paths:
                 duplicates[path].setdefault(duplicate)
-    files = held_against_each_other(files)
+    files = share_locked_versions(files)
     return replace(
         files,
         drifts=MappingProxyType({path: tuple(entries) for path, entries in by_path.items()}),
-        apart=MappingProxyType(+drift_counts),
-        both=MappingProxyType({path: tuple(entries) for path, entries in duplicates.items()}),
+        drift_counts=MappingProxyType(+drift_counts),
+        registry_duplicates=MappingProxyType({path: tuple(entries) for path, entries in duplicates.items()}),
     )

@@ -17,27 +17,27 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.changes.other_versions import locked_in_run
-from lockwarden.core.review.context import NOWHERE, Elsewhere, Standards
+from lockwarden.core.review.changes.other_versions import index_locked_versions
+from lockwarden.core.review.context import EMPTY_VERSION_INDEX, ReviewContext, VersionIndex
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.drift import BothRegistries, Drift
-from lockwarden.core.review.editing.propagation import followed, step_of
+from lockwarden.core.review.editing.propagation import compute_step, propagate_step
 from lockwarden.core.review.editing.writing import LastWrite
-from lockwarden.core.review.exit_codes import ExitCode, worst
-from lockwarden.core.review.misplaced_hashes import with_other_providers
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
+from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.state import session as transitions
 from lockwarden.tui.state.placeholders import Placeholder
 from lockwarden.tui.state.ports import AuditGroup
-from lockwarden.tui.state.progress import WAITING, Phase, Progress, fold_events, release_of
-from lockwarden.tui.state.session import Session, status_of
-from lockwarden.tui.state.shared_audits import judged_by, with_audit
+from lockwarden.tui.state.progress import WAITING, Phase, Progress, fold_events, get_event_release
+from lockwarden.tui.state.session import Session, get_session_status
+from lockwarden.tui.state.shared_audits import filter_by_settings, with_audit
 
 DRIFTING: Final = "drifts"
 """The status filter value that selects files with drift."""
-Read = tuple[LockFile, ClientSettings, Standards]
+LoadedFile = tuple[LockFile, ClientSettings, ReviewContext]
 """A lock file with its client settings and review context."""
 
 
@@ -48,9 +48,9 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     """Sessions by user-supplied path. Once all are loaded, files that may have changed come first."""
     current: Path = Path()
     """The file that is selected or open."""
-    words: tuple[str, ...] = ()
+    path_terms: tuple[str, ...] = ()
     """Only files whose paths contain all of these terms are listed."""
-    chosen: str = ""
+    status_filter: str = ""
     """A status or `DRIFTING` to filter by. The selected file stays listed even if its status changes."""
     changes_only: bool = False
     """Whether to list only changed files and unreadable files, which may have changed."""
@@ -58,22 +58,22 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     """Overall progress, keyed by client settings and release."""
     drifts: Mapping[str, tuple[Drift, ...]] = MappingProxyType({})
     """Providers that other files lock differently, by path, most severe first."""
-    apart: Mapping[str, int] = MappingProxyType({})
+    drift_counts: Mapping[str, int] = MappingProxyType({})
     """The number of providers locked differently than in most files, by path. Ignores platform-only differences."""
-    both: Mapping[str, tuple[BothRegistries, ...]] = MappingProxyType({})
+    registry_duplicates: Mapping[str, tuple[BothRegistries, ...]] = MappingProxyType({})
     """Providers locked from both default registries, by path."""
-    in_run: Elsewhere = NOWHERE
+    in_run: VersionIndex = EMPTY_VERSION_INDEX
     """The entries of providers that are locked at several versions across the files."""
 
     @property
-    def several(self) -> bool:
+    def has_multiple(self) -> bool:
         return len(self.sessions) > 1
 
     @property
     def session(self) -> Session:
         """The selected file's session, with its audit progress."""
         session = self.sessions[self.current]
-        return replace(session, progress=self.progress_of(session))
+        return replace(session, progress=self.get_progress(session))
 
     @property
     def listed(self) -> tuple[Path, ...]:
@@ -82,21 +82,21 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
             path
             for path, session in self.sessions.items()
             if (not self.changes_only or session.may_be_changed)
-            and (not self.words or _has_all(self.words, _searched(str(path))))
-            and (not self.chosen or path == self.current or self._is_chosen(session))
+            and (not self.path_terms or _has_all(self.path_terms, _normalize_for_search(str(path))))
+            and (not self.status_filter or path == self.current or self._matches_status(session))
         )
 
-    def _is_chosen(self, session: Session) -> bool:
-        if self.chosen == DRIFTING:
-            return session.review is not None and session.review.lock_file.path in self.apart
-        return status_of(session, running=self.progress.running) == self.chosen
+    def _matches_status(self, session: Session) -> bool:
+        if self.status_filter == DRIFTING:
+            return session.review is not None and session.review.lock_file.path in self.drift_counts
+        return get_session_status(session, running=self.progress.running) == self.status_filter
 
     @property
     def has_changes(self) -> bool:
         """Whether any file differs from the base revision, or is unreadable and so may differ."""
         return any(session.may_be_changed for session in self.sessions.values())
 
-    def progress_of(self, session: Session) -> Progress:
+    def get_progress(self, session: Session) -> Progress:
         """Return the audit progress of one file."""
         review, run = session.review, self.progress
         if review is None:
@@ -108,11 +108,11 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
         states = {address: run.states[job] for address, job in jobs.items() if job in run.states}
         return replace(run, states=MappingProxyType(states), total=len(states))
 
-    def both_of(self, session: Session) -> tuple[BothRegistries, ...]:
+    def get_registry_duplicates(self, session: Session) -> tuple[BothRegistries, ...]:
         """Return this file's providers that are locked from both default registries."""
-        return () if session.review is None else self.both.get(session.review.lock_file.path, ())
+        return () if session.review is None else self.registry_duplicates.get(session.review.lock_file.path, ())
 
-    def drifts_of(self, session: Session) -> tuple[Drift, ...]:
+    def get_drifts(self, session: Session) -> tuple[Drift, ...]:
         """Return this file's providers that another file locks differently."""
         return () if session.review is None else self.drifts.get(session.review.lock_file.path, ())
 
@@ -124,19 +124,19 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     @property
     def exit_code(self) -> ExitCode:
         """The most severe exit code of any file. Unreadable files and internal errors rank highest."""
-        return worst(session.exit_code for session in self.sessions.values())
+        return combine_exit_codes(session.exit_code for session in self.sessions.values())
 
     @property
     def groups(self) -> tuple[AuditGroup, ...]:
         """The files that lock at least one provider, grouped by client settings."""
-        by_settings: defaultdict[ClientSettings, list[tuple[LockFile, Standards]]] = defaultdict(list)
-        for review in reviews_of(self):
+        by_settings: defaultdict[ClientSettings, list[tuple[LockFile, ReviewContext]]] = defaultdict(list)
+        for review in iter_reviews(self):
             if review.providers:
-                by_settings[review.settings].append((review.lock_file, review.standards))
+                by_settings[review.settings].append((review.lock_file, review.context))
         return tuple(AuditGroup(settings=settings, files=tuple(files)) for settings, files in by_settings.items())
 
 
-def begun(paths: Sequence[Path], session: Session) -> Files:
+def create_files(paths: Sequence[Path], session: Session) -> Files:
     """Return the initial state, before any file has been read."""
     return Files(sessions=MappingProxyType(dict.fromkeys(paths, session)), current=paths[0])
 
@@ -149,96 +149,98 @@ def with_sessions(files: Files, changed: Mapping[Path, Session]) -> Files:
     return replace(files, sessions=MappingProxyType({**files.sessions, **changed}))
 
 
-def selected(files: Files, path: Path) -> Files:
+def select_file(files: Files, path: Path) -> Files:
     return replace(files, current=path)
 
 
-def with_words(files: Files, text: str) -> Files:
+def filter_by_path(files: Files, text: str) -> Files:
     """List only files whose paths contain every word in `text`."""
-    return _reselected(replace(files, words=tuple(_searched(text).split())))
+    return _ensure_selection(replace(files, path_terms=tuple(_normalize_for_search(text).split())))
 
 
-def _searched(text: str) -> str:
+def _normalize_for_search(text: str) -> str:
     """Convert to lower-case NFC, since some file systems store names decomposed."""
     return normalize("NFC", text).lower()
 
 
-def _has_all(words: Iterable[str], text: str) -> bool:
-    return all(term in text for term in words)
+def _has_all(terms: Iterable[str], text: str) -> bool:
+    return all(term in text for term in terms)
 
 
-def with_chosen(files: Files, chosen: str) -> Files:
+def toggle_status_filter(files: Files, status: str) -> Files:
     """Filter by a status, or clear the filter if it is already active."""
-    updated = replace(files, chosen="" if chosen == files.chosen else chosen)
-    matching = [path for path in updated.listed if not updated.chosen or updated._is_chosen(updated.sessions[path])]
-    return updated if updated.current in matching or not matching else selected(updated, matching[0])
+    updated = replace(files, status_filter="" if status == files.status_filter else status)
+    matching = [
+        path for path in updated.listed if not updated.status_filter or updated._matches_status(updated.sessions[path])
+    ]
+    return updated if updated.current in matching or not matching else select_file(updated, matching[0])
 
 
-def with_changes_only(files: Files) -> Files:
-    return _reselected(replace(files, changes_only=not files.changes_only))
+def toggle_changes_only(files: Files) -> Files:
+    return _ensure_selection(replace(files, changes_only=not files.changes_only))
 
 
-def _reselected(files: Files) -> Files:
+def _ensure_selection(files: Files) -> Files:
     """Select the first listed file if the current one is hidden."""
     listed = files.listed
-    return files if files.current in listed or not listed else selected(files, listed[0])
+    return files if files.current in listed or not listed else select_file(files, listed[0])
 
 
-def read(files: Files, found: Mapping[Path, Read | Placeholder]) -> Files:
+def apply_loaded(files: Files, loaded: Mapping[Path, LoadedFile | Placeholder]) -> Files:
     """Store newly loaded files, or the placeholders to show instead."""
     sessions = {}
-    for path, result in found.items():
+    for path, result in loaded.items():
         before = files.sessions[path]
         if isinstance(result, Placeholder):
             sessions[path] = transitions.with_placeholder(before, result)
         else:
             lock_file, settings, review_context = result
-            sessions[path] = transitions.opened(before, lock_file, settings, review_context)
+            sessions[path] = transitions.start_review(before, lock_file, settings, review_context)
     return with_sessions(files, sessions)
 
 
-def restarted(
+def restart_audit(
     files: Files, sources: tuple[SourceSpec, ...] | None = None, platforms: PlatformChoice | None = None
 ) -> Files:
     """Reset all files for a new audit, optionally with new sources or platforms."""
     fresh = {
-        path: transitions.restarted(transitions.with_choice(session, sources, platforms))
+        path: transitions.restart_audit(transitions.with_choice(session, sources, platforms))
         for path, session in files.sessions.items()
     }
     jobs = {
         (review.settings, provider.address, provider.entry.version): WAITING
-        for review in reviews_of(files)
+        for review in iter_reviews(files)
         for provider in review.providers
     }
     progress = Progress(phase=Phase.RUNNING, states=MappingProxyType(jobs), total=len(jobs))
     return replace(with_sessions(files, fresh), progress=progress)
 
 
-def after_events(files: Files, settings: ClientSettings, events: Iterable[AuditEvent]) -> Files:
+def apply_events(files: Files, settings: ClientSettings, events: Iterable[AuditEvent]) -> Files:
     """Apply one group's audit events to every file that locks the audited release."""
     batch, sessions = tuple(events), dict(files.sessions)
     for event in batch:
         if isinstance(event, ProviderAudited):
             sessions |= with_audit(sessions, settings, event)
         elif isinstance(event, EarlierAudited):
-            for path, session, review in judged_by(sessions, settings):
-                sessions[path] = transitions.held_against(session, review.standards.with_audits(event.audits))
-    progress = fold_events(files.progress, batch, lambda event: (settings, *release_of(event)))
+            for path, session, review in filter_by_settings(sessions, settings):
+                sessions[path] = transitions.apply_context(session, review.context.with_audits(event.audits))
+    progress = fold_events(files.progress, batch, lambda event: (settings, *get_event_release(event)))
     return replace(with_sessions(files, sessions), progress=progress)
 
 
-def ended(files: Files, phase: Phase, failure: LockwardenError | None = None) -> Files:
+def end_audit(files: Files, phase: Phase, failure: LockwardenError | None = None) -> Files:
     """Mark the audit as finished, failed or cancelled, keeping results so far."""
-    end_session = partial(transitions.ended, phase=phase, failure=failure)
+    end_session = partial(transitions.end_audit, phase=phase, failure=failure)
     sessions = {path: end_session(session) for path, session in files.sessions.items()}
     done = replace(with_sessions(files, sessions), progress=replace(files.progress, phase=phase))
-    return _with_other_providers(done)
+    return _attribute_foreign_hashes(done)
 
 
-def _with_other_providers(files: Files) -> Files:
+def _attribute_foreign_hashes(files: Files) -> Files:
     """Annotate findings whose hashes belong to another audited provider."""
     loaded = {path: session for path, session in files.sessions.items() if session.review is not None}
-    reviews = with_other_providers(reviews_of(files))
+    reviews = annotate_misplaced_hashes(iter_reviews(files))
     changed = {
         path: replace(session, review=review)
         for (path, session), review in zip(loaded.items(), reviews, strict=True)
@@ -247,63 +249,65 @@ def _with_other_providers(files: Files) -> Files:
     return with_sessions(files, changed)
 
 
-def decided(files: Files, path: Path, decisions: Decisions) -> tuple[Files, int]:
+def apply_decisions(files: Files, path: Path, decisions: Decisions) -> tuple[Files, int]:
     """Apply decisions to one file and to all others with the same entry.
 
     Return the new state and the number of other files affected.
     """
     before = files.sessions[path]
-    after = transitions.decided(before, decisions)
+    after = transitions.apply_decisions(before, decisions)
     if before.review is None or after.review is None:
         return files, 0
-    step = step_of(before.review, after.review)
+    step = compute_step(before.review, after.review)
     others = {
-        other: transitions.decided(session, propagated)
+        other: transitions.apply_decisions(session, propagated)
         for other, session in files.sessions.items()
         if other != path and session.review is not None
-        if (propagated := followed(step, session.review)) is not None
+        if (propagated := propagate_step(step, session.review)) is not None
     }
     return with_sessions(files, {path: after, **others}), len(others)
 
 
-def noticed(files: Files, stale: Mapping[Path, bool]) -> Files:
+def mark_stale(files: Files, stale: Mapping[Path, bool]) -> Files:
     """Record whether each file has changed on disk since it was read."""
     changed = {path: replace(files.sessions[path], stale=is_stale) for path, is_stale in stale.items()}
     return with_sessions(files, changed)
 
 
-def written(files: Files, path: Path, found: Read | Placeholder) -> Files:
+def apply_write(files: Files, path: Path, loaded: LoadedFile | Placeholder) -> Files:
     """Update a file after it was written and reloaded."""
-    if isinstance(found, Placeholder):
-        return read(files, {path: found})
-    lock_file, settings, review_context = found
+    if isinstance(loaded, Placeholder):
+        return apply_loaded(files, {path: loaded})
+    lock_file, settings, review_context = loaded
     run_context = review_context.with_run(files.in_run)
-    after = with_session(files, path, transitions.written(files.sessions[path], lock_file, settings, run_context))
-    return _with_other_providers(held_against_each_other(after))
+    after = with_session(files, path, transitions.apply_write(files.sessions[path], lock_file, settings, run_context))
+    return _attribute_foreign_hashes(share_locked_versions(after))
 
 
-def taken_back(files: Files, path: Path, last: LastWrite) -> Files:
+def apply_revert(files: Files, path: Path, last: LastWrite) -> Files:
     """Update a file after its last write was reverted."""
-    return with_session(files, path, transitions.taken_back(files.sessions[path], last))
+    return with_session(files, path, transitions.apply_revert(files.sessions[path], last))
 
 
-def held_against(files: Files, path: Path, standards: Standards) -> Files:
+def apply_context(files: Files, path: Path, review_context: ReviewContext) -> Files:
     """Re-evaluate one file with a new review context."""
-    run_context = standards.with_run(files.in_run)
-    return _with_other_providers(with_session(files, path, transitions.held_against(files.sessions[path], run_context)))
+    run_context = review_context.with_run(files.in_run)
+    return _attribute_foreign_hashes(
+        with_session(files, path, transitions.apply_context(files.sessions[path], run_context))
+    )
 
 
-def held_against_each_other(files: Files) -> Files:
+def share_locked_versions(files: Files) -> Files:
     """Add the versions locked by other files to each file's review context."""
-    in_run = locked_in_run(review.lock_file for review in reviews_of(files))
+    in_run = index_locked_versions(review.lock_file for review in iter_reviews(files))
     updated = {
-        path: transitions.held_against(session, session.review.standards.with_run(in_run))
+        path: transitions.apply_context(session, session.review.context.with_run(in_run))
         for path, session in files.sessions.items()
-        if session.review is not None and session.review.standards.in_run != in_run
+        if session.review is not None and session.review.context.in_run != in_run
     }
     return replace(with_sessions(files, updated), in_run=in_run)
 
 
-def reviews_of(files: Files) -> Iterable[Review]:
+def iter_reviews(files: Files) -> Iterable[Review]:
     """Iterate over the reviews of the loaded files."""
     return (session.review for session in files.sessions.values() if session.review is not None)

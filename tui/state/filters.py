@@ -41,9 +41,9 @@ _PROBLEM_ALIASES: Final[Mapping[str, str]] = {
 """Keywords that `problem:` accepts in addition to problem codes."""
 _NOT: Final = "!"
 _STATES: Final = ("waiting",)
-_LIKE_A_PROPERTY: Final = re.compile(r"[A-Za-z]{3,}:(?!//)")
+_PROPERTY_PATTERN: Final = re.compile(r"[A-Za-z]{3,}:(?!//)")
 """Matches a likely field name. Hash schemes are shorter, and URLs continue with two slashes."""
-_SHOWN: Final = 8
+_MAX_SUGGESTIONS: Final = 8
 MOVES: Final = {"in": Moved.ADDED, "out": Moved.REMOVED}
 """Labels for added and removed hashes in the filter and the table."""
 _MAX_TERMS: Final = 32
@@ -54,7 +54,7 @@ class Filter(Struct, frozen=True, kw_only=True):
     """A parsed filter and its original text."""
 
     text: str = ""
-    words: tuple[str, ...] = ()
+    terms: tuple[str, ...] = ()
     verdicts: frozenset[Verdict] = frozenset()
     platforms: tuple[str, ...] = ()
     keys: tuple[str, ...] = ()
@@ -73,7 +73,7 @@ class Filter(Struct, frozen=True, kw_only=True):
     @property
     def active(self) -> bool:
         """Whether the filter has any conditions."""
-        return bool(self.words or self.problems or self.waiting or self.excluded or self.by_hash)
+        return bool(self.terms or self.problems or self.waiting or self.excluded or self.by_hash)
 
     @property
     def by_hash(self) -> bool:
@@ -97,14 +97,14 @@ NO_FILTER: Final = Filter()
 def parse_filter(text: str) -> Filter:
     """Parse a filter. This runs on every keystroke, so errors are reported in `problem` rather than raised."""
     terms = text.split()[:_MAX_TERMS]
-    positive = _read(term for term in terms if not term.startswith(_NOT))
-    negated = [_read([term.removeprefix(_NOT)]) for term in terms if term.startswith(_NOT)]
+    positive = _parse_terms(term for term in terms if not term.startswith(_NOT))
+    negated = [_parse_terms([term.removeprefix(_NOT)]) for term in terms if term.startswith(_NOT)]
     problem = next((part.problem for part in (positive, *negated) if part.problem), "")
     excluded = tuple(part for part in negated if part.active)
     return replace(positive, text=text.strip(), excluded=excluded, problem=problem)
 
 
-def _read(terms: Iterable[str]) -> Filter:
+def _parse_terms(terms: Iterable[str]) -> Filter:
     """Parse terms that are not negated."""
     text_terms: list[str] = []
     verdicts: set[Verdict] = set()
@@ -118,7 +118,7 @@ def _read(terms: Iterable[str]) -> Filter:
         name, colon, value = term.partition(":")
         values = [item for item in value.lower().split(",") if item]
         if not colon or name.lower() not in _PROPERTIES:
-            if _LIKE_A_PROPERTY.match(term):
+            if _PROPERTY_PATTERN.match(term):
                 problem = f"unknown filter “{name}”; expected one of {', '.join(_PROPERTIES)}"
             else:
                 text_terms.append(term.lower())
@@ -126,7 +126,7 @@ def _read(terms: Iterable[str]) -> Filter:
             problem = f"{name.lower()}: needs a value, for example {name.lower()}:{_PROPERTIES[name.lower()]}"
         elif name.lower() == "verdict":
             approved = approved or APPROVED in values
-            matched, unknown = _verdicts([item for item in values if item != APPROVED])
+            matched, unknown = _parse_verdicts([item for item in values if item != APPROVED])
             verdicts |= matched
             valid = ", ".join((*Verdict, FINDING, APPROVED))
             problem = f"unknown verdict “{unknown}”; expected one of {valid}" if unknown else problem
@@ -143,7 +143,7 @@ def _read(terms: Iterable[str]) -> Filter:
         else:
             keys.extend(item.upper() for item in values)
     return Filter(
-        words=tuple(text_terms),
+        terms=tuple(text_terms),
         verdicts=frozenset(verdicts),
         platforms=tuple(platforms),
         keys=tuple(keys),
@@ -155,49 +155,49 @@ def _read(terms: Iterable[str]) -> Filter:
     )
 
 
-def what_there_is(chosen: Filter, providers: Iterable[ProviderReview]) -> str:
+def explain_unmatched_value(row_filter: Filter, providers: Iterable[ProviderReview]) -> str:
     """Name a filter value that matches nothing and suggest alternatives. Empty while results are pending."""
     reviews = tuple(providers)
-    if any(provider.waiting for provider in reviews):
+    if any(provider.is_pending for provider in reviews):
         return ""
-    parts = (chosen, *chosen.excluded)
+    parts = (row_filter, *row_filter.excluded)
     for name, requested, get_values in (
-        ("platform", [platform for part in parts for platform in part.platforms], _platforms),
-        ("key", [key for part in parts for key in part.keys], _signers),
-        ("problem", [problem for part in parts for problem in part.problems], _problem_codes),
+        ("platform", [platform for part in parts for platform in part.platforms], _iter_platforms),
+        ("key", [key for part in parts for key in part.keys], _iter_signers),
+        ("problem", [problem for part in parts for problem in part.problems], _iter_problem_codes),
     ):
         available = (
             list(dict.fromkeys(value for provider in reviews for value in get_values(provider))) if requested else []
         )
-        names = "\n".join(f"{value}\n{_named(value) if name == 'problem' else ''}" for value in available)
+        names = "\n".join(f"{value}\n{_get_alias(value) if name == 'problem' else ''}" for value in available)
         missing = next((value for value in requested if value not in names), "")
         if missing:
-            suggestions = ", ".join(sorted(available)[:_SHOWN]) + (
-                f" and {len(available) - _SHOWN} more" if len(available) > _SHOWN else ""
+            suggestions = ", ".join(sorted(available)[:_MAX_SUGGESTIONS]) + (
+                f" and {len(available) - _MAX_SUGGESTIONS} more" if len(available) > _MAX_SUGGESTIONS else ""
             )
             return f"no {name} matches “{missing}”; available: {suggestions or 'none'}"
     return ""
 
 
-def _platforms(provider: ProviderReview) -> Iterator[str]:
+def _iter_platforms(provider: ProviderReview) -> Iterator[str]:
     return (str(platform) for row in provider.rows for platform in row.platforms)
 
 
-def _signers(provider: ProviderReview) -> Iterator[str]:
+def _iter_signers(provider: ProviderReview) -> Iterator[str]:
     for row in provider.rows:
         yield from row.disposition.signed_by_gpg_key_ids
         yield from row.disposition.signed_by_fingerprints
 
 
-def _problem_codes(provider: ProviderReview) -> Iterator[str]:
+def _iter_problem_codes(provider: ProviderReview) -> Iterator[str]:
     return (problem.code for problem in provider.problems if problem.severity is not Severity.NOTE)
 
 
-def _named(code: str) -> str:
+def _get_alias(code: str) -> str:
     return _PROBLEM_ALIASES.get(code, "")
 
 
-def _verdicts(values: list[str]) -> tuple[set[Verdict], str]:
+def _parse_verdicts(values: list[str]) -> tuple[set[Verdict], str]:
     """Return the verdicts that the values match by prefix, and the first value that matches none."""
     verdicts: set[Verdict] = set()
     unknown = ""
@@ -211,60 +211,66 @@ def _verdicts(values: list[str]) -> tuple[set[Verdict], str]:
     return verdicts, unknown
 
 
-def matches_row(chosen: Filter, provider: ProviderReview, row: HashRow) -> bool:
+def matches_row(row_filter: Filter, provider: ProviderReview, row: HashRow) -> bool:
     """Return True if the row passes the filter. Unaudited providers match no verdict."""
-    return _lets_through(chosen, provider, row) and not any(
-        _lets_through(exclusion, provider, row) for exclusion in chosen.excluded
+    return _matches_terms(row_filter, provider, row) and not any(
+        _matches_terms(exclusion, provider, row) for exclusion in row_filter.excluded
     )
 
 
-def _lets_through(chosen: Filter, provider: ProviderReview, row: HashRow) -> bool:
-    if (chosen.verdicts or chosen.approved) and (provider.waiting or not _of_verdict(chosen, row)):
+def _matches_terms(row_filter: Filter, provider: ProviderReview, row: HashRow) -> bool:
+    if (row_filter.verdicts or row_filter.approved) and (provider.is_pending or not _matches_verdict(row_filter, row)):
         return False
-    if (chosen.moves and row.moved not in chosen.moves) or not _has_what_is_of_all(chosen, provider):
+    if (row_filter.moves and row.moved not in row_filter.moves) or not _matches_provider_fields(row_filter, provider):
         return False
     platforms = {str(platform) for platform in row.platforms}
-    if chosen.platforms and not any(term in name for term in chosen.platforms for name in platforms):
+    if row_filter.platforms and not any(term in name for term in row_filter.platforms for name in platforms):
         return False
     disposition = row.disposition
     others = {signer.name for signer in disposition.signed_otherwise_by}
     signers = disposition.signed_by_fingerprints | disposition.signed_by_gpg_key_ids | others
-    if chosen.keys and not any(term in signer for term in chosen.keys for signer in signers):
+    if row_filter.keys and not any(term in signer for term in row_filter.keys for signer in signers):
         return False
-    if not chosen.words:
+    if not row_filter.terms:
         return True
     names = (str(provider.address), str(provider.entry.version), row.hash.text, row.label, *signers)
     haystack = "\n".join(names).lower()
-    return all(term in haystack for term in chosen.words)
+    return all(term in haystack for term in row_filter.terms)
 
 
-def _of_verdict(chosen: Filter, row: HashRow) -> bool:
+def _matches_verdict(row_filter: Filter, row: HashRow) -> bool:
     """Match the row's verdict. An approved finding matches only `verdict:approved`."""
-    accepted = row.verdict.is_finding and not row.objects
-    return chosen.approved if accepted else row.verdict in chosen.verdicts
+    accepted = row.verdict.is_finding and not row.is_blocking
+    return row_filter.approved if accepted else row.verdict in row_filter.verdicts
 
 
-def _has_what_is_of_all(chosen: Filter, provider: ProviderReview) -> bool:
+def _matches_provider_fields(row_filter: Filter, provider: ProviderReview) -> bool:
     """Check the `is:` and `problem:` conditions, which apply to the whole provider."""
-    if chosen.waiting and not provider.waiting:
+    if row_filter.waiting and not provider.is_pending:
         return False
-    if not chosen.problems:
+    if not row_filter.problems:
         return True
-    codes = set(_problem_codes(provider))
-    names = "\n".join((*codes, *map(_named, codes)))
-    return any(term in names for term in chosen.problems)
+    codes = set(_iter_problem_codes(provider))
+    names = "\n".join((*codes, *map(_get_alias, codes)))
+    return any(term in names for term in row_filter.problems)
 
 
-def matches_provider(chosen: Filter, provider: ProviderReview) -> bool:
+def matches_provider(row_filter: Filter, provider: ProviderReview) -> bool:
     """Return True if any of the provider's rows, or its name, passes the filter."""
-    if not _has_what_is_of_all(chosen, provider):
+    if not _matches_provider_fields(row_filter, provider):
         return False
-    if any(matches_row(chosen, provider, row) for row in provider.rows):
+    if any(matches_row(row_filter, provider, row) for row in provider.rows):
         return True
-    return _named_by(chosen, provider) and not any(_named_by(exclusion, provider) for exclusion in chosen.excluded)
+    return _matches_name(row_filter, provider) and not any(
+        _matches_name(exclusion, provider) for exclusion in row_filter.excluded
+    )
 
 
-def _named_by(chosen: Filter, provider: ProviderReview) -> bool:
+def _matches_name(row_filter: Filter, provider: ProviderReview) -> bool:
     """Return True if the provider matches regardless of its hashes."""
     name = f"{provider.address} {provider.entry.version}".lower()
-    return not chosen.by_hash and _has_what_is_of_all(chosen, provider) and all(term in name for term in chosen.words)
+    return (
+        not row_filter.by_hash
+        and _matches_provider_fields(row_filter, provider)
+        and all(term in name for term in row_filter.terms)
+    )

@@ -10,14 +10,14 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.modules.rules.acceptance import accepted_in_bulk
-from lockwarden.core.modules.rules.findings import findings_of
-from lockwarden.core.modules.rules.pin_plan import why_not_pinned
+from lockwarden.core.modules.rules.acceptance import can_accept_in_bulk
+from lockwarden.core.modules.rules.findings import collect_module_findings
+from lockwarden.core.modules.rules.pin_plan import find_pin_blocker
 from lockwarden.core.values.errors import LockwardenError, OwnFileError
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 
 if TYPE_CHECKING:
-    from lockwarden.core.module_audit.files import FoundModules
+    from lockwarden.core.module_audit.files import RootModuleState
 
 _KEYS = (("⟨ask modules⟩", "reload"), ("⟨modules back⟩", "go back"))
 
@@ -25,12 +25,12 @@ _KEYS = (("⟨ask modules⟩", "reload"), ("⟨modules back⟩", "go back"))
 class ModulesState(Struct, frozen=True, kw_only=True):
     """The module calls in one lock file's directory."""
 
-    folder: Path = Path()
+    directory: Path = Path()
     base: str = ""
-    found: FoundModules | None = None
+    loaded: RootModuleState | None = None
     placeholder: Placeholder | None = None
     """Shown instead of the calls, if set."""
-    asking: tuple[int, int] | None = None
+    query_progress: tuple[int, int] | None = None
     """The numbers of completed and total queries, or None if none are running."""
     fetching: bool = False
     """Whether packages are being downloaded for a diff."""
@@ -40,7 +40,7 @@ class ModulesState(Struct, frozen=True, kw_only=True):
     @property
     def listing(self) -> ModuleListing | None:
         """The calls, or None until they are loaded."""
-        return None if self.found is None else self.found.listing
+        return None if self.loaded is None else self.loaded.listing
 
     @property
     def entries(self) -> tuple[ReadingProblem | ListedCall, ...]:
@@ -60,53 +60,57 @@ class ModulesState(Struct, frozen=True, kw_only=True):
         return self.entry if isinstance(self.entry, ListedCall) else None
 
 
-class Doable(Struct, frozen=True, kw_only=True):
+class BulkTargets(Struct, frozen=True, kw_only=True):
     """The calls that bulk actions apply to, computed once per listing."""
 
     acceptable: tuple[ListedCall, ...] = ()
     pinnable: tuple[ListedCall, ...] = ()
-    objected: tuple[int, ...] = ()
+    finding_indexes: tuple[int, ...] = ()
 
 
-def doable(now: ModulesState) -> Doable:
-    calls = [entry for entry in now.entries if isinstance(entry, ListedCall)]
-    return Doable(
-        acceptable=tuple(call for call in calls if accepted_in_bulk(call)),
-        pinnable=tuple(call for call in calls if not why_not_pinned(call)),
-        objected=tuple(
-            index for index, entry in enumerate(now.entries) if isinstance(entry, ReadingProblem) or findings_of(entry)
+def find_bulk_targets(state: ModulesState) -> BulkTargets:
+    calls = [entry for entry in state.entries if isinstance(entry, ListedCall)]
+    return BulkTargets(
+        acceptable=tuple(call for call in calls if can_accept_in_bulk(call)),
+        pinnable=tuple(call for call in calls if not find_pin_blocker(call)),
+        finding_indexes=tuple(
+            index
+            for index, entry in enumerate(state.entries)
+            if isinstance(entry, ReadingProblem) or collect_module_findings(entry)
         ),
     )
 
 
-def begun(folder: Path, base: str) -> ModulesState:
+def start_loading(directory: Path, base: str) -> ModulesState:
     """Return the initial state. `base` is a revision or an empty string."""
-    placeholder = Placeholder(kind=PlaceholderKind.LOADING, title=f"Reading the module calls in {folder}")
-    return ModulesState(folder=folder, base=base, placeholder=placeholder)
+    placeholder = Placeholder(kind=PlaceholderKind.LOADING, title=f"Reading the module calls in {directory}")
+    return ModulesState(directory=directory, base=base, placeholder=placeholder)
 
 
-def read(now: ModulesState, found: FoundModules) -> ModulesState:
+def apply_loaded(state: ModulesState, loaded: RootModuleState) -> ModulesState:
     """Store newly loaded calls, keeping the selection and the resolutions of unchanged calls."""
-    resolutions = {_same(call): call.resolution for call in (now.listing.calls if now.listing else ())}
-    calls = tuple(replace(call, resolution=resolutions.get(_same(call))) for call in found.listing.calls)
-    found = replace(found, listing=replace(found.listing, calls=calls))
-    return replace(_selecting_again(now, found), placeholder=_empty(found.listing), asking=None)
+    resolutions = {_get_call_identity(call): call.resolution for call in (state.listing.calls if state.listing else ())}
+    calls = tuple(replace(call, resolution=resolutions.get(_get_call_identity(call))) for call in loaded.listing.calls)
+    loaded = replace(loaded, listing=replace(loaded.listing, calls=calls))
+    return replace(
+        _restore_selection(state, loaded), placeholder=_build_empty_placeholder(loaded.listing), query_progress=None
+    )
 
 
-def _same(listed: ListedCall) -> tuple[str, str, str, str]:
+def _get_call_identity(listed: ListedCall) -> tuple[str, str, str, str]:
     return (listed.key, listed.call.file, listed.call.source, listed.call.version)
 
 
-def _selecting_again(now: ModulesState, found: FoundModules) -> ModulesState:
-    after = replace(now, found=found)
-    selected = now.entry
+def _restore_selection(state: ModulesState, loaded: RootModuleState) -> ModulesState:
+    after = replace(state, loaded=loaded)
+    selected = state.entry
     if not isinstance(selected, ListedCall):
         return replace(after, selected=0)
     keys = [entry.key if isinstance(entry, ListedCall) else "" for entry in after.entries]
     return replace(after, selected=keys.index(selected.key) if selected.key in keys else 0)
 
 
-def _empty(listing: ModuleListing) -> Placeholder | None:
+def _build_empty_placeholder(listing: ModuleListing) -> Placeholder | None:
     if listing.calls or listing.problems:
         return None
     return Placeholder(
@@ -117,41 +121,41 @@ def _empty(listing: ModuleListing) -> Placeholder | None:
     )
 
 
-def unreadable(now: ModulesState, error: LockwardenError) -> ModulesState:
+def apply_error(state: ModulesState, error: LockwardenError) -> ModulesState:
     """Show a failure to read the calls or the module lock file."""
     rows: tuple[tuple[str, str], ...] = ((error.message, error.hint),)
     if isinstance(error, OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
     placeholder = Placeholder(kind=PlaceholderKind.FAILED, title="Cannot check the modules", rows=rows, keys=_KEYS)
-    return replace(now, found=None, placeholder=placeholder, asking=None)
+    return replace(state, loaded=None, placeholder=placeholder, query_progress=None)
 
 
-def resolved(now: ModulesState, listing: ModuleListing) -> ModulesState:
+def apply_resolutions(state: ModulesState, listing: ModuleListing) -> ModulesState:
     """Store query results, unless the calls are no longer loaded."""
-    if now.found is None:
-        return now
-    return replace(now, found=replace(now.found, listing=listing), asking=None)
+    if state.loaded is None:
+        return state
+    return replace(state, loaded=replace(state.loaded, listing=listing), query_progress=None)
 
 
-def next_finding(now: ModulesState, objected: Sequence[int], step: int) -> ModulesState:
+def select_next_finding(state: ModulesState, finding_indexes: Sequence[int], step: int) -> ModulesState:
     """Select the next or previous entry with a finding, wrapping around."""
-    upcoming = [index for index in objected if (index - now.selected) * step > 0]
-    candidates = upcoming or list(objected)
-    return replace(now, selected=candidates[0] if step > 0 else candidates[-1]) if candidates else now
+    upcoming = [index for index in finding_indexes if (index - state.selected) * step > 0]
+    candidates = upcoming or list(finding_indexes)
+    return replace(state, selected=candidates[0] if step > 0 else candidates[-1]) if candidates else state
 
 
-def asking(now: ModulesState, answered: int, of: int) -> ModulesState:
-    return replace(now, asking=(answered, of))
+def with_query_progress(state: ModulesState, completed: int, total: int) -> ModulesState:
+    return replace(state, query_progress=(completed, total))
 
 
-def not_asking(now: ModulesState) -> ModulesState:
+def clear_query_progress(state: ModulesState) -> ModulesState:
     """Mark the queries as stopped, keeping results so far."""
-    return replace(now, asking=None)
+    return replace(state, query_progress=None)
 
 
-def with_selected(now: ModulesState, place: int) -> ModulesState:
-    return replace(now, selected=place)
+def with_selected(state: ModulesState, index: int) -> ModulesState:
+    return replace(state, selected=index)
 
 
-def fetching(now: ModulesState, *, fetching: bool) -> ModulesState:
-    return replace(now, fetching=fetching)
+def with_fetching(state: ModulesState, *, fetching: bool) -> ModulesState:
+    return replace(state, fetching=fetching)

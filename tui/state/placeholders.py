@@ -11,8 +11,8 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.values.errors import GitError, LockFileInvalidError, LockwardenError, OwnFileError
 
-_READ_AGAIN: Final = ("⟨ask again⟩", "reload")
-_LEAVE: Final = ("⟨leave⟩", "quit")
+_RELOAD: Final = ("⟨ask again⟩", "reload")
+_QUIT: Final = ("⟨leave⟩", "quit")
 
 
 class PlaceholderKind(Enum):
@@ -41,11 +41,11 @@ class Placeholder(Struct, frozen=True, kw_only=True):
         return self.kind is PlaceholderKind.EMPTY
 
 
-def loading(path: str) -> Placeholder:
+def build_loading_placeholder(path: str) -> Placeholder:
     return Placeholder(kind=PlaceholderKind.LOADING, title=f"Reading {path}")
 
 
-def unreadable(error: LockwardenError) -> Placeholder:
+def build_error_placeholder(error: LockwardenError) -> Placeholder:
     """Describe each problem that prevents loading the lock file or its review context."""
     if isinstance(error, LockFileInvalidError) and any(
         diagnostic.summary in IN_CONFLICT for diagnostic in error.diagnostics
@@ -54,32 +54,32 @@ def unreadable(error: LockwardenError) -> Placeholder:
             kind=PlaceholderKind.FAILED,
             title=f"{error.path} has a merge conflict",
             rows=tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics),
-            keys=(("⟨resolve⟩", "resolve the conflict"), _READ_AGAIN, _LEAVE),
+            keys=(("⟨resolve⟩", "resolve the conflict"), _RELOAD, _QUIT),
             in_conflict=True,
         )
     if isinstance(error, LockFileInvalidError | OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
-        return _failed(f"Cannot load {error.path}", *rows)
+        return _build_failure(f"Cannot load {error.path}", *rows)
     verb = "compared" if isinstance(error, GitError) else "read"
-    return _failed(f"The lock file cannot be {verb}", (error.message, error.hint))
+    return _build_failure(f"The lock file cannot be {verb}", (error.message, error.hint))
 
 
-def empty(lock_file: LockFile) -> Placeholder:
+def build_empty_placeholder(lock_file: LockFile) -> Placeholder:
     """Describe a lock file without providers."""
     command = lock_file.client.command
     return Placeholder(
         kind=PlaceholderKind.EMPTY,
         title=f"{lock_file.path} has no providers",
         rows=(("There is nothing to review.", f"run `{command} init` or `{command} providers lock` to add providers"),),
-        keys=(_READ_AGAIN, _LEAVE),
+        keys=(_RELOAD, _QUIT),
     )
 
 
-def internal_fault(error: BaseException) -> Placeholder:
+def build_crash_placeholder(error: BaseException) -> Placeholder:
     """Describe a bug in Lockwarden, as opposed to invalid input."""
     message = f"{type(error).__name__}: {error}"
-    return _failed("Internal error", (message, "nothing was written; please report this bug"))
+    return _build_failure("Internal error", (message, "nothing was written; please report this bug"))
 
 
-def _failed(title: str, *rows: tuple[str, str]) -> Placeholder:
-    return Placeholder(kind=PlaceholderKind.FAILED, title=title, rows=rows, keys=(_READ_AGAIN, _LEAVE))
+def _build_failure(title: str, *rows: tuple[str, str]) -> Placeholder:
+    return Placeholder(kind=PlaceholderKind.FAILED, title=title, rows=rows, keys=(_RELOAD, _QUIT))

@@ -18,30 +18,30 @@ from lockwarden.core.evidence.events import AuditEvent, Report
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.model.result import UsedConfiguration
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.terminals import Signs
+from lockwarden.core.values.terminals import GlyphSet
 
 if TYPE_CHECKING:
     from lockwarden.core.approvals.model import Approvals
-    from lockwarden.core.conflicts.merge import Choices
+    from lockwarden.core.conflicts.merge import MergeChoices
     from lockwarden.core.conflicts.resolution import ResolvedFile
     from lockwarden.core.git.model import PastRevision, Suggestion
     from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
     from lockwarden.core.module_audit.accept import Acceptance
-    from lockwarden.core.module_audit.files import FoundModules
-    from lockwarden.core.module_audit.pin import Pinnings
-    from lockwarden.core.module_audit.resolve import OnAnswered
+    from lockwarden.core.module_audit.files import RootModuleState
+    from lockwarden.core.module_audit.pin import PinPlan
+    from lockwarden.core.module_audit.resolve import ResolveProgress
     from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
     from lockwarden.core.modules.model.pins import PinnedFile
     from lockwarden.core.policy.model import Policy
     from lockwarden.core.review.rereleases.model import Rerelease
 
-REACTION: Final = 0.3
+REACTION_SECONDS: Final = 0.3
 """The typical delay between seeing a change and pressing a key in response."""
 
 
@@ -49,7 +49,7 @@ class AuditGroup(Struct, frozen=True, kw_only=True):
     """Lock files with the same client settings, whose releases are audited once for the whole group."""
 
     settings: ClientSettings
-    files: tuple[tuple[LockFile, Standards], ...]
+    files: tuple[tuple[LockFile, ReviewContext], ...]
 
 
 GroupReport = Callable[[ClientSettings, AuditEvent], None]
@@ -89,39 +89,39 @@ class Save(Protocol):
         ...
 
 
-class StandardsReader(Protocol):
+class ContextReader(Protocol):
     """Reads the policy, approvals and base revisions of a lock file."""
 
-    def standards(self, lock_file: LockFile, *, base: str) -> Standards:
+    def load_context(self, lock_file: LockFile, *, base: str) -> ReviewContext:
         """Load the policy, approvals and, if `base` is set, the lock file at that revision."""
         ...
 
-    def as_judged(self, lock_file: LockFile, *, base: str) -> LockFile:
+    def apply_client_rules(self, lock_file: LockFile, *, base: str) -> LockFile:
         """Return the lock file as the applicable client parses it. If `base` is set, it determines the client."""
         ...
 
-    def look_anew(self) -> None:
+    def clear_base_cache(self) -> None:
         """Resolve base revisions again on their next use."""
         ...
 
-    def policy_path(self, lock_file: LockFile) -> Path:
+    def get_policy_path(self, lock_file: LockFile) -> Path:
         """Return the policy's path, which may not exist yet."""
         ...
 
-    def approvals_path(self, lock_file: LockFile) -> Path:
+    def get_approvals_path(self, lock_file: LockFile) -> Path:
         """Return the approvals file's path, which may not exist yet."""
         ...
 
-    def identity(self, lock_file: LockFile) -> str:
+    def get_identity(self, lock_file: LockFile) -> str:
         """Return the user's Git identity, or an empty string if it is not configured."""
         ...
 
-    def revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
+    def list_revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
         """Return suggested base branches and the commits that changed the lock file, newest first."""
         ...
 
 
-class StandardsWriter(Protocol):
+class ContextWriter(Protocol):
     """Writes policies, approvals and exported files."""
 
     def save_policy(self, lock_file: LockFile, data: bytes, *, before: Policy) -> None:
@@ -137,11 +137,11 @@ class StandardsWriter(Protocol):
         ...
 
 
-class StandardsStore(StandardsReader, StandardsWriter, Protocol):
+class ContextStore(ContextReader, ContextWriter, Protocol):
     """Reads and writes a review context. All methods block and may raise LockwardenError."""
 
 
-class KeptPackages(Protocol):
+class RereleaseLookup(Protocol):
     """Searches the cache for packages that sources no longer serve."""
 
     async def __call__(self, provider: ProviderReview) -> Sequence[Rerelease]:
@@ -158,15 +158,15 @@ class ModuleReader(Protocol):
     report: Report
     """Receives request events."""
 
-    def read(self, folder: Path, *, base: str) -> FoundModules:
+    def read(self, directory: Path, *, base: str) -> RootModuleState:
         """Read a root module's calls and compare them with the module lock file that applies for `base`."""
         ...
 
-    async def resolved(self, listing: ModuleListing, told: OnAnswered) -> ModuleListing:
+    async def resolve(self, listing: ModuleListing, on_progress: ResolveProgress) -> ModuleListing:
         """Return the calls with their current revisions, or the reasons they could not be resolved."""
         ...
 
-    async def diffed(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
+    async def diff(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
         """Compare a call's accepted package with its current one, or report why that failed."""
         ...
 
@@ -174,7 +174,7 @@ class ModuleReader(Protocol):
         """Return the module lock file with these calls accepted."""
         ...
 
-    def pin(self, calls: Sequence[ListedCall]) -> Pinnings:
+    def pin(self, calls: Sequence[ListedCall]) -> PinPlan:
         """Return the configuration files with these calls pinned."""
         ...
 
@@ -205,13 +205,13 @@ class ConflictReader(Protocol):
         """Return the sides of a conflicted lock file, or None if it has no conflict."""
         ...
 
-    async def audited(
+    async def audit(
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
         """Return a review of each side, in order."""
         ...
 
-    def resolved(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: Choices) -> ResolvedFile:
+    def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:
         """Merge the sides according to `choices`."""
         ...
 
@@ -219,7 +219,7 @@ class ConflictReader(Protocol):
 class ConflictWriter(Protocol):
     """Writes a resolved lock file."""
 
-    def save(self, made: ResolvedFile) -> None:
+    def save(self, resolved_file: ResolvedFile) -> None:
         """Write the file, unless it has changed on disk since it was read."""
         ...
 
@@ -231,10 +231,10 @@ class ConflictFiles(ConflictReader, ConflictWriter, Protocol):
     """
 
 
-class OutsidePrograms(Protocol):
+class ExternalPrograms(Protocol):
     """The user's editor and browser. All methods block and may raise LockwardenError."""
 
-    def editor(self, path: Path, line: int) -> Sequence[str]:
+    def build_editor_command(self, path: Path, line: int) -> Sequence[str]:
         """Return the command that opens a file at a line."""
         ...
 
@@ -247,7 +247,7 @@ class OutsidePrograms(Protocol):
         ...
 
 
-class HoldTo(Protocol):
+class SetupFactory(Protocol):
     """Rebuilds the setup for a base revision, excluding configuration that the change under review can modify."""
 
     def __call__(self, base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
@@ -265,7 +265,7 @@ class Appearance(Struct, frozen=True, kw_only=True):
     """The selected theme, or an empty string to match the terminal."""
     light: bool = False
     """Whether the terminal is known to have a light background."""
-    signs: Signs = Signs.UNICODE
+    glyphs: GlyphSet = GlyphSet.UNICODE
     keymap: Mapping[str, str] = MappingProxyType({})
     """Key overrides by binding ID."""
     columns: tuple[str, ...] = COLUMNS
@@ -286,7 +286,7 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     settings_for: Callable[[LockFile], ClientSettings]
     parse_source: Callable[[str], SourceSpec]
     list_repositories: ListRepositories
-    store: StandardsStore
+    store: ContextStore
     now: Callable[[], datetime]
     """Returns the current time in UTC, for timestamps."""
     second_reader: SecondReader
@@ -302,13 +302,13 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """The CLI configuration that supplied sources and credentials, or None if it was not consulted."""
     notes: tuple[str, ...] = ()
     """Notes about configuration that was ignored because the change under review can modify it."""
-    held_to: HoldTo | None = None
+    rebuild_for_base: SetupFactory | None = None
     """None if no configuration comes from the working tree."""
-    programs: OutsidePrograms | None = None
+    programs: ExternalPrograms | None = None
     """None if external programs are unavailable."""
     differs: Callable[[Path, bytes], bool] | None = None
     """Checks whether a file on disk differs from the given bytes. Blocks. None if the files are not on disk."""
-    kept: KeptPackages | None = None
+    find_rereleases: RereleaseLookup | None = None
     """None if there is no package cache."""
     modules: ModuleAccess | None = None
     """None if there is no configuration to read modules from."""
@@ -316,22 +316,26 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """None if merge conflicts cannot occur."""
     clock: Callable[[], float] = monotonic
     """A monotonic clock in seconds, for durations."""
-    look: Appearance = Appearance()
-    keep_theme: Callable[[str], str] | None = None
+    appearance: Appearance = Appearance()
+    save_theme: Callable[[str], str] | None = None
     """Saves the theme and returns a status message. None if settings are not saved."""
-    reaction: float = REACTION
+    reaction_seconds: float = REACTION_SECONDS
     """How long a change must be visible before it is treated as seen. Zero means as soon as it is drawn."""
 
-    def with_base(self, base: str, asked: tuple[SourceSpec, ...]) -> tuple[ReviewSetup, tuple[SourceSpec, ...]]:
+    def with_base(
+        self, base: str, active_sources: tuple[SourceSpec, ...]
+    ) -> tuple[ReviewSetup, tuple[SourceSpec, ...]]:
         """Return the setup and sources for `base`, so that the change under review cannot configure its own audit.
 
         Sources are kept if the user added them or the configuration still lists them. Blocks and may raise
         LockwardenError.
         """
-        if self.held_to is None:
-            return self, asked
-        user_sources = [spec for spec in asked if spec not in self.sources]
-        setup = self.held_to(base, user_sources)
-        if asked == self.sources:
+        if self.rebuild_for_base is None:
+            return self, active_sources
+        user_sources = [spec for spec in active_sources if spec not in self.sources]
+        setup = self.rebuild_for_base(base, user_sources)
+        if active_sources == self.sources:
             return setup, setup.sources
-        return setup, tuple(spec for spec in asked if spec in user_sources or spec in setup.sources) or setup.sources
+        return setup, tuple(
+            spec for spec in active_sources if spec in user_sources or spec in setup.sources
+        ) or setup.sources

@@ -26,7 +26,7 @@ from lockwarden.core.evidence.events import (
     RetryScheduled,
 )
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.amounts import counted, in_bytes
+from lockwarden.core.values.amounts import format_count, format_size
 from lockwarden.core.values.versions import Version
 
 
@@ -43,7 +43,7 @@ class Phase(StrEnum):
 class ProviderProgress(Struct, frozen=True, kw_only=True):
     """The audit progress of one provider."""
 
-    doing: str = "waiting"
+    activity: str = "waiting"
     received: int = 0
     total: int | None = None
     packages: int = 0
@@ -54,10 +54,10 @@ class ProviderProgress(Struct, frozen=True, kw_only=True):
     def summary(self) -> str:
         """The current activity with its percentage or byte count."""
         if self.total:
-            return f"{self.doing} {min(100, self.received * 100 // self.total)}%"
+            return f"{self.activity} {min(100, self.received * 100 // self.total)}%"
         if self.received:
-            return f"{self.doing} {in_bytes(self.received)}"
-        return self.doing
+            return f"{self.activity} {format_size(self.received)}"
+        return self.activity
 
 
 WAITING = ProviderProgress()
@@ -85,33 +85,33 @@ class Progress(Struct, frozen=True, kw_only=True):
         """The number of providers whose audit has finished."""
         return sum(state.done for state in self.states.values())
 
-    def of(self, address: ProviderAddress) -> ProviderProgress:
+    def get_provider(self, address: ProviderAddress) -> ProviderProgress:
         return self.states.get(address, WAITING)
 
     @property
     def summary(self) -> str:
         """The provider and retry counts, for the header."""
         providers = f"{self.done}/{self.total} providers" if self.total else "no providers"
-        return f"{providers} · {counted(self.retries, 'retry', 'retries')}" if self.retries else providers
+        return f"{providers} · {format_count(self.retries, 'retry', 'retries')}" if self.retries else providers
 
 
-def release_of(event: ReleaseEvent) -> tuple[ProviderAddress, Version]:
+def get_event_release(event: ReleaseEvent) -> tuple[ProviderAddress, Version]:
     subject = event.audit if isinstance(event, ProviderAudited) else event
     return subject.address, subject.version
 
 
-def stepped(before: ProviderProgress, event: ReleaseEvent) -> ProviderProgress:
+def advance_provider(before: ProviderProgress, event: ReleaseEvent) -> ProviderProgress:
     """Apply one event to a provider's progress."""
     match event:
         case LookupStarted():
-            return replace(before, doing=f"querying {event.source}")
+            return replace(before, activity=f"querying {event.source}")
         case PackageProgress():
-            return replace(before, doing=f"{event.platform}", received=event.received, total=event.total)
+            return replace(before, activity=f"{event.platform}", received=event.received, total=event.total)
         case PackageChecked():
-            activity = f"{counted(before.packages + 1, 'package')} inspected"
-            return ProviderProgress(doing=activity, packages=before.packages + 1)
+            activity = f"{format_count(before.packages + 1, 'package')} inspected"
+            return ProviderProgress(activity=activity, packages=before.packages + 1)
         case ProviderAudited():
-            return ProviderProgress(doing="", packages=before.packages, done=True)
+            return ProviderProgress(activity="", packages=before.packages, done=True)
         case _:
             assert_never(event)
 
@@ -126,7 +126,7 @@ def fold_events(progress: Progress, events: Iterable[AuditEvent], key: Callable[
     for event in events:
         match event:
             case LookupStarted() | PackageProgress() | PackageChecked() | ProviderAudited():
-                states[key(event)] = stepped(states.get(key(event), WAITING), event)
+                states[key(event)] = advance_provider(states.get(key(event), WAITING), event)
             case RetryScheduled():
                 retries += 1
             case AuditPlanned() | EarlierAudited() | AuditFinished():

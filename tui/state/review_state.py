@@ -13,7 +13,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import HashKey
-from lockwarden.core.review.editing.stale_rows import keys_of, row_of
+from lockwarden.core.review.editing.stale_rows import build_hash_keys, find_hash_row
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
@@ -44,28 +44,28 @@ class ReviewState(Struct, frozen=True, kw_only=True):
     subject: Pane = Pane.HASHES
     """Whether the reason pane describes the selected provider or the selected hash."""
     filter: Filter = NO_FILTER
-    everything: bool = False
+    show_unchanged: bool = False
     """Whether to list providers that are unchanged since the base revision."""
     touched: bool = False
     """Whether the user has interacted, after which the selection no longer moves automatically."""
 
 
-def arranged(state: ReviewState, review: Review) -> ReviewState:
+def sort_providers(state: ReviewState, review: Review) -> ReviewState:
     """Sort providers by severity, then name, keeping the user's selection."""
-    by_weight = sorted(review.providers, key=lambda provider: (provider.weight, provider.address.sort_key))
+    by_weight = sorted(review.providers, key=lambda provider: (provider.sort_key, provider.address.sort_key))
     order = tuple(provider.address for provider in by_weight)
     if state.touched:
-        return settled(replace(state, order=order), review)
-    return settled(replace(state, order=order, provider=None, hash=None), review)
+        return ensure_selection(replace(state, order=order), review)
+    return ensure_selection(replace(state, order=order, provider=None, hash=None), review)
 
 
-def settled(state: ReviewState, review: Review) -> ReviewState:
+def ensure_selection(state: ReviewState, review: Review) -> ReviewState:
     """Select the first visible row if the current selection is gone or hidden."""
-    listed = visible_providers(state, review)
+    listed = get_visible_providers(state, review)
     if not listed:
         return replace(state, provider=None, hash=None, anchor=None, marks=frozenset())
     provider = next((candidate for candidate in listed if candidate.address == state.provider), listed[0])
-    keys = keys_of(provider, visible_rows(state, provider))
+    keys = build_hash_keys(provider, get_visible_rows(state, provider))
     keep_hash = state.touched and state.hash in keys
     # Clear the marks if the cursor had to move, or the next decision would be based on a different hash.
     marks = state.marks.intersection(keys) if keep_hash and state.anchor in keys else frozenset()
@@ -78,63 +78,63 @@ def settled(state: ReviewState, review: Review) -> ReviewState:
     )
 
 
-def visible_providers(state: ReviewState, review: Review) -> tuple[ProviderReview, ...]:
+def get_visible_providers(state: ReviewState, review: Review) -> tuple[ProviderReview, ...]:
     """Return the providers that pass the filter, in display order.
 
     With a base revision, unchanged providers that need no attention are hidden by default.
     """
     by_address = {provider.address: provider for provider in review.providers}
     ordered = [by_address[address] for address in state.order if address in by_address]
-    if only_changes(state, review):
-        relevant = [provider for provider in ordered if _matters(provider)]
+    if hides_unchanged(state, review):
+        relevant = [provider for provider in ordered if _needs_attention(provider)]
         ordered = relevant or ordered
     if not state.filter.active:
         return tuple(ordered)
     return tuple(provider for provider in ordered if matches_provider(state.filter, provider))
 
 
-def only_changes(state: ReviewState, review: Review) -> bool:
-    return review.standards.compares and not state.everything
+def hides_unchanged(state: ReviewState, review: Review) -> bool:
+    return review.context.can_compare and not state.show_unchanged
 
 
-def _matters(provider: ProviderReview) -> bool:
+def _needs_attention(provider: ProviderReview) -> bool:
     """Return True if the provider changed, or has findings, approvals or incomplete results."""
-    is_incomplete = provider.incomplete and not provider.waiting
-    return bool(provider.changes) or provider.objected or bool(provider.approved) or is_incomplete
+    is_incomplete = provider.incomplete and not provider.is_pending
+    return bool(provider.changes) or provider.has_failed or bool(provider.approved_count) or is_incomplete
 
 
-def left_out(state: ReviewState, review: Review) -> int:
+def count_hidden_providers(state: ReviewState, review: Review) -> int:
     """Return how many providers are hidden because they are unchanged."""
-    if not only_changes(state, review):
+    if not hides_unchanged(state, review):
         return 0
-    untouched = sum(not _matters(provider) for provider in review.providers)
+    untouched = sum(not _needs_attention(provider) for provider in review.providers)
     return untouched if untouched < len(review.providers) else 0
 
 
-def visible_rows(state: ReviewState, provider: ProviderReview) -> tuple[HashRow, ...]:
+def get_visible_rows(state: ReviewState, provider: ProviderReview) -> tuple[HashRow, ...]:
     if not state.filter.active:
         return provider.rows
     return tuple(row for row in provider.rows if matches_row(state.filter, provider, row))
 
 
-def listed_keys(state: ReviewState, review: Review) -> frozenset[HashKey]:
+def get_visible_keys(state: ReviewState, review: Review) -> frozenset[HashKey]:
     """Return all hashes that pass the filter. Bulk decisions never apply to other hashes."""
-    listed = visible_providers(state, review)
-    return frozenset(key for provider in listed for key in keys_of(provider, visible_rows(state, provider)))
+    listed = get_visible_providers(state, review)
+    return frozenset(key for provider in listed for key in build_hash_keys(provider, get_visible_rows(state, provider)))
 
 
-def selected_provider(state: ReviewState, review: Review) -> ProviderReview | None:
+def get_selected_provider(state: ReviewState, review: Review) -> ProviderReview | None:
     return next((provider for provider in review.providers if provider.address == state.provider), None)
 
 
-def selected_row(state: ReviewState, review: Review) -> HashRow | None:
-    provider = selected_provider(state, review)
-    return None if provider is None or state.hash is None else row_of(provider, state.hash)
+def get_selected_row(state: ReviewState, review: Review) -> HashRow | None:
+    provider = get_selected_provider(state, review)
+    return None if provider is None or state.hash is None else find_hash_row(provider, state.hash)
 
 
-def selected_line(state: ReviewState, review: Review) -> int:
+def get_selected_line(state: ReviewState, review: Review) -> int:
     """Return the lock file line of the selected hash or provider, or 1 if nothing is selected."""
-    provider, row = selected_provider(state, review), selected_row(state, review)
+    provider, row = get_selected_provider(state, review), get_selected_row(state, review)
     if row is not None and row.line and state.subject is not Pane.PROVIDERS:
         return row.line
     return 1 if provider is None else provider.entry.line
@@ -145,15 +145,15 @@ def with_provider(state: ReviewState, review: Review, address: ProviderAddress) 
     if address == state.provider:
         return replace(state, touched=True)
     fresh = replace(state, provider=address, hash=None, anchor=None, marks=frozenset(), touched=True)
-    return settled(fresh, review)
+    return ensure_selection(fresh, review)
 
 
-def gone_to(state: ReviewState, review: Review, address: ProviderAddress) -> ReviewState:
+def go_to_provider(state: ReviewState, review: Review, address: ProviderAddress) -> ReviewState:
     """Select a provider and focus its hashes, clearing any filter that hides it."""
-    if address not in {provider.address for provider in visible_providers(state, review)}:
+    if address not in {provider.address for provider in get_visible_providers(state, review)}:
         state = replace(state, filter=NO_FILTER)
-    if address not in {provider.address for provider in visible_providers(state, review)}:
-        state = replace(state, everything=True)
+    if address not in {provider.address for provider in get_visible_providers(state, review)}:
+        state = replace(state, show_unchanged=True)
     return with_pane(with_provider(state, review, address), Pane.HASHES)
 
 
@@ -163,21 +163,21 @@ def with_hash(state: ReviewState, review: Review, key: HashKey) -> ReviewState:
     Only rows that the cursor passes are marked or unmarked. Rows inserted or reordered in the meantime are unaffected.
     """
     moved = replace(state, hash=key, touched=True)
-    provider = selected_provider(state, review)
+    provider = get_selected_provider(state, review)
     if provider is None or state.anchor is None:
         return moved
-    keys = keys_of(provider, visible_rows(state, provider))
-    passed = frozenset(_between(keys, state.hash, key))
-    return replace(moved, marks=(state.marks - passed) | passed.intersection(_between(keys, state.anchor, key)))
+    keys = build_hash_keys(provider, get_visible_rows(state, provider))
+    passed = frozenset(_slice_between(keys, state.hash, key))
+    return replace(moved, marks=(state.marks - passed) | passed.intersection(_slice_between(keys, state.anchor, key)))
 
 
-def _between(keys: Sequence[HashKey], begin: HashKey | None, end: HashKey) -> Sequence[HashKey]:
+def _slice_between(keys: Sequence[HashKey], start: HashKey | None, end: HashKey) -> Sequence[HashKey]:
     """Return the inclusive range between two keys in either order, or just `end` if `start` is missing."""
     if end not in keys:
         return ()
-    if begin not in keys:
+    if start not in keys:
         return (end,)
-    first, last = sorted((keys.index(begin), keys.index(end)))
+    first, last = sorted((keys.index(start), keys.index(end)))
     return keys[first : last + 1]
 
 
@@ -186,15 +186,15 @@ def with_pane(state: ReviewState, pane: Pane) -> ReviewState:
     return replace(state, pane=pane, subject=state.subject if pane is Pane.WHY else pane, touched=True)
 
 
-def with_filter(state: ReviewState, review: Review, chosen: Filter) -> ReviewState:
-    return settled(replace(state, filter=chosen, touched=True), review)
+def with_filter(state: ReviewState, review: Review, row_filter: Filter) -> ReviewState:
+    return ensure_selection(replace(state, filter=row_filter, touched=True), review)
 
 
-def with_changes_only(state: ReviewState, review: Review) -> ReviewState:
-    return settled(replace(state, everything=not state.everything, touched=True), review)
+def toggle_changes_only(state: ReviewState, review: Review) -> ReviewState:
+    return ensure_selection(replace(state, show_unchanged=not state.show_unchanged, touched=True), review)
 
 
-def with_mark(state: ReviewState) -> ReviewState:
+def toggle_mark(state: ReviewState) -> ReviewState:
     """Start a marked range at the selected hash, or clear the current range."""
     anchor = state.hash if state.anchor is None else None
     return replace(state, anchor=anchor, marks=frozenset() if anchor is None else frozenset({anchor}), touched=True)
@@ -204,26 +204,26 @@ def without_marks(state: ReviewState) -> ReviewState:
     return replace(state, anchor=None, marks=frozenset())
 
 
-def marked(state: ReviewState, review: Review) -> tuple[HashKey, ...]:
+def get_marked_keys(state: ReviewState, review: Review) -> tuple[HashKey, ...]:
     """Return the visible marked hashes in row order."""
-    provider = selected_provider(state, review)
+    provider = get_selected_provider(state, review)
     if provider is None or not state.marks or state.hash is None:
         return ()
-    return tuple(key for key in keys_of(provider, visible_rows(state, provider)) if key in state.marks)
+    return tuple(key for key in build_hash_keys(provider, get_visible_rows(state, provider)) if key in state.marks)
 
 
-def aimed_at(state: ReviewState, review: Review) -> tuple[HashKey, ...]:
+def get_target_keys(state: ReviewState, review: Review) -> tuple[HashKey, ...]:
     """Return the marked hashes, or the selected hash if none are marked."""
-    return marked(state, review) or (() if state.hash is None else (state.hash,))
+    return get_marked_keys(state, review) or (() if state.hash is None else (state.hash,))
 
 
-_Place = tuple[ProviderAddress, HashKey | None]
+_Position = tuple[ProviderAddress, HashKey | None]
 
 
 def with_next_finding(state: ReviewState, review: Review, *, step: int) -> ReviewState:
     """Select the next (`step` 1) or previous (-1) finding in display order, wrapping around."""
-    positions, is_finding = _places(state, review)
-    current: _Place | None = None if state.provider is None else (state.provider, _hash_in_view(state))
+    positions, is_finding = _list_positions(state, review)
+    current: _Position | None = None if state.provider is None else (state.provider, _get_focused_hash(state))
     if not any(is_finding(position) for position in positions):
         return state
     start = positions.index(current) if current in positions else (-1 if step > 0 else len(positions))
@@ -231,29 +231,29 @@ def with_next_finding(state: ReviewState, review: Review, *, step: int) -> Revie
     address, key = next(position for position in order if is_finding(position))
     pane = Pane.PROVIDERS if key is None else Pane.HASHES
     moved = replace(without_marks(state), provider=address, hash=key, pane=pane, subject=pane, touched=True)
-    return settled(moved, review)
+    return ensure_selection(moved, review)
 
 
-def _hash_in_view(state: ReviewState) -> HashKey | None:
+def _get_focused_hash(state: ReviewState) -> HashKey | None:
     return None if state.subject is Pane.PROVIDERS else state.hash
 
 
-def _places(state: ReviewState, review: Review) -> tuple[list[_Place], Callable[[_Place], bool]]:
+def _list_positions(state: ReviewState, review: Review) -> tuple[list[_Position], Callable[[_Position], bool]]:
     """Return all selectable positions in display order, and a predicate that identifies findings."""
-    positions: list[_Place] = []
-    findings: set[_Place] = set()
-    for provider in visible_providers(state, review):
+    positions: list[_Position] = []
+    findings: set[_Position] = set()
+    for provider in get_visible_providers(state, review):
         positions.append((provider.address, None))
-        rows = visible_rows(state, provider)
-        positions.extend((provider.address, key) for key in keys_of(provider, rows))
-        blocking_keys = {HashKey.of(provider.address, row.hash) for row in rows if row.objects}
+        rows = get_visible_rows(state, provider)
+        positions.extend((provider.address, key) for key in build_hash_keys(provider, rows))
+        blocking_keys = {HashKey.from_hash(provider.address, row.hash) for row in rows if row.is_blocking}
         findings |= {(provider.address, key) for key in blocking_keys}
-        if provider.objected and not blocking_keys:
+        if provider.has_failed and not blocking_keys:
             findings.add((provider.address, None))
     return positions, findings.__contains__
 
 
 def has_finding(state: ReviewState, review: Review) -> bool:
     """Return True if any visible provider has a finding."""
-    has_any = any(provider.objected for provider in review.providers)
-    return has_any and any(provider.objected for provider in visible_providers(state, review))
+    has_any = any(provider.has_failed for provider in review.providers)
+    return has_any and any(provider.has_failed for provider in get_visible_providers(state, review))

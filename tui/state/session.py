@@ -6,28 +6,28 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.requested_platforms import policy_choice, wanted_platforms
+from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.editing.writing import (
     LastWrite,
     Undo,
-    after_going_back,
-    after_writing,
-    unwritten,
-    what_undo_takes_back,
+    clear_written_decisions,
+    find_unsaved_decisions,
+    get_undo_target,
+    restore_decisions,
 )
-from lockwarden.core.review.exit_codes import ExitCode, code_for
+from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.status import Answer
+from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.platforms import Platform
-from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind, empty
+from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind, build_empty_placeholder
 from lockwarden.tui.state.progress import Phase, Progress
 
 
@@ -63,17 +63,17 @@ class Session(Struct, frozen=True, kw_only=True):
     @property
     def unwritten(self) -> bool:
         """Whether there are unsaved decisions."""
-        return decisions_of(self) > 0
+        return count_unsaved_decisions(self) > 0
 
     @property
-    def retractable(self) -> LastWrite | None:
+    def revertible_write(self) -> LastWrite | None:
         """The last write, if the loaded lock file still matches it."""
         last, review = self.last_write, self.review
-        return last if last is not None and review is not None and last.is_in(review.lock_file) else None
+        return last if last is not None and review is not None and last.matches(review.lock_file) else None
 
     @property
-    def undoes(self) -> Undo:
-        return Undo.NOTHING if self.review is None else what_undo_takes_back(self.review, self.last_write)
+    def undo_target(self) -> Undo:
+        return Undo.NOTHING if self.review is None else get_undo_target(self.review, self.last_write)
 
     @property
     def failed(self) -> bool:
@@ -83,23 +83,23 @@ class Session(Struct, frozen=True, kw_only=True):
     @property
     def exit_code(self) -> ExitCode:
         """The exit code for this file. After a failure, any remaining review is out of date and is ignored."""
-        return code_for(unusable=True) if self.review is None or self.failed else self.review.exit_code
+        return select_exit_code(unusable=True) if self.review is None or self.failed else self.review.exit_code
 
 
-def decisions_of(session: Session) -> int:
-    return 0 if session.review is None else len(unwritten(session.review))
+def count_unsaved_decisions(session: Session) -> int:
+    return 0 if session.review is None else len(find_unsaved_decisions(session.review))
 
 
-def status_of(session: Session, *, running: bool) -> Answer:
+def get_session_status(session: Session, *, running: bool) -> ReviewStatus:
     """Return a file's status. `running` is true while the audit is in progress."""
     review, placeholder = session.review, session.placeholder
     if placeholder is not None and placeholder.kind is PlaceholderKind.FAILED:
-        return Answer.UNREADABLE
+        return ReviewStatus.UNREADABLE
     if review is None:
-        return Answer.READING
+        return ReviewStatus.READING
     if not review.providers and not review.exit_code:
-        return Answer.EMPTY
-    return review.answer_while(running=running)
+        return ReviewStatus.EMPTY
+    return review.get_status(running=running)
 
 
 def with_placeholder(session: Session, placeholder: Placeholder) -> Session:
@@ -112,17 +112,17 @@ def with_choice(session: Session, sources: tuple[SourceSpec, ...] | None, platfo
     return replace(session, sources=sources or session.sources, platforms=platforms or session.platforms)
 
 
-def opened(
-    session: Session, lock_file: LockFile, settings: ClientSettings, standards: Standards = NO_STANDARDS
+def start_review(
+    session: Session, lock_file: LockFile, settings: ClientSettings, review_context: ReviewContext = EMPTY_CONTEXT
 ) -> Session:
     """Create an unaudited review of a loaded file, keeping decisions that still apply."""
-    platforms = policy_choice(session.platforms, [standards]).wanted
-    review = Review.start(lock_file, settings=settings, platforms=platforms, standards=standards)
-    placeholder = None if lock_file.providers else empty(lock_file)
-    return replace(session, review=review.with_decisions(_decisions(session)), placeholder=placeholder, stale=False)
+    platforms = add_policy_platforms(session.platforms, [review_context]).requested
+    review = Review.start(lock_file, settings=settings, platforms=platforms, context=review_context)
+    placeholder = None if lock_file.providers else build_empty_placeholder(lock_file)
+    return replace(session, review=review.with_decisions(_get_decisions(session)), placeholder=placeholder, stale=False)
 
 
-def restarted(session: Session) -> Session:
+def restart_audit(session: Session) -> Session:
     """Discard earlier results for a new audit.
 
     An error placeholder remains until `start_review` is called with a reloaded file.
@@ -130,60 +130,62 @@ def restarted(session: Session) -> Session:
     review = session.review
     if review is None:
         return session
-    fresh = opened(session, review.lock_file, review.settings, review.standards)
+    fresh = start_review(session, review.lock_file, review.settings, review.context)
     placeholder = session.placeholder if session.failed else fresh.placeholder
     running = Progress(phase=Phase.RUNNING)
     return replace(fresh, placeholder=placeholder, progress=running, failure=None, stale=session.stale)
 
 
-def written(
-    session: Session, lock_file: LockFile, settings: ClientSettings, standards: Standards = NO_STANDARDS
+def apply_write(
+    session: Session, lock_file: LockFile, settings: ClientSettings, review_context: ReviewContext = EMPTY_CONTEXT
 ) -> Session:
     """Update the session after the lock file was written and reloaded.
 
     Audit results remain valid because they describe the sources. Only "keep" decisions are retained.
     """
     before = session.review
-    merged_context = standards.with_audits_of(before.standards) if before is not None else standards
-    after = decided(opened(session, lock_file, settings, merged_context), after_writing(_decisions(session)))
+    merged_context = review_context.with_audits_from(before.context) if before is not None else review_context
+    after = apply_decisions(
+        start_review(session, lock_file, settings, merged_context), clear_written_decisions(_get_decisions(session))
+    )
     for provider in before.providers if before is not None else ():
         entry = lock_file.entry(provider.address)
         if provider.audit is not None and entry is not None and entry.version == provider.audit.version:
             after = _with_audit(after, provider.audit)
     if before is None:
         return after
-    return replace(after, last_write=LastWrite.of(before, lock_file))
+    return replace(after, last_write=LastWrite.from_review(before, lock_file))
 
 
-def taken_back(session: Session, last: LastWrite) -> Session:
+def apply_revert(session: Session, last: LastWrite) -> Session:
     """Restore the decisions of a reverted write as unsaved."""
-    return replace(decided(session, after_going_back(last)), last_write=None)
+    return replace(apply_decisions(session, restore_decisions(last)), last_write=None)
 
 
-def held_against(session: Session, standards: Standards) -> Session:
+def apply_context(session: Session, review_context: ReviewContext) -> Session:
     """Re-evaluate the finished audits with a new review context."""
     review = session.review
     if review is None:
         return session
-    updated = replace(session, review=review.with_standards(standards))
+    updated = replace(session, review=review.with_context(review_context))
     # The review was evaluated with the shared platforms, but an audit may list more.
-    for provider in review.providers if session.platforms.every else ():
+    for provider in review.providers if session.platforms.all_platforms else ():
         if provider.audit is not None:
             updated = _with_audit(updated, provider.audit)
     return updated
 
 
-def ended(session: Session, phase: Phase, failure: LockwardenError | None = None) -> Session:
+def end_audit(session: Session, phase: Phase, failure: LockwardenError | None = None) -> Session:
     """Record how the audit ended, keeping results so far."""
     return replace(session, progress=replace(session.progress, phase=phase), failure=failure)
 
 
-def decided(session: Session, decisions: Decisions) -> Session:
+def apply_decisions(session: Session, decisions: Decisions) -> Session:
     review = session.review
     return session if review is None else replace(session, review=review.with_decisions(decisions))
 
 
-def _decisions(session: Session) -> Decisions:
+def _get_decisions(session: Session) -> Decisions:
     return Decisions() if session.review is None else session.review.decisions
 
 
@@ -191,10 +193,10 @@ def _with_audit(session: Session, audit: Audit) -> Session:
     review = session.review
     if review is None:
         return session
-    evaluated = replace(review, platforms=platforms_for(session, review, audit)).with_audit(audit)
+    evaluated = replace(review, platforms=get_release_platforms(session, review, audit)).with_audit(audit)
     return replace(session, review=replace(evaluated, platforms=review.platforms))
 
 
-def platforms_for(session: Session, review: Review, audit: Audit) -> frozenset[Platform]:
+def get_release_platforms(session: Session, review: Review, audit: Audit) -> frozenset[Platform]:
     """Return the platforms to lock for a release. If all are requested, the audit supplies the list."""
-    return wanted_platforms(replace(session.platforms, wanted=review.platforms), audit)
+    return resolve_platforms(replace(session.platforms, requested=review.platforms), audit)

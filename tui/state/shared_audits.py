@@ -8,13 +8,15 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import ProviderAudited
-from lockwarden.core.review.batch_evaluation import Judging
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
-from lockwarden.tui.state.session import Session, platforms_for
+from lockwarden.tui.state.session import Session, get_release_platforms
 
 
-def judged_by(sessions: Mapping[Path, Session], settings: ClientSettings) -> list[tuple[Path, Session, Review]]:
+def filter_by_settings(
+    sessions: Mapping[Path, Session], settings: ClientSettings
+) -> list[tuple[Path, Session, Review]]:
     """Return the loaded files that use these client settings."""
     return [
         (path, session, session.review)
@@ -28,14 +30,14 @@ def with_audit(
 ) -> dict[Path, Session]:
     """Return updated sessions for the files that lock the release. Identical entries are evaluated once."""
     audit = event.audit
-    evaluator = Judging(settings)
+    evaluator = BatchEvaluator(settings)
     updated = {}
-    for path, session, review in judged_by(sessions, settings):
+    for path, session, review in filter_by_settings(sessions, settings):
         entry = review.lock_file.entry(audit.address)
         if entry is None or entry.version != audit.version:
             continue
-        platforms = platforms_for(session, review, audit)
-        evaluated = evaluator.review(entry, audit, platforms=platforms, standards=review.standards)
+        platforms = get_release_platforms(session, review, audit)
+        evaluated = evaluator.review(entry, audit, platforms=platforms, context=review.context)
         providers = tuple(evaluated if provider.entry is entry else provider for provider in review.providers)
         updated[path] = replace(session, review=replace(review, providers=providers))
     return updated

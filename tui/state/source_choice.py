@@ -29,35 +29,41 @@ class SourceChoice(Struct, frozen=True, kw_only=True):
 
     sources: tuple[SourceSpec, ...]
     mode: PlatformMode
-    chosen: frozenset[Platform]
+    selected_platforms: frozenset[Platform]
     current: Platform
-    named: frozenset[Platform]
+    auto_platforms: frozenset[Platform]
     """The platforms that `auto` mode always includes."""
 
     @classmethod
-    def of(cls, sources: tuple[SourceSpec, ...], choice: PlatformChoice, current: Platform) -> Self:
+    def from_current(cls, sources: tuple[SourceSpec, ...], choice: PlatformChoice, current: Platform) -> Self:
         """Create a draft from the sources and platforms in use."""
-        if choice.every:
+        if choice.all_platforms:
             mode = PlatformMode.ALL
         elif choice.explain:
             mode = PlatformMode.AUTO
         else:
-            mode = PlatformMode.CURRENT if choice.wanted == {current} else PlatformMode.CHOSEN
-        auto_platforms = choice.wanted if choice.explain else frozenset({current})
-        return cls(sources=sources, mode=mode, chosen=choice.wanted, current=current, named=auto_platforms)
+            mode = PlatformMode.CURRENT if choice.requested == {current} else PlatformMode.CHOSEN
+        auto_platforms = choice.requested if choice.explain else frozenset({current})
+        return cls(
+            sources=sources,
+            mode=mode,
+            selected_platforms=choice.requested,
+            current=current,
+            auto_platforms=auto_platforms,
+        )
 
     @property
     def choice(self) -> PlatformChoice:
         """The platform selection to pass to the audit."""
         match self.mode:
             case PlatformMode.AUTO:
-                return PlatformChoice(wanted=self.named, explain=True)
+                return PlatformChoice(requested=self.auto_platforms, explain=True)
             case PlatformMode.CURRENT:
-                return PlatformChoice(wanted=frozenset({self.current}))
+                return PlatformChoice(requested=frozenset({self.current}))
             case PlatformMode.ALL:
-                return PlatformChoice(wanted=frozenset({self.current}), every=True)
+                return PlatformChoice(requested=frozenset({self.current}), all_platforms=True)
             case PlatformMode.CHOSEN:
-                return PlatformChoice(wanted=self.chosen)
+                return PlatformChoice(requested=self.selected_platforms)
             case _:
                 assert_never(self.mode)
 
@@ -66,7 +72,7 @@ class SourceChoice(Struct, frozen=True, kw_only=True):
         """Why the draft is invalid, or an empty string."""
         if not self.sources:
             return "add at least one source"
-        if self.mode is PlatformMode.CHOSEN and not self.chosen:
+        if self.mode is PlatformMode.CHOSEN and not self.selected_platforms:
             return "choose at least one platform"
         return ""
 
@@ -80,13 +86,13 @@ class SourceChoice(Struct, frozen=True, kw_only=True):
     def with_mode(self, mode: PlatformMode) -> SourceChoice:
         return replace(self, mode=mode)
 
-    def with_chosen(self, platforms: Iterable[Platform]) -> SourceChoice:
-        return replace(self, chosen=frozenset(platforms))
+    def with_platforms(self, platforms: Iterable[Platform]) -> SourceChoice:
+        return replace(self, selected_platforms=frozenset(platforms))
 
 
-def known_platforms(review: Review | None, choice: SourceChoice) -> tuple[Platform, ...]:
+def list_platform_options(review: Review | None, choice: SourceChoice) -> tuple[Platform, ...]:
     """Return the common platforms, those listed by a source and those already selected."""
-    platforms = {Platform.parse(name) for name in POPULARITY} | choice.chosen | choice.named
+    platforms = {Platform.parse(name) for name in POPULARITY} | choice.selected_platforms | choice.auto_platforms
     for provider in review.providers if review is not None else ():
         for result in provider.audit.source_answers if provider.audit is not None else ():
             platforms |= result.platforms or frozenset()

@@ -8,32 +8,32 @@ from typing import Final
 from textual.content import Content
 from textual.widgets import Static
 
-from lockwarden.core.evidence.pulse import Pulse
-from lockwarden.tui.render.activity import pulse_line
+from lockwarden.core.evidence.pulse import ProgressSnapshot
+from lockwarden.tui.render.activity import render_activity
 
-_LOOK: Final = 0.5
+_POLL_SECONDS: Final = 0.5
 """Frequent enough to show a stalled server within a second."""
 
 
-class PulseLine(Static):
+class ActivityLine(Static):
     """Polls for progress, since a stalled audit produces no events."""
 
-    def __init__(self, moment: Callable[[], Pulse | None]) -> None:
+    def __init__(self, get_progress: Callable[[], ProgressSnapshot | None]) -> None:
         """`get_progress` returns the audit's progress, or None if no audit is running."""
         super().__init__(id="pulse", markup=False)
-        self._moment = moment
+        self._get_progress = get_progress
 
     def on_mount(self) -> None:
-        self.set_interval(_LOOK, self._look_on_top)
+        self.set_interval(_POLL_SECONDS, self._poll_if_active)
 
-    def _look_on_top(self) -> None:
+    def _poll_if_active(self) -> None:
         """Skip polling behind another screen, where each update would repaint both screens."""
         if self.app.screen is self.screen:
-            self.look()
+            self.poll()
 
-    def look(self) -> None:
-        snapshot = self._moment()
-        content = Content("") if snapshot is None else pulse_line(snapshot, self.app.size.width - 2)
+    def poll(self) -> None:
+        snapshot = self._get_progress()
+        content = Content("") if snapshot is None else render_activity(snapshot, self.app.size.width - 2)
         current = self.content
         if not (isinstance(current, Content) and content.is_same(current)):
             self.update(content, layout=False)  # always one line

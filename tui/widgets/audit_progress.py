@@ -10,17 +10,17 @@ from textual.reactive import reactive
 from textual.widget import Widget
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.tui.render.text import cells, shorten, shorten_start, spaced
+from lockwarden.tui.render.text import join_spaced, measure_width, shorten, shorten_start
 from lockwarden.tui.state.progress import Phase, Progress
 
-_BAR: Final = 16
-_SMALL_BAR: Final = 8
-_PATH: Final = 16
+_BAR_WIDTH: Final = 16
+_SMALL_BAR_WIDTH: Final = 8
+_MIN_PATH_WIDTH: Final = 16
 """Reserved for the path before the revision gets any space."""
-_ENDED: Final = {Phase.CANCELLED: "cancelled", Phase.FAILED: "failed"}
+_PHASE_LABELS: Final = {Phase.CANCELLED: "cancelled", Phase.FAILED: "failed"}
 
 
-def bar(progress: Progress, width: int) -> Content:
+def render_progress_bar(progress: Progress, width: int) -> Content:
     """Render a progress bar exactly `width` cells wide."""
     filled = progress.done * width // progress.total if progress.total else 0
     return Content.assemble(("━" * filled, "$primary"), ("─" * (width - filled), "$text-muted"))
@@ -33,7 +33,7 @@ class AuditProgress(Widget):
     """The lock file's path as the user supplied it."""
     note: reactive[str] = reactive("")
     """Text appended to the title, such as the read-only marker."""
-    against: reactive[str] = reactive("")
+    base_label: reactive[str] = reactive("")
     """The base revision, or an empty string for none."""
     sources: reactive[tuple[str, ...]] = reactive(())
     progress: reactive[Progress] = reactive(Progress())
@@ -41,39 +41,42 @@ class AuditProgress(Widget):
     def render(self) -> RenderResult:
         width = self.size.width
         brand = Content.styled(" lockwarden ", "bold $background on $primary")
-        end = self._text(width)
+        end = self._render_progress(width)
         available = width - brand.cell_length - end.cell_length - 3
         if available < 1:
             return brand
-        path = self._path(available)
+        path = self._render_path(available)
         remaining = available - path.cell_length - 2
         source_names = ", ".join(self.sources)
         sources = Content.styled(shorten(source_names, remaining), "$text-muted") if remaining > 8 else Content("")
         gap = max(1, width - brand.cell_length - path.cell_length - sources.cell_length - end.cell_length - 3)
         return Content.assemble(brand, "  ", path, " " * gap, sources, " ", end)
 
-    def _path(self, room: int) -> Content:
+    def _render_path(self, available: int) -> Content:
         """Render the path and base revision, truncating the revision first."""
-        if not self.against:
-            return Content.styled(self._title(room), "bold")
-        revision = shorten(f"against {self.against}", max(0, room - 2 - min(_PATH, cells(self.title + self.note))))
-        path = self._title(room - cells(revision) - 2 if revision else room)
-        return spaced(Content.styled(path, "bold"), Content.styled(revision, "$text-muted"))
+        if not self.base_label:
+            return Content.styled(self._shorten_title(available), "bold")
+        revision = shorten(
+            f"against {self.base_label}",
+            max(0, available - 2 - min(_MIN_PATH_WIDTH, measure_width(self.title + self.note))),
+        )
+        path = self._shorten_title(available - measure_width(revision) - 2 if revision else available)
+        return join_spaced(Content.styled(path, "bold"), Content.styled(revision, "$text-muted"))
 
-    def _title(self, room: int) -> str:
+    def _shorten_title(self, available: int) -> str:
         """Fit the title, dropping the default lock file name first because the directory is more informative."""
         path = self.title
-        if cells(path + self.note) > room and path.endswith(f"/{LOCK_FILE_NAME}"):
+        if measure_width(path + self.note) > available and path.endswith(f"/{LOCK_FILE_NAME}"):
             path = path.removesuffix(LOCK_FILE_NAME)
-        return shorten_start(path + self.note, room)
+        return shorten_start(path + self.note, available)
 
-    def _text(self, width: int) -> Content:
+    def _render_progress(self, width: int) -> Content:
         progress = self.progress
         if progress.phase is Phase.IDLE:
             return Content("")
-        phase_label = _ENDED.get(progress.phase, "")
+        phase_label = _PHASE_LABELS.get(progress.phase, "")
         text = f"{progress.summary} {phase_label}".rstrip()
         if width < 60 or not progress.running:
             return Content.styled(f" {text} ", "$text-muted")
-        progress_bar = bar(progress, _BAR if width >= 100 else _SMALL_BAR)
+        progress_bar = render_progress_bar(progress, _BAR_WIDTH if width >= 100 else _SMALL_BAR_WIDTH)
         return Content.assemble(" ", progress_bar, f" {text} ")

@@ -13,11 +13,11 @@ from textual.style import Style
 from textual.visual import Visual
 from textual.widget import Widget
 
-_Look = tuple[Style | str, ...]
+_StyleStack = tuple[Style | str, ...]
 """Overlapping styles, topmost last."""
 
 
-class Drawing:
+class StripRenderer:
     """Renders one widget's lines, caching resolved styles for the current theme.
 
     Falls back to Textual for mouse selections, overlong lines and in-app links.
@@ -26,52 +26,54 @@ class Drawing:
     def __init__(self, widget: Widget, get_style: Callable[[Style | str], Style]) -> None:
         self._widget, self._get_style = widget, get_style
         self._theme = ""
-        self._worked_out: dict[Style, dict[tuple[_Look, int, int], RichStyle]] = {}
+        self._style_cache: dict[Style, dict[tuple[_StyleStack, int, int], RichStyle]] = {}
         """Resolved styles, keyed by base style, then by style stack and position."""
 
-    def strips(self, content: Content, style: Style, width: int, height: int) -> list[Strip]:
+    def render_strips(self, content: Content, style: Style, width: int, height: int) -> list[Strip]:
         """Render up to `height` lines, each `width` cells wide."""
         if self._widget.text_selection is None:
             rows = [content] if "\n" not in content.plain else content.split("\n", allow_blank=True)
-            rendered = [self.strip(row, index, style, width) for index, row in enumerate(rows[:height])]
+            rendered = [self.render_strip(row, index, style, width) for index, row in enumerate(rows[:height])]
             if None not in rendered:
                 blank = (style + Style(reverse=False)).rich_style
                 return [strip.extend_cell_length(width, blank) for strip in rendered if strip is not None]
         return Visual.to_strips(self._widget, content, width, height, style, pad=True)
 
-    def strip(self, row: Content, place: int, style: Style, width: int) -> Strip | None:
+    def render_strip(self, row: Content, y: int, style: Style, width: int) -> Strip | None:
         """Render the line at `y`, or return None if it needs Textual's full renderer."""
-        if not fits(row, width):
+        if not is_simple_line(row, width):
             return None
-        cache = self._looks(style)
+        cache = self._get_style_cache(style)
         segments = []
-        for part, stack, x in _parts(row):
-            resolved = cache.get((stack, x, place))
+        for part, stack, x in _split_by_style(row):
+            resolved = cache.get((stack, x, y))
             if resolved is None:
                 combined = style + (Style.combine((style, *map(self._get_style, stack))) if stack else style)
-                cache[stack, x, place] = resolved = combined.rich_style_with_offset(x, place)
+                cache[stack, x, y] = resolved = combined.rich_style_with_offset(x, y)
             segments.append(Segment(part, resolved))
         return Strip(segments, row.cell_length)
 
-    def _looks(self, style: Style) -> dict[tuple[_Look, int, int], RichStyle]:
+    def _get_style_cache(self, style: Style) -> dict[tuple[_StyleStack, int, int], RichStyle]:
         theme = self._widget.app.theme
         if theme != self._theme:
-            self._theme, self._worked_out = theme, {}
-        return self._worked_out.setdefault(style, {})
+            self._theme, self._style_cache = theme, {}
+        return self._style_cache.setdefault(style, {})
 
 
-def fits(row: Content, width: int) -> bool:
+def is_simple_line(row: Content, width: int) -> bool:
     """Return True if the line fits and contains no tabs or click actions."""
     return (
-        row.cell_length <= width and "\t" not in row.plain and not any(_is_followed(span.style) for span in row.spans)
+        row.cell_length <= width
+        and "\t" not in row.plain
+        and not any(_has_click_action(span.style) for span in row.spans)
     )
 
 
-def _is_followed(look: Style | str) -> bool:
-    return "@click" in (look if isinstance(look, str) else look.meta)
+def _has_click_action(style: Style | str) -> bool:
+    return "@click" in (style if isinstance(style, str) else style.meta)
 
 
-def _parts(row: Content) -> list[tuple[str, _Look, int]]:
+def _split_by_style(row: Content) -> list[tuple[str, _StyleStack, int]]:
     """Split a line into (text, styles, offset) runs."""
     text, spans = row.plain, row.spans
     boundaries = sorted({0, len(text), *(span.start for span in spans), *(span.end for span in spans)})

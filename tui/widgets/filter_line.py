@@ -15,7 +15,7 @@ from textual.widgets import Input, Label, Static
 
 from lockwarden.tui.widgets.line_input import LineInput
 
-NOTHING: Final = Content("")
+EMPTY: Final = Content("")
 
 
 class FilterLine(Vertical):
@@ -53,7 +53,7 @@ class FilterLine(Vertical):
     """
 
     _input = query_one("#filter", Input)
-    _told = query_one("#filter-summary", Static)
+    _summary = query_one("#filter-summary", Static)
     _problem = query_one("#filter-problem", Static)
 
     def __init__(self, placeholder: str) -> None:
@@ -81,22 +81,22 @@ class FilterLine(Vertical):
         with self.prevent(Input.Changed):
             self._input.value = ""
 
-    def stay(self, *, shown: bool) -> None:
+    def set_shown(self, *, shown: bool) -> None:
         self.display = shown
 
-    def show(self, text: str, told: Content, problem: Content = NOTHING) -> None:
+    def show(self, text: str, summary: Content, problem: Content = EMPTY) -> None:
         """Show a filter with its summary and error, without overwriting text that is being typed."""
         typing = self._input.has_focus
-        self.stay(shown=typing or bool(text))
+        self.set_shown(shown=typing or bool(text))
         if not typing and self._input.value.strip() != text:
             with self.prevent(Input.Changed):
                 self._input.value = text
-        _update(self._told, told)
-        _update(self._problem, problem)
+        _update_if_changed(self._summary, summary)
+        _update_if_changed(self._problem, problem)
         self._problem.display = bool(problem)
 
 
-def _update(static: Static, content: Content) -> None:
+def _update_if_changed(static: Static, content: Content) -> None:
     """Skip redundant updates, since each one triggers a full layout."""
     current = static.content
     if not (isinstance(current, Content) and content.is_same(current)):

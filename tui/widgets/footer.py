@@ -16,7 +16,7 @@ from textual.screen import Screen
 from textual.style import Style
 from textual.widget import Widget
 
-_ALWAYS: Final = 2
+_ALWAYS_SHOWN: Final = 2
 """The last two shortcuts, help and quit, are shown at any width."""
 _KEY: Final = "key"
 
@@ -25,24 +25,24 @@ class _Hint(Struct, frozen=True):
     """One shortcut in the footer."""
 
     key: str
-    shown: str
-    word: str
+    key_display: str
+    label: str
     enabled: bool
     tooltip: str
 
     @property
     def width(self) -> int:
-        return len(self.shown) + len(self.word) + 1
+        return len(self.key_display) + len(self.label) + 1
 
-    def render(self, *, capped: bool) -> Content:
+    def render(self, *, reverse: bool) -> Content:
         """Render the key and label. `reverse` marks enabled keys with reverse video, for terminals with few colours."""
-        enabled_style, disabled_style = ("bold reverse", "dim") if capped else ("bold $text-accent", "$text-muted")
+        enabled_style, disabled_style = ("bold reverse", "dim") if reverse else ("bold $text-accent", "$text-muted")
         style = enabled_style if self.enabled else disabled_style
-        content = Content.assemble((self.shown, style), " ", (self.word, "" if self.enabled else disabled_style))
+        content = Content.assemble((self.key_display, style), " ", (self.label, "" if self.enabled else disabled_style))
         return content.stylize(Style.from_meta({_KEY: self.key}))
 
 
-class KeyLine(Widget, can_focus=False):
+class KeyFooter(Widget, can_focus=False):
     """A footer that omits shortcuts rather than truncating them."""
 
     ALLOW_SELECT = False
@@ -50,23 +50,23 @@ class KeyLine(Widget, can_focus=False):
     def __init__(self) -> None:
         super().__init__(id="keys")
         self._hints: tuple[_Hint, ...] = ()
-        self._told = Content("")
+        self._message = Content("")
 
-    def tell(self, told: Content) -> None:
+    def show_message(self, message: Content) -> None:
         """Show a message instead of the shortcuts. An empty message restores them."""
-        if not told.is_same(self._told):
-            self._told = told
-            self.set_class(bool(told), "-message")
+        if not message.is_same(self._message):
+            self._message = message
+            self.set_class(bool(message), "-message")
             self.refresh()
 
-    def has_room_for(self, told: Content) -> bool:
-        return "\n" not in told.plain and told.cell_length <= self.screen.size.width - 2
+    def has_room_for(self, message: Content) -> bool:
+        return "\n" not in message.plain and message.cell_length <= self.screen.size.width - 2
 
     def on_mount(self) -> None:
-        self.screen.bindings_updated_signal.subscribe(self, self._changed)
+        self.screen.bindings_updated_signal.subscribe(self, self._handle_bindings_update)
         self._draw()
 
-    def _changed(self, screen: Screen[object]) -> None:
+    def _handle_bindings_update(self, screen: Screen[object]) -> None:
         if self.is_attached and screen is self.screen:
             self.call_after_refresh(self._draw)
 
@@ -75,27 +75,29 @@ class KeyLine(Widget, can_focus=False):
 
     def _draw(self) -> None:
         """Repaint only if the shortcuts changed."""
-        if self.is_attached and (hints := self._fitting()) != self._hints:
+        if self.is_attached and (hints := self._select_hints()) != self._hints:
             self._hints = hints
             self.refresh()
 
     def render(self) -> Content:
         """Render the message if there is one, otherwise the shortcuts."""
-        if self._told:
-            return self._told
+        if self._message:
+            return self._message
         reverse = self.app.native_ansi_color or self.app.no_color
-        return Content("  ").join([hint.render(capped=reverse) for hint in self._hints])
+        return Content("  ").join([hint.render(reverse=reverse) for hint in self._hints])
 
-    def _fitting(self) -> tuple[_Hint, ...]:
+    def _select_hints(self) -> tuple[_Hint, ...]:
         by_action = {
             active.binding.action: active
             for active in reversed(self.screen.active_bindings.values())
             if active.binding.show
         }
-        hints = [self._hint(active) for active in reversed(by_action.values())]
-        return tuple(hints[index] for index in fitting([hint.width + 2 for hint in hints], self.size.width - 1))
+        hints = [self._build_hint(active) for active in reversed(by_action.values())]
+        return tuple(
+            hints[index] for index in select_fitting_indexes([hint.width + 2 for hint in hints], self.size.width - 1)
+        )
 
-    def _hint(self, active: ActiveBinding) -> _Hint:
+    def _build_hint(self, active: ActiveBinding) -> _Hint:
         binding = active.binding
         return _Hint(
             binding.key, self.app.get_key_display(binding), binding.description, active.enabled, binding.tooltip
@@ -113,10 +115,10 @@ class KeyLine(Widget, can_focus=False):
         self.tooltip = next((hint.tooltip for hint in self._hints if hint.key == key), "") or None
 
 
-def fitting(widths: Sequence[int], room: int) -> tuple[int, ...]:
+def select_fitting_indexes(widths: Sequence[int], available: int) -> tuple[int, ...]:
     """Return the indexes of the items that fit, reserving space for the last ones and then filling from the start."""
-    last = range(max(0, len(widths) - _ALWAYS), len(widths))
-    remaining = room - sum(widths[index] for index in last)
+    last = range(max(0, len(widths) - _ALWAYS_SHOWN), len(widths))
+    remaining = available - sum(widths[index] for index in last)
     selected: list[int] = []
     for index in range(last.start):
         remaining -= widths[index]

@@ -18,10 +18,10 @@ class LineInput(Input):
             self.lines = lines
 
         @property
-        def told(self) -> str:
+        def notice(self) -> str:
             return f"only the first of {self.lines} pasted lines was used"
 
-    _typed = 0
+    _typed_count = 0
     """The number of characters typed at the cursor since the input gained focus."""
 
     async def on_key(self, event: events.Key) -> None:
@@ -30,7 +30,7 @@ class LineInput(Input):
         Textual runs bindings only after the key has bubbled to the app, by which time later characters may have been
         inserted.
         """
-        self._typed = self._typed + 1 if event.is_printable else 0
+        self._typed_count = self._typed_count + 1 if event.is_printable else 0
         for binding in self._bindings.key_to_bindings.get(event.key, ()):
             if await self.app.run_action(binding.action, self):
                 event.stop()
@@ -38,16 +38,16 @@ class LineInput(Input):
                 return
 
     def on_blur(self) -> None:
-        self._typed = 0
+        self._typed_count = 0
 
-    def take_before(self, text: str) -> None:
+    def insert_early_text(self, text: str) -> None:
         """Insert text that was typed before the input gained focus, ahead of anything typed since."""
-        self.call_later(self._take_before, text)  # Deferred, to replace the text selected on focus.
+        self.call_later(self._insert_early_text, text)  # Deferred, to replace the text selected on focus.
 
-    def _take_before(self, text: str) -> None:
+    def _insert_early_text(self, text: str) -> None:
         if self.selection.is_empty:
             cursor = self.cursor_position
-            self.insert(text, max(0, cursor - self._typed))
+            self.insert(text, max(0, cursor - self._typed_count))
             self.cursor_position = cursor + len(text)
         else:
             self.replace(text, *self.selection)
@@ -56,12 +56,12 @@ class LineInput(Input):
         """Paste the first non-blank line."""
         event.stop()
         event.prevent_default()
-        lines = said_lines(event.text)
+        lines = split_nonblank_lines(event.text)
         if lines:
             self.insert_text_at_cursor(lines[0])
         if len(lines) > 1:
             self.post_message(self.LinesLeftOut(len(lines)))
 
 
-def said_lines(text: str) -> list[str]:
+def split_nonblank_lines(text: str) -> list[str]:
     return [line.strip() for line in text.splitlines() if line.strip()]

@@ -16,10 +16,10 @@ from textual.strip import Strip
 from textual.style import Style
 from textual.widget import Widget
 
-from lockwarden.tui.widgets.drawing import Drawing
+from lockwarden.tui.widgets.drawing import StripRenderer
 
 KeyT = TypeVar("KeyT", bound=Hashable)
-_KEPT: Final = 4
+_CACHED_SCREENS: Final = 4
 
 
 # Textual inherits default styles from the first widget base, so this mixin must not be one at run time.
@@ -29,7 +29,7 @@ else:
     _AnyWidget = object
 
 
-class KeepsReverse(_AnyWidget):
+class ReverseVideoMixin(_AnyWidget):
     """Restores the `reverse` text style, which Textual omits from component styles."""
 
     def get_visual_style(self, *component_classes: str, partial: bool = False) -> Style:
@@ -42,7 +42,7 @@ class KeepsReverse(_AnyWidget):
         return style
 
 
-class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
+class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
     """A keyed list of equal-height entries.
 
     The parent owns the selection. The cursor moves without waiting for it, so rapid key presses are not lost.
@@ -69,18 +69,18 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
         self._selectable = 0
         """The number of leading entries that can be selected."""
         self._cursor: KeyT | None = None
-        self._agreed: KeyT | None = None
+        self._confirmed_key: KeyT | None = None
         """The selection from the last `show_entries` call."""
-        self._asked: deque[KeyT] = deque()
+        self._pending_moves: deque[KeyT] = deque()
         """Cursor moves that the parent has not confirmed yet."""
         self._painted: dict[KeyT, Content] = {}
         """The content currently on screen, by key."""
-        self._drawing = Drawing(self, self._get_style)
+        self._renderer = StripRenderer(self, self._get_style)
         self._strips: dict[KeyT, tuple[Content, tuple[str, Style], int, list[Strip]]] = {}
         """Each visible entry's last rendered strips, with their inputs."""
 
     @abstractmethod
-    def content_of(self, key: KeyT, width: int) -> Content:
+    def render_entry(self, key: KeyT, width: int) -> Content:
         """Render an entry within `width` cells. Return the same object as before if nothing changed."""
 
     @property
@@ -91,11 +91,11 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
     has_header: ClassVar[bool] = False
     """Whether the list has a fixed header line."""
 
-    def header(self, width: int) -> Content:  # noqa: ARG002
+    def render_header(self, width: int) -> Content:  # noqa: ARG002
         return Content("")
 
     @abstractmethod
-    def tell(self, key: KeyT, *, opened: bool) -> None:
+    def post_selection(self, key: KeyT, *, opened: bool) -> None:
         """Notify the parent that the user selected or opened an entry."""
 
     @property
@@ -105,7 +105,7 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
     @property
     def pending_cursor(self) -> KeyT | None:
         """The latest cursor position that the parent has not confirmed, if any."""
-        return self._asked[-1] if self._asked else None
+        return self._pending_moves[-1] if self._pending_moves else None
 
     @property
     def line_width(self) -> int:
@@ -115,9 +115,9 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
     def show_entries(self, keys: Sequence[KeyT], selected: KeyT | None, *, fixed: Collection[KeyT] = ()) -> None:
         """Show the entries followed by the unselectable `fixed` ones, repainting only changes."""
         before, self._keys, self._selectable = self._keys, (*keys, *fixed), len(keys)
-        line = self._line_of_cursor(before)
-        moved = self._follow(selected)
-        self._fit()
+        line = self._get_cursor_y(before)
+        moved = self._sync_cursor(selected)
+        self._update_virtual_size()
         if self._keys == before:
             self._refresh_changed()
         else:
@@ -130,32 +130,32 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
         if moved or self._keys != before:
             self.call_after_refresh(self._show_cursor)
 
-    def _line_of_cursor(self, keys: Sequence[KeyT]) -> int | None:
+    def _get_cursor_y(self, keys: Sequence[KeyT]) -> int | None:
         """Return the cursor's screen line, which is preserved when the entries change."""
         return keys.index(self._cursor) * self.entry_height - self.scroll_offset.y if self._cursor in keys else None
 
-    def _fit(self) -> None:
-        self.virtual_size = Size(0, self._headers + len(self._keys) * self.entry_height)
+    def _update_virtual_size(self) -> None:
+        self.virtual_size = Size(0, self._header_height + len(self._keys) * self.entry_height)
 
     @property
-    def _headers(self) -> int:
+    def _header_height(self) -> int:
         return 1 if self.has_header else 0
 
     @property
-    def _room(self) -> int:
-        return max(0, self.scrollable_content_region.height - self._headers)
+    def _body_height(self) -> int:
+        return max(0, self.scrollable_content_region.height - self._header_height)
 
-    def _follow(self, selected: KeyT | None) -> bool:
+    def _sync_cursor(self, selected: KeyT | None) -> bool:
         """Move the cursor to `selected` unless newer moves are pending. Return True if it moved."""
-        if selected in self._asked:
-            while self._asked.popleft() != selected:
+        if selected in self._pending_moves:
+            while self._pending_moves.popleft() != selected:
                 pass
-        elif selected != self._agreed or any(key not in self._keys for key in self._asked):
-            self._asked.clear()
-        self._agreed = selected
-        return not self._asked and self._put_cursor(selected)
+        elif selected != self._confirmed_key or any(key not in self._keys for key in self._pending_moves):
+            self._pending_moves.clear()
+        self._confirmed_key = selected
+        return not self._pending_moves and self._set_cursor(selected)
 
-    def _put_cursor(self, key: KeyT | None) -> bool:
+    def _set_cursor(self, key: KeyT | None) -> bool:
         if key == self._cursor:
             return False
         for affected in (self._cursor, key):
@@ -169,29 +169,29 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
         """Repaint the visible entries whose content changed."""
         height, width = self.entry_height, self.line_width
         first = self.scroll_offset.y // height
-        last = (self.scroll_offset.y + self._room) // height
+        last = (self.scroll_offset.y + self._body_height) // height
         for index, key in enumerate(self._keys[first : last + 1], start=first):
-            if self._painted.get(key) is not self.content_of(key, width):
-                self.refresh_lines(self._headers + index * height, height)
+            if self._painted.get(key) is not self.render_entry(key, width):
+                self.refresh_lines(self._header_height + index * height, height)
 
     def _show_cursor(self) -> None:
         if self._cursor in self._keys:
             height = self.entry_height
-            headers = self._headers
+            headers = self._header_height
             region = Region(0, headers + self._keys.index(self._cursor) * height, self.line_width, height)
             self.scroll_to_region(region, spacing=Spacing(top=headers), animate=False, force=True)
 
     def on_resize(self) -> None:
         """Redraw for the new size and keep the cursor in view."""
-        self._fit()
+        self._update_virtual_size()
         self.refresh()
         self._show_cursor()
 
     def render_line(self, y: int) -> Strip:
-        width, height, headers = self.line_width, self.entry_height, self._headers
+        width, height, headers = self.line_width, self.entry_height, self._header_height
         if y < headers:
             style = self.get_visual_style("line-list--header")
-            return self._drawing.strips(self.header(width), style, width, 1)[0]
+            return self._renderer.render_strips(self.render_header(width), style, width, 1)[0]
         index, line = divmod(self.scroll_offset.y + y - headers, height)
         if index >= len(self._keys):
             return Strip.blank(width, self.get_visual_style("line-list--line").rich_style)
@@ -202,61 +202,66 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
             style = self.get_visual_style("line-list--line", "line-list--selected")
         else:
             style = self.get_visual_style("line-list--line")
-        content = self.content_of(key, width)
+        content = self.render_entry(key, width)
         self._painted[key] = content
-        strips = self._strips_of(key, content, style, width)
+        strips = self._get_strips(key, content, style, width)
         return strips[line] if line < len(strips) else Strip.blank(width)
 
-    def _strips_of(self, key: KeyT, content: Content, style: Style, width: int) -> list[Strip]:
+    def _get_strips(self, key: KeyT, content: Content, style: Style, width: int) -> list[Strip]:
         """Return an entry's strips, rendering them only if its content, style or width changed."""
         if self.text_selection is not None:
-            return self._drawing.strips(content, style, width, self.entry_height)
+            return self._renderer.render_strips(content, style, width, self.entry_height)
         appearance = (self.app.theme, style)
         cached = self._strips.get(key)
         if cached is None or cached[0] is not content or cached[1] != appearance or cached[2] != width:
-            if len(self._strips) > _KEPT * max(1, self._room):
+            if len(self._strips) > _CACHED_SCREENS * max(1, self._body_height):
                 self._strips.clear()
-            cached = (content, appearance, width, self._drawing.strips(content, style, width, self.entry_height))
+            cached = (
+                content,
+                appearance,
+                width,
+                self._renderer.render_strips(content, style, width, self.entry_height),
+            )
             self._strips[key] = cached
         return cached[3]
 
     def action_move(self, step: int) -> None:
-        self._go(self._at + step)
+        self._move_cursor_to(self._cursor_index + step)
 
     def action_page(self, step: int) -> None:
-        self._go(self._at + step * max(1, self._room // self.entry_height - 1))
+        self._move_cursor_to(self._cursor_index + step * max(1, self._body_height // self.entry_height - 1))
 
     def action_end(self, step: int) -> None:
         """Move to the first or the last entry."""
-        self._go(self._selectable if step > 0 else 0)
+        self._move_cursor_to(self._selectable if step > 0 else 0)
 
     def action_open(self) -> None:
         """Open the selected entry."""
         if self._cursor is not None:
-            self.tell(self._cursor, opened=True)
+            self.post_selection(self._cursor, opened=True)
 
     @property
-    def _at(self) -> int:
+    def _cursor_index(self) -> int:
         return self._keys.index(self._cursor) if self._cursor in self._keys else 0
 
-    def _go(self, place: int) -> None:
+    def _move_cursor_to(self, index: int) -> None:
         if not self._selectable:
             return
-        key = self._keys[max(0, min(place, self._selectable - 1))]
+        key = self._keys[max(0, min(index, self._selectable - 1))]
         if key != self._cursor:
-            self._asked.append(key)
-            self._put_cursor(key)
+            self._pending_moves.append(key)
+            self._set_cursor(key)
             self._show_cursor()
-            self.tell(key, opened=False)
+            self.post_selection(key, opened=False)
 
     def on_click(self, event: events.Click) -> None:
         offset = event.get_content_offset(self)
-        if offset is None or offset.y < self._headers:
+        if offset is None or offset.y < self._header_height:
             return
-        index = (self.scroll_offset.y + offset.y - self._headers) // self.entry_height
+        index = (self.scroll_offset.y + offset.y - self._header_height) // self.entry_height
         if index < self._selectable:
-            self.clicked(self._keys[index])
+            self.handle_entry_click(self._keys[index])
 
-    def clicked(self, key: KeyT) -> None:
+    def handle_entry_click(self, key: KeyT) -> None:
         """Select the clicked entry, or open it if it is already selected."""
-        self.tell(key, opened=key == self._cursor)
+        self.post_selection(key, opened=key == self._cursor)

@@ -7,11 +7,11 @@ from typing import Final
 from textual.content import Content
 from textual.widgets import Static
 
-from lockwarden.tui.render.hints import on_screen
-from lockwarden.tui.render.text import plain
-from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.text import render_plain
+from lockwarden.tui.widgets.footer import KeyFooter
 
-NOTHING: Final = Content("")
+EMPTY: Final = Content("")
 
 
 class Notice(Static):
@@ -39,23 +39,23 @@ class Notice(Static):
 
     def __init__(self) -> None:
         super().__init__(id="notice", markup=False)
-        self._told = NOTHING
+        self._message = EMPTY
 
-    def say(self, sentence: str) -> None:
-        self._tell(plain(on_screen(sentence)))
+    def show_message(self, message: str) -> None:
+        self._set_message(render_plain(render_hint_text(message)))
 
     def hide(self) -> None:
-        self._tell(NOTHING)
+        self._set_message(EMPTY)
 
     def fit(self) -> None:
         """Redisplay the message after a resize."""
-        self._tell(self._told)
+        self._set_message(self._message)
 
-    def _tell(self, told: Content) -> None:
-        self._told = told
-        footer = self.screen.query_one(KeyLine)
-        fits = footer.has_room_for(told)
-        footer.tell(told if fits else NOTHING)
+    def _set_message(self, message: Content) -> None:
+        self._message = message
+        footer = self.screen.query_one(KeyFooter)
+        fits = footer.has_room_for(message)
+        footer.show_message(message if fits else EMPTY)
         if not fits:
-            self.update(told)
+            self.update(message)
         self.set_class(not fits, "-shown")

@@ -10,12 +10,12 @@ from textual.content import Content
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
-from lockwarden.tui.widgets.line_list import KeepsReverse
+from lockwarden.tui.widgets.line_list import ReverseVideoMixin
 
 _MARKS = {(True, True): "(•)", (True, False): "( )", (False, True): "[x]", (False, False): "[ ]"}
 
 
-class VimList(KeepsReverse, OptionList):
+class VimList(ReverseVideoMixin, OptionList):
     """An option list that also supports `j` and `k`."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -29,15 +29,15 @@ class Picker(VimList):
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("space", "select", "Choose", show=False)]
 
-    def __init__(self, *, id: str, one: bool) -> None:  # noqa: A002
+    def __init__(self, *, id: str, single: bool) -> None:  # noqa: A002
         super().__init__(id=id, markup=False, compact=True)
-        self._one = one
+        self._single = single
 
     def show(self, choices: Iterable[tuple[str, Content, bool]]) -> None:
         """Show (ID, label, selected) choices, keeping the cursor position."""
         index = self.highlighted or 0
         self.set_options(
-            Option(Content.assemble(_MARKS[self._one, selected], " ", label), id=name)
+            Option(Content.assemble(_MARKS[self._single, selected], " ", label), id=name)
             for name, label, selected in choices
         )
         if self.option_count:

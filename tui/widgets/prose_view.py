@@ -13,9 +13,9 @@ from textual.strip import Strip
 from textual.widget import Widget
 
 from lockwarden.tui.render.review import render_placeholder
-from lockwarden.tui.render.text import lines
+from lockwarden.tui.render.text import join_lines
 from lockwarden.tui.state.placeholders import Placeholder
-from lockwarden.tui.widgets.drawing import Drawing, fits
+from lockwarden.tui.widgets.drawing import StripRenderer, is_simple_line
 
 Rows = tuple[Content, ...]
 Prose = Callable[[int], Content | Rows]
@@ -35,15 +35,15 @@ class ProseView(Widget):
     def __init__(self, *, id: str | None = None) -> None:  # noqa: A002
         super().__init__(id=id)
         self._prose: Prose = lambda _: Content("")
-        self._laid_out: tuple[int, Rows] = (-1, (Content(""),))
-        self._as_it_stands: tuple[int, Rows, bool] = (-1, (), False)
+        self._wrapped: tuple[int, Rows] = (-1, (Content(""),))
+        self._fit_cache: tuple[int, Rows, bool] = (-1, (), False)
         """Whether all wrapped lines fit, for the last width and rows checked."""
-        self._drawing = Drawing(self, self._get_style)
+        self._renderer = StripRenderer(self, self._get_style)
 
     def show(self, prose: Prose) -> None:
         """Replace the text. Repaint only if it changed, and request a layout only if its height changed."""
-        width, previous = self._laid_out
-        self._prose, self._laid_out = prose, (-1, (Content(""),))
+        width, previous = self._wrapped
+        self._prose, self._wrapped = prose, (-1, (Content(""),))
         if width != self.size.width or width < 1:
             self.refresh(layout=True)
             return
@@ -54,34 +54,34 @@ class ProseView(Widget):
             self.refresh()
 
     def _lay_out(self, width: int) -> Rows:
-        if self._laid_out[0] != width:
-            self._laid_out = (width, _rows(self._prose(max(10, width))))
-        return self._laid_out[1]
+        if self._wrapped[0] != width:
+            self._wrapped = (width, _split_rows(self._prose(max(10, width))))
+        return self._wrapped[1]
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:  # noqa: ARG002
         return len(self._lay_out(width))
 
     def render(self) -> RenderResult:
-        return lines(*self._lay_out(self.size.width))
+        return join_lines(*self._lay_out(self.size.width))
 
     def render_line(self, y: int) -> Strip:
         """Render one line, falling back to Textual if text is selected or a line does not fit."""
         width = self.size.width
         rows = self._lay_out(width)
-        if self.text_selection is not None or not self._fit(width, rows):
+        if self.text_selection is not None or not self._can_render_directly(width, rows):
             return super().render_line(y)
         row, style = rows[y] if y < len(rows) else Content(""), self.visual_style
-        strip = self._drawing.strip(row, y, style, width) if row else None
+        strip = self._renderer.render_strip(row, y, style, width) if row else None
         return strip or Strip([Segment("", style.rich_style)], 0)
 
-    def _fit(self, width: int, rows: Rows) -> bool:
-        cached = self._as_it_stands
+    def _can_render_directly(self, width: int, rows: Rows) -> bool:
+        cached = self._fit_cache
         if cached[0] != width or cached[1] is not rows:
-            self._as_it_stands = cached = (width, rows, all(fits(row, width) for row in rows))
+            self._fit_cache = cached = (width, rows, all(is_simple_line(row, width) for row in rows))
         return cached[2]
 
 
-def _rows(prose: Content | Rows) -> Rows:
+def _split_rows(prose: Content | Rows) -> Rows:
     return tuple(prose.split("\n", allow_blank=True)) if isinstance(prose, Content) else prose or (Content(""),)
 
 

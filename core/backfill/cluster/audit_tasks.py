@@ -10,20 +10,20 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.backfill.cluster.worker_resources import HeldOpen
+from lockwarden.core.backfill.cluster.worker_resources import ResourcePool
 from lockwarden.core.backfill.settings import WorkRuntime
 from lockwarden.core.bundles.model import ErrorRecord
-from lockwarden.core.cache.package_metadata import KnownPackage, WrittenPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage, PackageRecord
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.remote_workers import AskedPackage
+from lockwarden.core.http.remote_workers import RemotePackageRequest
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.sources.package_task import PackageWork, package_evidence
+from lockwarden.core.sources.package_task import PackageTask, fetch_package_evidence
 from lockwarden.core.values.errors import SourceError, ToolError
 from lockwarden.core.values.hashes import Hash
 
 
-class AuditWork(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+class AuditWorkerSettings(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """Download settings sent to the workers of one audit."""
 
     http: HttpSettings
@@ -33,46 +33,48 @@ class AuditWork(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """A unique ID, so that runs never share results."""
 
 
-class _Answer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+class _WorkerResponse(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """The hashes of one package, or the error that prevented hashing."""
 
-    asked: AskedPackage
-    package: WrittenPackage | None = None
+    asked: RemotePackageRequest
+    package: PackageRecord | None = None
     failure: ErrorRecord | None = None
 
 
-_WORK: Final = msgspec.json.Decoder(AuditWork)
-_ASKED: Final = msgspec.json.Decoder(AskedPackage)
-_ANSWER: Final = msgspec.json.Decoder(_Answer)
+_SETTINGS_DECODER: Final = msgspec.json.Decoder(AuditWorkerSettings)
+_REQUEST_DECODER: Final = msgspec.json.Decoder(RemotePackageRequest)
+_RESPONSE_DECODER: Final = msgspec.json.Decoder(_WorkerResponse)
 """Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 
 
-class _Open(Struct, frozen=True):
+class _Resources(Struct, frozen=True):
     http: HttpClient
     store: PackageStore
 
 
-OPEN: Final[HeldOpen[_Open]] = HeldOpen()
+AUDIT_RESOURCES: Final[ResourcePool[_Resources]] = ResourcePool()
 
 
-def look_at(settings: bytes, asked: bytes, place: WorkRuntime) -> bytes:
+def hash_package_on_worker(settings: bytes, encoded_request: bytes, runtime: WorkRuntime) -> bytes:
     """Download and hash one package, and return the encoded response. Blocks."""
-    request = _ASKED.decode(asked)
-    return OPEN.run(
-        settings, lambda: _opened(_WORK.decode(settings), place), lambda resources: _looked(resources, request)
+    request = _REQUEST_DECODER.decode(encoded_request)
+    return AUDIT_RESOURCES.run(
+        settings,
+        lambda: _open_resources(_SETTINGS_DECODER.decode(settings), runtime),
+        lambda resources: _hash_package(resources, request),
     )
 
 
 def close_audit(settings: bytes) -> None:
     """Release the resources of a finished audit. Blocks."""
-    OPEN.close(settings)
+    AUDIT_RESOURCES.close(settings)
 
 
 @asynccontextmanager
-async def _opened(work: AuditWork, place: WorkRuntime) -> AsyncIterator[_Open]:
+async def _open_resources(work: AuditWorkerSettings, runtime: WorkRuntime) -> AsyncIterator[_Resources]:
     settings = work.http
     if not work.here:
-        worker_settings = HttpSettings.from_environment(place.environ, proxies=place.proxies())
+        worker_settings = HttpSettings.from_environment(runtime.environ, proxies=runtime.proxies())
         settings = replace(
             settings,
             ca_file=worker_settings.ca_file,
@@ -81,48 +83,48 @@ async def _opened(work: AuditWork, place: WorkRuntime) -> AsyncIterator[_Open]:
             client_key=worker_settings.client_key,
             proxies=worker_settings.proxies,
         )
-    client = HttpClient(settings, now=place.now, transport=place.transport)
-    async with client as http, PackageStore(place.scratch, now=place.now) as store:
-        yield _Open(http, store)
+    client = HttpClient(settings, now=runtime.now, transport=runtime.transport)
+    async with client as http, PackageStore(runtime.scratch, now=runtime.now) as store:
+        yield _Resources(http, store)
 
 
-async def _looked(opened: _Open, asked: AskedPackage) -> bytes:
-    http = opened.http.with_package_retries(asked.retries)
-    work = PackageWork(url=asked.url, zh=asked.zh, size=asked.size)
+async def _hash_package(resources: _Resources, request: RemotePackageRequest) -> bytes:
+    http = resources.http.with_package_retries(request.retries)
+    work = PackageTask(url=request.url, zh=request.zh, size=request.size)
     try:
-        evidence = await package_evidence(http, opened.store, work, keep=False)
+        evidence = await fetch_package_evidence(http, resources.store, work, keep=False)
     except SourceError as error:
-        failure = ErrorRecord.of(error, error.message, error.hint)
-        return msgspec.json.encode(_Answer(asked=asked, failure=failure))
-    return msgspec.json.encode(_Answer(asked=asked, package=WrittenPackage.of(evidence.package)))
+        failure = ErrorRecord.from_error(error, error.message, error.hint)
+        return msgspec.json.encode(_WorkerResponse(asked=request, failure=failure))
+    return msgspec.json.encode(_WorkerResponse(asked=request, package=PackageRecord.from_package(evidence.package)))
 
 
-def package_of(answer: bytes, asked: AskedPackage) -> KnownPackage:
+def decode_worker_response(data: bytes, request: RemotePackageRequest) -> InspectedPackage:
     """Decode and validate a worker's response to `request`.
 
     Re-raises the worker's SourceError. Raises ToolError if the response is invalid or belongs to another request.
     """
     try:
-        response = _ANSWER.decode(answer)
-        package = None if response.package is None else response.package.known()
+        response = _RESPONSE_DECODER.decode(data)
+        package = None if response.package is None else response.package.to_package()
     except (msgspec.MsgspecError, RecursionError, TypeError, ValueError, OverflowError) as error:
-        raise _unbelievable(f"malformed data: {error}") from error
-    if response.asked != asked:
-        raise _unbelievable("it describes a different package")
+        raise _build_response_error(f"malformed data: {error}") from error
+    if response.asked != request:
+        raise _build_response_error("it describes a different package")
     failure = response.failure
     if failure is not None and response.package is None:
-        raise failure.error()
+        raise failure.to_error()
     if package is None or failure is not None:
-        raise _unbelievable("expected either a package or an error")
+        raise _build_response_error("expected either a package or an error")
     claimed = () if package.facts is None else (package.facts.h1_archive, package.facts.h1_directory)
     if package.size < 0 or not all(hash_ is None or Hash(hash_.text).usable for hash_ in (package.zh, *claimed)):
-        raise _unbelievable("invalid hash or size")
+        raise _build_response_error("invalid hash or size")
     return replace(package, computed_on=None, givers={})
 
 
-def _unbelievable(why: str) -> ToolError:
+def _build_response_error(reason: str) -> ToolError:
     return ToolError(
-        f"invalid response from a worker: {why}",
+        f"invalid response from a worker: {reason}",
         hint="check that all workers run the same Lockwarden version and that only trusted hosts can reach the "
         "scheduler",
     )

@@ -14,19 +14,19 @@ from msgspec import Struct
 
 from lockwarden.core import __version__
 from lockwarden.core.backfill.cluster.remote_packages import ClusterPackages
-from lockwarden.core.backfill.cluster.runner import AHEAD, PAUSES, ClusterEngine, ClusterTasks
-from lockwarden.core.backfill.cluster.worker_slots import Seats, alive_workers
+from lockwarden.core.backfill.cluster.runner import BATCHES_PER_SLOT, HOST_PAUSE_TOPIC, ClusterEngine, ClusterTasks
+from lockwarden.core.backfill.cluster.worker_slots import WorkerSlots, list_workers
 from lockwarden.core.backfill.settings import WorkSettings
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import ToolError
 
-_PATIENCE: Final = 30.0
+_STARTUP_TIMEOUT: Final = 30.0
 """Seconds to wait for the first worker."""
-_PARTING: Final = 1.0
+_CLEANUP_TIMEOUT: Final = 1.0
 """Seconds to wait for workers to release their resources."""
 
 
-class ClusterPlace(Struct, frozen=True, kw_only=True):
+class ClusterConfig(Struct, frozen=True, kw_only=True):
     """A number of local workers, or the address of a scheduler."""
 
     workers: int | None = None
@@ -36,45 +36,48 @@ class ClusterPlace(Struct, frozen=True, kw_only=True):
 
 
 @asynccontextmanager
-async def opened_cluster(
-    settings: WorkSettings, tasks: ClusterTasks, cluster: ClusterPlace
+async def open_backfill_cluster(
+    settings: WorkSettings, tasks: ClusterTasks, cluster: ClusterConfig
 ) -> AsyncIterator[ClusterEngine]:
     """Yield a backfill engine, and stop any local workers on exit.
 
     Raises ToolError if `distributed` is not installed, the scheduler or workers are missing, or versions differ.
     """
-    async with _opened(tasks, cluster, most=settings.hosts.running, threads=AHEAD) as (client, slots):
-        client.subscribe_topic(PAUSES, _pauses_to_all(client, tasks))
+    async with _open_cluster(tasks, cluster, max_slots=settings.hosts.running, threads=BATCHES_PER_SLOT) as (
+        client,
+        slots,
+    ):
+        client.subscribe_topic(HOST_PAUSE_TOPIC, _create_pause_broadcaster(client, tasks))
         engine = ClusterEngine(client, settings, tasks, slots)
         try:
             yield engine
         finally:
-            await _parted(client, tasks, engine.shared)
+            await _release_worker_resources(client, tasks, engine.encoded_settings)
 
 
 @asynccontextmanager
-async def opened_packages(
-    settings: HttpSettings, tasks: ClusterTasks, cluster: ClusterPlace, *, jobs: int
+async def open_audit_cluster(
+    settings: HttpSettings, tasks: ClusterTasks, cluster: ClusterConfig, *, jobs: int
 ) -> AsyncIterator[ClusterPackages]:
     """Yield a package fetcher sized for `jobs` concurrent downloads. Raises ToolError like `open_backfill_cluster`."""
     threads = -(-jobs // (cluster.workers or 1))
-    async with _opened(tasks, cluster, most=settings.packages_per_host, threads=threads) as (client, slots):
-        packages = ClusterPackages(client, settings, tasks, slots, here=cluster.workers is not None)
+    async with _open_cluster(tasks, cluster, max_slots=settings.packages_per_host, threads=threads) as (client, slots):
+        packages = ClusterPackages(client, settings, tasks, slots, is_local=cluster.workers is not None)
         try:
             yield packages
         finally:
-            await _parted(client, tasks, packages.shared)
+            await _release_worker_resources(client, tasks, packages.encoded_settings)
 
 
-async def _parted(client: Any, tasks: ClusterTasks, settings: bytes) -> None:
+async def _release_worker_resources(client: Any, tasks: ClusterTasks, settings: bytes) -> None:
     with suppress(Exception):  # workers that miss this call clean up after an idle timeout
-        await asyncio.wait_for(client.run(tasks.end, settings, on_error="ignore"), _PARTING)
+        await asyncio.wait_for(client.run(tasks.end, settings, on_error="ignore"), _CLEANUP_TIMEOUT)
 
 
 @asynccontextmanager
-async def _opened(
-    tasks: ClusterTasks, cluster: ClusterPlace, *, most: int, threads: int
-) -> AsyncIterator[tuple[Any, Seats]]:
+async def _open_cluster(
+    tasks: ClusterTasks, cluster: ClusterConfig, *, max_slots: int, threads: int
+) -> AsyncIterator[tuple[Any, WorkerSlots]]:
     """Yield a Dask client and up to `max_slots` worker slots. `threads` applies to each local worker."""
     try:
         import dask
@@ -106,15 +109,15 @@ async def _opened(
                 "temporary-directory": scratch,
             }
             stack.enter_context(dask.config.set(dask_config))
-            local = _local_cluster(distributed, cluster.workers, scratch, threads=threads)
+            local = _start_local_cluster(distributed, cluster.workers, scratch, threads=threads)
             target = await stack.enter_async_context(local)
-        client = await stack.enter_async_context(_connected(distributed, target))
-        await _same_versions(client, tasks, distributed.__version__)
-        yield client, Seats(client, sorted(await alive_workers(client))[:most])
+        client = await stack.enter_async_context(_connect(distributed, target))
+        await _check_versions(client, tasks, distributed.__version__)
+        yield client, WorkerSlots(client, sorted(await list_workers(client))[:max_slots])
 
 
 @asynccontextmanager
-async def _local_cluster(distributed: Any, workers: int, scratch: str, *, threads: int) -> AsyncIterator[Any]:
+async def _start_local_cluster(distributed: Any, workers: int, scratch: str, *, threads: int) -> AsyncIterator[Any]:
     cluster = None
     try:
         cluster = await distributed.LocalCluster(
@@ -143,12 +146,12 @@ async def _local_cluster(distributed: Any, workers: int, scratch: str, *, thread
 
 
 @asynccontextmanager
-async def _connected(distributed: Any, place: Any) -> AsyncIterator[Any]:
+async def _connect(distributed: Any, target: Any) -> AsyncIterator[Any]:
     try:
-        client = await distributed.Client(place, asynchronous=True, set_as_default=False, timeout="5s")
+        client = await distributed.Client(target, asynchronous=True, set_as_default=False, timeout="5s")
     except Exception as error:  # distributed propagates transport errors
         raise ToolError(
-            f"cannot connect to the scheduler at {place}: {str(error) or type(error).__name__}",
+            f"cannot connect to the scheduler at {target}: {str(error) or type(error).__name__}",
             hint="use the address printed by `dask scheduler`, such as tcp://10.0.0.5:8786. The scheduler must "
             f"run distributed {distributed.__version__}",
         ) from error
@@ -159,19 +162,19 @@ async def _connected(distributed: Any, place: Any) -> AsyncIterator[Any]:
             await client.close()
 
 
-async def _same_versions(client: Any, tasks: ClusterTasks, own: str) -> None:
-    deadline = asyncio.get_running_loop().time() + _PATIENCE
-    while not await alive_workers(client):
+async def _check_versions(client: Any, tasks: ClusterTasks, local_version: str) -> None:
+    deadline = asyncio.get_running_loop().time() + _STARTUP_TIMEOUT
+    while not await list_workers(client):
         if asyncio.get_running_loop().time() > deadline:
             raise ToolError("the scheduler has no workers", hint="start a worker with `dask worker ADDRESS`")
         await asyncio.sleep(0.1)
     versions: Any = await client.get_versions()
     for name, node_info in {"the scheduler": versions["scheduler"], **versions["workers"]}.items():
-        version = node_info["packages"]["distributed"] if node_info else own
-        if version != own:
+        version = node_info["packages"]["distributed"] if node_info else local_version
+        if version != local_version:
             raise ToolError(
-                f"version mismatch: {name} has distributed {version}, but this machine has {own}",
-                hint=f"install distributed {own} on the scheduler and every worker",
+                f"version mismatch: {name} has distributed {version}, but this machine has {local_version}",
+                hint=f"install distributed {local_version} on the scheduler and every worker",
             )
     try:
         installed: Any = await client.run(tasks.versions)
@@ -188,7 +191,7 @@ async def _same_versions(client: Any, tasks: ClusterTasks, own: str) -> None:
             )
 
 
-def _pauses_to_all(client: Any, tasks: ClusterTasks) -> Callable[[tuple[float, Any]], Any]:
+def _create_pause_broadcaster(client: Any, tasks: ClusterTasks) -> Callable[[tuple[float, Any]], Any]:
     async def broadcast(event: tuple[float, Any]) -> None:
         _, message = event
         with suppress(Exception):  # a worker that misses this is throttled by the host itself

@@ -11,35 +11,45 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from lockwarden.core.backfill.cluster.audit_tasks import AuditWork, package_of
-from lockwarden.core.backfill.cluster.runner import TRIES, ClusterTasks
-from lockwarden.core.backfill.cluster.worker_slots import LOOK, Seats, deadly, killed_workers, not_done
-from lockwarden.core.cache.package_metadata import KnownPackage
-from lockwarden.core.http.remote_workers import AskedPackage
+from lockwarden.core.backfill.cluster.audit_tasks import AuditWorkerSettings, decode_worker_response
+from lockwarden.core.backfill.cluster.runner import MAX_CRASH_RETRIES, ClusterTasks
+from lockwarden.core.backfill.cluster.worker_slots import (
+    WORKER_POLL_SECONDS,
+    WorkerSlots,
+    build_crash_error,
+    build_task_error,
+    is_worker_crash,
+)
+from lockwarden.core.cache.package_metadata import InspectedPackage
+from lockwarden.core.http.remote_workers import RemotePackageRequest
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.values.urls import redacted
+from lockwarden.core.values.urls import redact_url
 
 
-class _GoneError(Exception):
+class _WorkersReplacedError(Exception):
     """All workers assigned to a task have left, but others are available."""
 
 
 class ClusterPackages:
     """Downloads packages on a cluster. The per-host concurrency limit applies across all workers."""
 
-    def __init__(self, client: Any, settings: HttpSettings, tasks: ClusterTasks, seats: Seats, *, here: bool) -> None:
+    def __init__(
+        self, client: Any, settings: HttpSettings, tasks: ClusterTasks, slots: WorkerSlots, *, is_local: bool
+    ) -> None:
         self._client = client
         self._tasks = tasks
-        self._seats = seats
-        self.lasting = here
+        self._slots = slots
+        self.lasting = is_local
         """Only locally computed hashes are cached. Results from remote workers are trusted for one run."""
-        http = replace(settings, packages_per_host=max(1, settings.packages_per_host // seats.count))
-        if not here:
+        http = replace(settings, packages_per_host=max(1, settings.packages_per_host // slots.count))
+        if not is_local:
             # Do not send local paths or secrets to remote workers.
             http = replace(http, ca_file="", ca_folders="", client_certificate="", client_key="", proxies={})
-        self.shared = msgspec.json.encode(AuditWork(http=http, here=here, run=secrets.token_hex(16)))
+        self.encoded_settings = msgspec.json.encode(
+            AuditWorkerSettings(http=http, here=is_local, run=secrets.token_hex(16))
+        )
 
-    async def package(self, asked: AskedPackage) -> KnownPackage:
+    async def fetch_package(self, request: RemotePackageRequest) -> InspectedPackage:
         """Download and hash a package, retrying if workers leave or crash.
 
         Re-raises the worker's SourceError. Raises ToolError if the scheduler or all workers are lost, or if the
@@ -48,26 +58,26 @@ class ClusterPackages:
         attempt = crashes = 0
         while True:
             try:
-                return package_of(await self._answer(asked, attempt), asked)
-            except _GoneError:
+                return decode_worker_response(await self._submit(request, attempt), request)
+            except _WorkersReplacedError:
                 pass
             except Exception as error:  # KilledWorker is recognised by name
-                if not killed_workers(error):
+                if not is_worker_crash(error):
                     raise
                 crashes += 1
-                if crashes > TRIES:
-                    raise deadly(redacted(asked.url)) from error
+                if crashes > MAX_CRASH_RETRIES:
+                    raise build_crash_error(redact_url(request.url)) from error
             attempt += 1
 
-    async def _answer(self, asked: AskedPackage, tries: int) -> bytes:
+    async def _submit(self, request: RemotePackageRequest, attempt: int) -> bytes:
         """Make one attempt. Raises _WorkersReplacedError or Dask's KilledWorker."""
-        workers, data = self._seats.taken, msgspec.json.encode(asked)
-        key = hashlib.sha256(self.shared + data).hexdigest()[:32]
+        workers, data = self._slots.assigned_workers, msgspec.json.encode(request)
+        key = hashlib.sha256(self.encoded_settings + data).hexdigest()[:32]
         future = self._client.submit(
             self._tasks.package,
-            self.shared,
+            self.encoded_settings,
             data,
-            key=f"lockwarden-package-{key}-{tries}",
+            key=f"lockwarden-package-{key}-{attempt}",
             workers=list(workers) or None,
             allow_other_workers=False,
             pure=False,
@@ -75,20 +85,24 @@ class ClusterPackages:
         result = asyncio.ensure_future(future.result())
         try:
             while not result.done():
-                await asyncio.wait([result], timeout=LOOK)
-                if not result.done() and not await self._seats.alive() & set(workers) and self._seats.taken:
-                    raise _GoneError
+                await asyncio.wait([result], timeout=WORKER_POLL_SECONDS)
+                if (
+                    not result.done()
+                    and not await self._slots.refresh() & set(workers)
+                    and self._slots.assigned_workers
+                ):
+                    raise _WorkersReplacedError
             try:
                 response: bytes = result.result()
             except (asyncio.CancelledError, Exception) as error:  # lost tasks appear as cancelled
-                if killed_workers(error):
+                if is_worker_crash(error):
                     raise
-                raise not_done(error) from error
+                raise build_task_error(error) from error
             return response
         finally:
-            await self._let_go(future, result)
+            await self._release_task(future, result)
 
-    async def _let_go(self, future: Any, result: asyncio.Future[bytes]) -> None:
+    async def _release_task(self, future: Any, result: asyncio.Future[bytes]) -> None:
         if result.done():
             future.release()
             return

@@ -16,22 +16,28 @@ from typing import Any, Final
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.backfill.cluster.worker_pipelines import batch_as_bytes, lines_of
-from lockwarden.core.backfill.cluster.worker_slots import LOOK, Seats, deadly, killed_workers, not_done
+from lockwarden.core.backfill.cluster.worker_pipelines import decode_batch_response, encode_batch
+from lockwarden.core.backfill.cluster.worker_slots import (
+    WORKER_POLL_SECONDS,
+    WorkerSlots,
+    build_crash_error,
+    build_task_error,
+    is_worker_crash,
+)
 from lockwarden.core.backfill.pipeline import MayBegin, OnLine
 from lockwarden.core.backfill.settings import WorkSettings
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
 from lockwarden.core.registry_metadata.plan import PlannedPackage
 from lockwarden.core.values.errors import ToolError
 
-PAUSES: Final = "lockwarden-host-pauses"
+HOST_PAUSE_TOPIC: Final = "lockwarden-host-pauses"
 """The topic on which workers announce that a host is throttling requests."""
-_BATCH: Final = 32
+_MAX_BATCH_PACKAGES: Final = 32
 """Balances scheduling overhead against the work lost when a worker dies."""
-_BATCH_BYTES: Final = 1_000_000_000
-AHEAD: Final = 2
+_MAX_BATCH_BYTES: Final = 1_000_000_000
+BATCHES_PER_SLOT: Final = 2
 """Keeps workers busy between batches."""
-TRIES: Final = 3
+MAX_CRASH_RETRIES: Final = 3
 
 
 class ClusterTasks(Struct, frozen=True):
@@ -46,7 +52,7 @@ class ClusterTasks(Struct, frozen=True):
 
 class _Batch(Struct):
     packages: tuple[PlannedPackage, ...]
-    seats: tuple[str, ...] = ()
+    workers: tuple[str, ...] = ()
     """Addresses of the eligible workers."""
     tries: int = 0
     future: Any = None
@@ -62,11 +68,11 @@ class _Batch(Struct):
 class ClusterEngine:
     """Schedules backfill batches on a cluster."""
 
-    def __init__(self, client: Any, settings: WorkSettings, tasks: ClusterTasks, seats: Seats) -> None:
+    def __init__(self, client: Any, settings: WorkSettings, tasks: ClusterTasks, slots: WorkerSlots) -> None:
         self._client = client
         self._tasks = tasks
-        self._seats = seats
-        self.shared = msgspec.json.encode(settings.share(seats.count))
+        self._slots = slots
+        self.encoded_settings = msgspec.json.encode(settings.share(slots.count))
         self._waiting: deque[_Batch] = deque()
         self._running: list[_Batch] = []
 
@@ -77,10 +83,10 @@ class ClusterEngine:
 
         Raises ToolError if the scheduler or all workers are lost, or if a response is invalid.
         """
-        new_batches = self._batches(list(packages), may_begin)
+        new_batches = self._iter_batches(list(packages), may_begin)
         try:
             while True:
-                while len(self._running) < AHEAD * self._seats.count:
+                while len(self._running) < BATCHES_PER_SLOT * self._slots.count:
                     batch = self._waiting.popleft() if self._waiting else next(new_batches, None)
                     if batch is None:
                         break
@@ -88,11 +94,11 @@ class ClusterEngine:
                 if not self._running:
                     return
                 results = [running.result for running in self._running]
-                done, _ = await asyncio.wait(results, timeout=LOOK, return_when=asyncio.FIRST_COMPLETED)
+                done, _ = await asyncio.wait(results, timeout=WORKER_POLL_SECONDS, return_when=asyncio.FIRST_COMPLETED)
                 for batch in [running for running in self._running if running.result in done]:
                     self._running.remove(batch)
-                    self._ended(batch, on_line)
-                await self._look_at_workers()
+                    self._finish_batch(batch, on_line)
+                await self._resubmit_orphaned_batches()
         finally:
             for batch in self._running:
                 batch.result.cancel()
@@ -100,15 +106,15 @@ class ClusterEngine:
             with suppress(Exception):  # best effort: the scheduler may be gone
                 await self._client.cancel([running.future for running in self._running])
 
-    def _batches(self, packages: list[PlannedPackage], may_begin: MayBegin) -> Iterator[_Batch]:
+    def _iter_batches(self, packages: list[PlannedPackage], may_begin: MayBegin) -> Iterator[_Batch]:
         """Yield batches in plan order, shrinking towards the end so that workers finish together."""
         index = 0
         while index < len(packages):
-            limit = min(_BATCH, max(1, (len(packages) - index) // (4 * self._seats.count)))
+            limit = min(_MAX_BATCH_PACKAGES, max(1, (len(packages) - index) // (4 * self._slots.count)))
             batch: list[PlannedPackage] = []
             size = 0
             while index < len(packages) and len(batch) < limit:
-                if batch and size + packages[index].estimate > _BATCH_BYTES:
+                if batch and size + packages[index].estimate > _MAX_BATCH_BYTES:
                     break
                 if not may_begin(packages[index]):
                     index = len(packages)
@@ -120,45 +126,45 @@ class ClusterEngine:
                 yield _Batch(packages=tuple(batch))
 
     def _submit(self, batch: _Batch) -> None:
-        batch.seats = self._seats.taken
+        batch.workers = self._slots.assigned_workers
         batch.future = self._client.submit(
             self._tasks.work,
-            self.shared,
-            batch_as_bytes(batch.packages),
+            self.encoded_settings,
+            encode_batch(batch.packages),
             key=batch.key,
-            workers=list(batch.seats),
+            workers=list(batch.workers),
             allow_other_workers=False,
             pure=False,
         )
         batch.result = asyncio.ensure_future(batch.future.result())
         self._running.append(batch)
 
-    def _ended(self, batch: _Batch, on_line: OnLine) -> None:
+    def _finish_batch(self, batch: _Batch, on_line: OnLine) -> None:
         try:
             response = batch.result.result()
         except (asyncio.CancelledError, Exception) as error:  # lost tasks appear as cancelled; nothing is awaited here
-            self._failed(batch, error)
+            self._handle_failure(batch, error)
             return
-        for line in _checked(batch, response):
+        for line in _validate_response(batch, response):
             on_line(line)
         batch.future.release()
 
-    def _failed(self, batch: _Batch, error: BaseException) -> None:
+    def _handle_failure(self, batch: _Batch, error: BaseException) -> None:
         """Retry packages individually after a worker crash. Any other failure ends the run."""
-        if not killed_workers(error):
-            raise not_done(error) from error
+        if not is_worker_crash(error):
+            raise build_task_error(error) from error
         if len(batch.packages) > 1:
             self._waiting.extend(_Batch(packages=(package,), tries=batch.tries + 1) for package in batch.packages)
-        elif batch.tries < TRIES:
+        elif batch.tries < MAX_CRASH_RETRIES:
             self._waiting.append(_Batch(packages=batch.packages, tries=batch.tries + 1))
         else:
-            raise deadly(batch.packages[0].url) from error
+            raise build_crash_error(batch.packages[0].url) from error
 
-    async def _look_at_workers(self) -> None:
-        alive = await self._seats.alive()
-        if not self._seats.taken:
+    async def _resubmit_orphaned_batches(self) -> None:
+        alive = await self._slots.refresh()
+        if not self._slots.assigned_workers:
             return
-        for batch in [running for running in self._running if not alive & set(running.seats)]:
+        for batch in [running for running in self._running if not alive & set(running.workers)]:
             self._running.remove(batch)
             batch.result.cancel()
             # gather() discards the task's outcome without swallowing our own cancellation.
@@ -167,16 +173,20 @@ class ClusterEngine:
             self._submit(_Batch(packages=batch.packages, tries=batch.tries + 1))
 
 
-def _checked(batch: _Batch, answer: bytes) -> tuple[JournalLine, ...]:
+def _validate_response(batch: _Batch, response: bytes) -> tuple[JournalLine, ...]:
     """Decode a batch's journal lines. Raises ToolError unless they match the batch exactly."""
     try:
-        lines = lines_of(answer)
+        lines = decode_batch_response(response)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, TypeError) as error:
         raise ToolError(f"a worker returned malformed journal entries: {error}") from error
     pending = {planned_package.key: planned_package for planned_package in batch.packages}
     for line in lines:
         package = pending.pop(line.key, None)
-        reason = "the package was not requested" if package is None or package.shasum != line.zh_expected else line.flaw
+        reason = (
+            "the package was not requested"
+            if package is None or package.shasum != line.zh_expected
+            else line.validation_error
+        )
         if reason:
             raise ToolError(
                 f"worker {line.worker} returned an invalid result for {line.url}: {reason}",

@@ -13,7 +13,7 @@ from msgspec import Struct
 from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
 from lockwarden.core.cli_config.parser.reading import MAX_BYTES
 from lockwarden.core.cli_config.parser.repositories import RepositoryAddressError, RepositoryPrefix
-from lockwarden.core.cli_config.parser.settings import BasicCredential, UselessCredential
+from lockwarden.core.cli_config.parser.settings import BasicCredential, InvalidCredential
 from lockwarden.core.hcl.syntax import SyntaxProblem
 from lockwarden.core.values.go_json import read_json
 from lockwarden.core.values.secret import Secret
@@ -28,7 +28,7 @@ class AuthEntry(Struct, frozen=True, kw_only=True):
 
     key: str
     prefix: RepositoryPrefix
-    credential: BasicCredential | UselessCredential
+    credential: BasicCredential | InvalidCredential
 
 
 class DockerFile(Struct, frozen=True, kw_only=True):
@@ -70,16 +70,16 @@ def read_docker_file(path: Path, files: ConfigFiles = ON_DISK) -> DockerFile | N
 
 def parse_docker_file(data: bytes, *, path: str) -> DockerFile:
     """Parse a credentials file. Raises DockerFileError unless it is JSON with the expected structure."""
-    content = _content(data, path)
+    content = _decode_json(data, path)
     return DockerFile(
         path=path,
-        auths=tuple(_entries(content, path)),
+        auths=tuple(_parse_entries(content, path)),
         helpers=tuple((domain, name) for domain, name in content.helpers.items() if name),
         store=content.store,
     )
 
 
-def _content(data: bytes, path: str) -> _Content:
+def _decode_json(data: bytes, path: str) -> _Content:
     try:
         json.loads(data)
         return read_json(data, _Content, whole=True)
@@ -88,17 +88,17 @@ def _content(data: bytes, path: str) -> _Content:
         raise DockerFileError(f"{path} is not a valid Docker-style JSON configuration file") from None
 
 
-def _entries(content: _Content, path: str) -> list[AuthEntry]:
+def _parse_entries(content: _Content, path: str) -> list[AuthEntry]:
     entries = []
     for key, auth in content.auths.items():
-        decoded = _decoded(auth.auth if auth else "", path)
-        prefix = _prefix(key)
+        decoded = _decode_base64(auth.auth if auth else "", path)
+        prefix = _parse_prefix(key)
         if decoded and prefix is not None:
-            entries.append(AuthEntry(key=key, prefix=prefix, credential=_credential(decoded, key, path)))
+            entries.append(AuthEntry(key=key, prefix=prefix, credential=_parse_credential(decoded, key, path)))
     return entries
 
 
-def _decoded(text: str, path: str) -> bytes:
+def _decode_base64(text: str, path: str) -> bytes:
     try:
         return base64.b64decode(text.replace("\r", "").replace("\n", ""), validate=True)
     except (binascii.Error, ValueError):
@@ -106,16 +106,16 @@ def _decoded(text: str, path: str) -> bytes:
         raise DockerFileError(f"{path} contains an `auth` value that is not valid base64") from None
 
 
-def _prefix(key: str) -> RepositoryPrefix | None:
+def _parse_prefix(key: str) -> RepositoryPrefix | None:
     try:
         return RepositoryPrefix.parse(key)
     except RepositoryAddressError:
         return None
 
 
-def _credential(decoded: bytes, key: str, path: str) -> BasicCredential | UselessCredential:
+def _parse_credential(decoded: bytes, key: str, path: str) -> BasicCredential | InvalidCredential:
     """Parse `username:password`, preserving invalid UTF-8 as surrogates."""
     username, colon, password = decoded.decode("utf-8", "surrogateescape").partition(":")
     if not colon:
-        return UselessCredential(message=f"the entry “{key}” in {path} is not in username:password format")
+        return InvalidCredential(message=f"the entry “{key}” in {path} is not in username:password format")
     return BasicCredential(username=username, password=Secret(password))

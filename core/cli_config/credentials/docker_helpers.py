@@ -6,32 +6,32 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits, failure, run_helper
-from lockwarden.core.cli_config.credentials.service_helpers import json_object
-from lockwarden.core.cli_config.parser.oci_blocks import valid_helper_name
+from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits, build_helper_error, run_helper
+from lockwarden.core.cli_config.credentials.service_helpers import parse_helper_json
+from lockwarden.core.cli_config.parser.oci_blocks import is_valid_helper_name
 from lockwarden.core.cli_config.parser.settings import BasicCredential
 from lockwarden.core.system.processes import find_program
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.secret import Secret
 
 _PREFIX: Final = "docker-credential-"
-_NOTHING_KNOWN: Final = b"credentials not found in native keychain"
-_TOKEN_USER: Final = "<token>"  # noqa: S105 - the username that marks an identity token
-_WINDOWS_ENDINGS: Final = ".COM;.EXE;.BAT;.CMD"
+_NOT_FOUND_OUTPUT: Final = b"credentials not found in native keychain"
+_TOKEN_USER: Final = "<token>"
+_DEFAULT_PATHEXT: Final = ".COM;.EXE;.BAT;.CMD"
 
 
 def find_docker_helper(name: str, environ: Mapping[str, str], *, windows: bool = False) -> Path | None:
     """Find a helper on PATH. Relative entries are skipped so that a program in the checkout is never run."""
-    extensions = environ.get("PATHEXT", _WINDOWS_ENDINGS).split(";") if windows else [""]
-    return find_program(_PREFIX + name, environ, separator=";" if windows else ":", endings=extensions)
+    extensions = environ.get("PATHEXT", _DEFAULT_PATHEXT).split(";") if windows else [""]
+    return find_program(_PREFIX + name, environ, separator=";" if windows else ":", extensions=extensions)
 
 
-def ask_docker_helper(
+def query_docker_helper(
     name: str,
     domain: str,
     *,
     environ: Mapping[str, str],
-    folder: Path,
+    directory: Path,
     windows: bool = False,
     limits: HelperLimits | None = None,
 ) -> BasicCredential | None:
@@ -39,38 +39,44 @@ def ask_docker_helper(
 
     Raises NoAnswerError if the helper is missing, fails or returns invalid output.
     """
-    if not valid_helper_name(name):
-        raise failure(f"“{name}”", "has an invalid name", code=ProblemCode.HELPER_NAME, hint=_CORRECT_NAME)
+    if not is_valid_helper_name(name):
+        raise build_helper_error(
+            f"“{name}”", "has an invalid name", code=ProblemCode.HELPER_NAME, hint=_INVALID_NAME_HINT
+        )
     program = find_docker_helper(name, environ, windows=windows)
     if program is None:
         missing = "was not found on PATH"
-        raise failure(
+        raise build_helper_error(
             _PREFIX + name, missing, code=ProblemCode.HELPER_MISSING, hint="install it, or remove its configuration"
         )
     stdin = f"https://{domain}".encode()
-    output = run_helper(program, ("get",), environ=environ, folder=folder, given=stdin, limits=limits)
+    output = run_helper(program, ("get",), environ=environ, directory=directory, stdin=stdin, limits=limits)
     if output.exit_code:
-        if output.printed.strip() == _NOTHING_KNOWN:
+        if output.stdout.strip() == _NOT_FOUND_OUTPUT:
             return None
-        raise failure(program, f"failed with exit code {output.exit_code} for {domain}", code=ProblemCode.HELPER_FAILED)
-    return _credential(program, output.printed)
+        raise build_helper_error(
+            program, f"failed with exit code {output.exit_code} for {domain}", code=ProblemCode.HELPER_FAILED
+        )
+    return _parse_credential(program, output.stdout)
 
 
-_CORRECT_NAME: Final = (
+_INVALID_NAME_HINT: Final = (
     "in `credsStore` or `credHelpers`, use only the part of the program name after `docker-credential-`"
 )
 
 
-def _credential(program: Path, printed: bytes) -> BasicCredential | None:
-    response = json_object(printed)
+def _parse_credential(program: Path, stdout: bytes) -> BasicCredential | None:
+    response = parse_helper_json(stdout)
     if response is None:
-        raise failure(program, "did not return a JSON object", code=ProblemCode.HELPER_GARBAGE)
+        raise build_helper_error(program, "did not return a JSON object", code=ProblemCode.HELPER_GARBAGE)
     members = {key.lower(): value for key, value in response.items()}
     username, secret = members.get("username") or "", members.get("secret") or ""
     if not (isinstance(username, str) and isinstance(secret, str)):
-        raise failure(program, "returned a username or secret that is not a string", code=ProblemCode.HELPER_GARBAGE)
+        raise build_helper_error(
+            program, "returned a username or secret that is not a string", code=ProblemCode.HELPER_GARBAGE
+        )
     if username == _TOKEN_USER:
-        raise failure(
+        raise build_helper_error(
             program,
             "returned a token, but only a username and password are supported",
             code=ProblemCode.HELPER_TOKEN,

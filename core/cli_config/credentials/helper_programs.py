@@ -13,11 +13,11 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.system import processes as programs
-from lockwarden.core.system.processes import NotStartedError, ProgramStoppedError, Stop
+from lockwarden.core.system.processes import NotStartedError, ProcessLimitError, StopReason
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
-_TRY_YOURSELF: Final = "run the helper manually to see its output"
+_RUN_MANUALLY_HINT: Final = "run the helper manually to see its output"
 
 
 class HelperLimits(Struct, frozen=True, kw_only=True):
@@ -35,8 +35,8 @@ class HelperOutput:
 
     exit_code: int
     """Negative for a signal."""
-    printed: bytes
-    complained: bool
+    stdout: bytes
+    has_stderr: bool
 
 
 def run_helper(
@@ -44,8 +44,8 @@ def run_helper(
     arguments: Sequence[str],
     *,
     environ: Mapping[str, str],
-    folder: Path,
-    given: bytes = b"",
+    directory: Path,
+    stdin: bytes = b"",
     limits: HelperLimits | None = None,
 ) -> HelperOutput:
     """Run a helper to completion and return its output, whatever the exit code.
@@ -53,28 +53,30 @@ def run_helper(
     Raises NoAnswerError if it cannot start or exceeds a limit. In the latter case, its process group is killed.
     """
     limits = limits or HelperLimits()
-    process_limits = programs.Bounds(
-        seconds=limits.seconds, output_bytes=limits.output_bytes, complaint_bytes=limits.output_bytes
+    process_limits = programs.ProcessLimits(
+        seconds=limits.seconds, output_bytes=limits.output_bytes, stderr_bytes=limits.output_bytes
     )
-    cwd = folder if folder.is_dir() else None
+    cwd = directory if directory.is_dir() else None
     command = (str(program), *arguments)
     try:
-        result = programs.run(command, environ=environ, folder=cwd, given=given, bounds=process_limits)
+        result = programs.run(command, environ=environ, directory=cwd, stdin=stdin, limits=process_limits)
     except NotStartedError as error:
-        raise failure(program, f"failed to start: {error}", code=ProblemCode.HELPER_NOT_STARTED) from error
-    except ProgramStoppedError as error:
-        raise _stopped(error.stop, program, limits) from error
-    return HelperOutput(exit_code=result.exit_code, printed=result.printed, complained=bool(result.complaint))
+        raise build_helper_error(program, f"failed to start: {error}", code=ProblemCode.HELPER_NOT_STARTED) from error
+    except ProcessLimitError as error:
+        raise _build_limit_error(error.stop, program, limits) from error
+    return HelperOutput(exit_code=result.exit_code, stdout=result.stdout, has_stderr=bool(result.stderr))
 
 
-def failure(program: Path | str, what: str, *, code: ProblemCode, hint: str = _TRY_YOURSELF) -> NoAnswerError:
+def build_helper_error(
+    program: Path | str, reason: str, *, code: ProblemCode, hint: str = _RUN_MANUALLY_HINT
+) -> NoAnswerError:
     """Build a helper error. `reason` completes a sentence that starts with the helper's name."""
-    return NoAnswerError(f"the credentials helper {program} {what}", stage=Stage.CREDENTIALS, code=code, hint=hint)
+    return NoAnswerError(f"the credentials helper {program} {reason}", stage=Stage.CREDENTIALS, code=code, hint=hint)
 
 
-def _stopped(stop: Stop, program: Path, limits: HelperLimits) -> NoAnswerError:
-    if stop is Stop.SIZE:
+def _build_limit_error(stop: StopReason, program: Path, limits: HelperLimits) -> NoAnswerError:
+    if stop is StopReason.SIZE:
         reason = f"was killed after printing more than {limits.output_bytes} bytes"
-        return failure(program, reason, code=ProblemCode.HELPER_OUTPUT)
+        return build_helper_error(program, reason, code=ProblemCode.HELPER_OUTPUT)
     reason = f"timed out after {limits.seconds:g} seconds"
-    return failure(program, reason, code=ProblemCode.HELPER_TIMEOUT)
+    return build_helper_error(program, reason, code=ProblemCode.HELPER_TIMEOUT)

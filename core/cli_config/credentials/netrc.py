@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 from msgspec import Struct
 
 from lockwarden.core.cli_config.parser.files import ConfigFiles
-from lockwarden.core.cli_config.parser.locations import Surroundings, locate_netrc
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment, locate_netrc
 from lockwarden.core.hcl.syntax import SyntaxProblem
 from lockwarden.core.values.secret import Secret
 
@@ -56,9 +56,9 @@ def parse_netrc(data: bytes, *, allow_default: bool) -> Netrc:
     return Netrc({host: _encode_login(entry) for host, entry in entries.items()})
 
 
-def load_netrc(surroundings: Surroundings, files: ConfigFiles, *, allow_default: bool) -> Netrc:
+def load_netrc(client_env: ClientEnvironment, files: ConfigFiles, *, allow_default: bool) -> Netrc:
     """Read the user's netrc file. A missing or unreadable file provides no credentials."""
-    path = locate_netrc(surroundings)
+    path = locate_netrc(client_env)
     try:
         data = b"" if path is None else files.read(Path(path))
     except (OSError, ValueError, SyntaxProblem):

@@ -15,8 +15,8 @@ from lockwarden.core.cli_config.credentials.oci_selection import (
     MalformedEntry,
     MalformedEntryError,
     OciCandidate,
-    candidates_for,
-    choose,
+    iter_candidates,
+    select_candidate,
 )
 from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
 from lockwarden.core.cli_config.parser.settings import (
@@ -28,11 +28,11 @@ from lockwarden.core.cli_config.parser.settings import (
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
-AskDockerHelper = Callable[[str, str], BasicCredential | None]
+DockerHelperQuery = Callable[[str, str], BasicCredential | None]
 """Takes a helper name and a registry domain. Raises NoAnswerError."""
 
 
-class OciAnswer(Struct, frozen=True, kw_only=True):
+class OciLookupResult(Struct, frozen=True, kw_only=True):
     """A repository's credentials and their source. They are valid only for the requested domain."""
 
     credential: BasicCredential | TokenCredential | None
@@ -41,11 +41,15 @@ class OciAnswer(Struct, frozen=True, kw_only=True):
     """The selected source, even if it is a helper that returned nothing. None if no source matches."""
 
     @property
-    def shown(self) -> str:
+    def description(self) -> str:
         """The source of the credentials for display. Contains no secrets."""
         if self.candidate is None:
             return "anonymous"
-        return self.candidate.shown if self.credential else f"anonymous: no credentials from {self.candidate.shown}"
+        return (
+            self.candidate.description
+            if self.credential
+            else f"anonymous: no credentials from {self.candidate.description}"
+        )
 
 
 class ContainerFiles(Struct, frozen=True, kw_only=True):
@@ -59,7 +63,7 @@ class ContainerFiles(Struct, frozen=True, kw_only=True):
 
 
 def read_container_files(
-    config: CliConfig, standard_places: Sequence[PurePath], files: ConfigFiles = ON_DISK
+    config: CliConfig, default_paths: Sequence[PurePath], files: ConfigFiles = ON_DISK
 ) -> ContainerFiles:
     """Read the configured credential files, or else `default_paths`. Performs blocking I/O.
 
@@ -71,7 +75,7 @@ def read_container_files(
     explicit_paths = None if defaults is None else defaults.docker_style_config_files
     parsed: list[DockerFile] = []
     errors: list[str] = []
-    for path in map(Path, standard_places if explicit_paths is None else explicit_paths):
+    for path in map(Path, default_paths if explicit_paths is None else explicit_paths):
         try:
             file = read_docker_file(path, files)
         except DockerFileError as error:
@@ -92,69 +96,75 @@ class OciCredentialStore:
     """Thread-safe OCI credential lookup for one CLI configuration. Every method may block."""
 
     config: CliConfig
-    standard_places: Sequence[PurePath]
-    ask_helper: AskDockerHelper
-    where: ConfigFiles = ON_DISK
+    default_paths: Sequence[PurePath]
+    query_helper: DockerHelperQuery
+    config_files: ConfigFiles = ON_DISK
     _lock: Lock = field(default_factory=Lock)
     _files: ContainerFiles | None = None
-    _answers: dict[tuple[str, str], BasicCredential | NoAnswerError | None] = field(default_factory=dict, repr=False)
+    _helper_results: dict[tuple[str, str], BasicCredential | NoAnswerError | None] = field(
+        default_factory=dict, repr=False
+    )
 
-    def files(self) -> ContainerFiles:
+    def load_files(self) -> ContainerFiles:
         """Return the Docker-style credential files, reading them on first use."""
         with self._lock:
             if self._files is None:
-                self._files = read_container_files(self.config, self.standard_places, self.where)
+                self._files = read_container_files(self.config, self.default_paths, self.config_files)
             return self._files
 
-    def candidates(self, domain: str, repository: str) -> tuple[OciCandidate | MalformedEntry, ...]:
+    def list_candidates(self, domain: str, repository: str) -> tuple[OciCandidate | MalformedEntry, ...]:
         """List the sources that match a repository, in tie-breaking order. Runs no helpers."""
         config = self.config
         return tuple(
-            candidates_for(
+            iter_candidates(
                 domain,
                 repository,
                 blocks=config.oci_credentials,
                 defaults=config.oci_defaults,
-                files=self.files().files,
+                files=self.load_files().files,
             )
         )
 
-    def find(self, domain: str, repository: str) -> OciAnswer:
+    def find(self, domain: str, repository: str) -> OciLookupResult:
         """Return the credentials for a repository. `domain` includes the port, if any.
 
         If the selected helper has none, access is anonymous, with no fallback to a less specific source. Raises
         NoAnswerError if that helper fails, if both malformed and usable sources match, or if a configured file is
         unusable.
         """
-        if error := self.files().error:
-            raise _unusable(domain, error, "correct `docker_style_config_files` in `oci_default_credentials`")
+        if error := self.load_files().error:
+            raise _build_credentials_error(
+                domain, error, "correct `docker_style_config_files` in `oci_default_credentials`"
+            )
         try:
-            chosen = choose(self.candidates(domain, repository))
+            chosen = select_candidate(self.list_candidates(domain, repository))
         except MalformedEntryError as failure:
-            raise _unusable(domain, failure.entry.message, "log in again, or remove the entry") from failure
+            raise _build_credentials_error(
+                domain, failure.entry.message, "log in again, or remove the entry"
+            ) from failure
         if chosen is None:
-            return OciAnswer(credential=None, candidate=None)
+            return OciLookupResult(credential=None, candidate=None)
         match chosen.credential:
             case BasicCredential() | TokenCredential() as credential:
-                return OciAnswer(credential=credential, candidate=chosen)
+                return OciLookupResult(credential=credential, candidate=chosen)
             case HelperCredential(name=name):
-                return OciAnswer(credential=self._asked(name, domain), candidate=chosen)
+                return OciLookupResult(credential=self._query_cached(name, domain), candidate=chosen)
             case _:
                 assert_never(chosen.credential)
 
-    def _asked(self, name: str, domain: str) -> BasicCredential | None:
+    def _query_cached(self, name: str, domain: str) -> BasicCredential | None:
         with self._lock:
-            if (name, domain) not in self._answers:
+            if (name, domain) not in self._helper_results:
                 try:
-                    self._answers[name, domain] = self.ask_helper(name, domain)
+                    self._helper_results[name, domain] = self.query_helper(name, domain)
                 except NoAnswerError as error:
-                    self._answers[name, domain] = error
-            result = self._answers[name, domain]
+                    self._helper_results[name, domain] = error
+            result = self._helper_results[name, domain]
         if isinstance(result, NoAnswerError):
             raise result
         return result
 
 
-def _unusable(domain: str, why: str, hint: str) -> NoAnswerError:
-    message = f"cannot use the credentials for {domain}: {why}"
+def _build_credentials_error(domain: str, reason: str, hint: str) -> NoAnswerError:
+    message = f"cannot use the credentials for {domain}: {reason}"
     return NoAnswerError(message, stage=Stage.CREDENTIALS, code=ProblemCode.CREDENTIALS_UNUSABLE, hint=hint)

@@ -17,14 +17,14 @@ from lockwarden.core.cli_config.credentials.docker_files import DockerFile
 from lockwarden.core.cli_config.parser.settings import (
     ConfiguredCredential,
     HelperCredential,
+    InvalidCredential,
     OciCredentials,
     OciDefaults,
     UsableCredential,
-    UselessCredential,
 )
 from lockwarden.core.values.origins import Origin
 
-_FOR_ALL: Final = -1
+_GLOBAL_SPECIFICITY: Final = -1
 """Ranks below a registry match, which has zero path segments."""
 
 
@@ -47,7 +47,7 @@ class OciCandidate(Struct, frozen=True, kw_only=True):
     origin: Origin
 
     @property
-    def shown(self) -> str:
+    def description(self) -> str:
         """The source of the credentials for display. Contains no secrets."""
         helper = f" “{self.credential.name}”" if isinstance(self.credential, HelperCredential) else ""
         return f"{self.source}{helper} ({self.origin})"
@@ -61,7 +61,7 @@ class MalformedEntry(Struct, frozen=True, kw_only=True):
     origin: Origin
 
     @property
-    def shown(self) -> str:
+    def description(self) -> str:
         """The source of the credentials for display. Contains no secrets."""
         return f"{self.source} ({self.origin}), which cannot be used"
 
@@ -74,7 +74,7 @@ class MalformedEntryError(Exception):
         self.entry = entry
 
 
-def choose(candidates: Iterable[OciCandidate | MalformedEntry]) -> OciCandidate | None:
+def select_candidate(candidates: Iterable[OciCandidate | MalformedEntry]) -> OciCandidate | None:
     """Return the most specific usable candidate, or None.
 
     Raises MalformedEntryError if there are both malformed and usable candidates, regardless of specificity.
@@ -91,7 +91,7 @@ def choose(candidates: Iterable[OciCandidate | MalformedEntry]) -> OciCandidate 
     return chosen
 
 
-def candidates_for(
+def iter_candidates(
     domain: str,
     repository: str,
     *,
@@ -101,38 +101,40 @@ def candidates_for(
 ) -> Iterator[OciCandidate | MalformedEntry]:
     """Yield the sources that match a repository, in tie-breaking order."""
     for block in blocks:
-        segments = block.prefix.matched_segments(domain, repository)
+        segments = block.prefix.count_matching_segments(domain, repository)
         if segments is not None:
-            yield _candidate(segments, block.credential, OciSource.BLOCK, block.origin)
+            yield _build_candidate(segments, block.credential, OciSource.BLOCK, block.origin)
     if defaults is not None and defaults.docker_credentials_helper:
         yield OciCandidate(
-            specificity=_FOR_ALL,
+            specificity=_GLOBAL_SPECIFICITY,
             credential=HelperCredential(name=defaults.docker_credentials_helper),
             source=OciSource.DEFAULT_HELPER,
             origin=defaults.origin,
         )
     for file in files:
-        yield from _of_file(file, domain, repository)
+        yield from _iter_file_candidates(file, domain, repository)
 
 
-def _of_file(file: DockerFile, domain: str, repository: str) -> Iterator[OciCandidate | MalformedEntry]:
+def _iter_file_candidates(file: DockerFile, domain: str, repository: str) -> Iterator[OciCandidate | MalformedEntry]:
     origin = Origin.of_file(file.path)
     for entry in file.auths:
-        segments = entry.prefix.matched_segments(domain, repository)
+        segments = entry.prefix.count_matching_segments(domain, repository)
         if segments is not None:
-            yield _candidate(segments, entry.credential, OciSource.AUTHS, origin)
+            yield _build_candidate(segments, entry.credential, OciSource.AUTHS, origin)
     for helper_domain, name in file.helpers:
         if helper_domain == domain:
             helper = HelperCredential(name=name)
             yield OciCandidate(specificity=0, credential=helper, source=OciSource.CRED_HELPERS, origin=origin)
     if file.store:
         helper = HelperCredential(name=file.store)
-        yield OciCandidate(specificity=_FOR_ALL, credential=helper, source=OciSource.CREDS_STORE, origin=origin)
+        yield OciCandidate(
+            specificity=_GLOBAL_SPECIFICITY, credential=helper, source=OciSource.CREDS_STORE, origin=origin
+        )
 
 
-def _candidate(
+def _build_candidate(
     segments: int, credential: ConfiguredCredential, source: OciSource, origin: Origin
 ) -> OciCandidate | MalformedEntry:
-    if isinstance(credential, UselessCredential):
+    if isinstance(credential, InvalidCredential):
         return MalformedEntry(message=credential.message, source=source, origin=origin)
     return OciCandidate(specificity=segments, credential=credential, source=source, origin=origin)

@@ -20,7 +20,7 @@ from lockwarden.core.values.errors import InvalidAddressError, NoAnswerError
 from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.secret import Secret
 
-PREFIX: Final = "TF_TOKEN_"
+TOKEN_VARIABLE_PREFIX: Final = "TF_TOKEN_"
 _ACE: Final = "xn--"
 _DEVIATIONS: Final = str.maketrans({"ß": "ss", "ẞ": "ss", "ς": "\u03c3", "\u200c": None, "\u200d": None})
 """IDNA deviation characters, mapped as the clients map them in variable names."""
@@ -46,20 +46,22 @@ class HostToken(Struct, frozen=True, kw_only=True):
         return f"{self.source} ({self.origin})"
 
 
-AskHelper = Callable[[str], Secret | None]
+HelperQuery = Callable[[str], Secret | None]
 """Queries the credentials helper for a host. Raises NoAnswerError."""
 
 
 class TokenStore:
     """Thread-safe token lookup for one configuration and environment. Lookups may block."""
 
-    def __init__(self, config: CliConfig, environ: Mapping[str, str], *, ask_helper: AskHelper | None = None) -> None:
+    def __init__(
+        self, config: CliConfig, environ: Mapping[str, str], *, query_helper: HelperQuery | None = None
+    ) -> None:
         """`query_helper` is None if no helper is configured or installed."""
         self._config = config
         self._environ = environ
-        self._ask_helper = ask_helper
+        self._query_helper = query_helper
         self._lock = Lock()
-        self._answers: dict[str, Secret | NoAnswerError | None] = {}
+        self._helper_results: dict[str, Secret | NoAnswerError | None] = {}
 
     def find(self, host: str) -> HostToken | None:
         """Return the host's entry, or None.
@@ -68,12 +70,12 @@ class TokenStore:
         """
         if (variable := self.variables.get(host)) is not None:
             return variable
-        if (block := self._block_of(host)) is not None:
+        if (block := self._find_block(host)) is not None:
             return HostToken(token=block.token, source=TokenSource.BLOCK, origin=block.origin)
         helper = self._config.credentials_helper
-        if helper is None or self._ask_helper is None:
+        if helper is None or self._query_helper is None:
             return None
-        token = self._asked(host, self._ask_helper)
+        token = self._query_cached(host, self._query_helper)
         return None if token is None else HostToken(token=token, source=TokenSource.HELPER, origin=helper.origin)
 
     def __call__(self, host: str, /) -> str | None:
@@ -86,46 +88,46 @@ class TokenStore:
         """Tokens from environment variables, by host. The last variable for a host wins."""
         tokens: dict[str, HostToken] = {}
         for name, value in self._environ.items():
-            host = host_of_variable(name)
+            host = parse_token_variable(name)
             if host is not None:
                 origin = Origin.of_variable(name)
                 tokens[host.ascii] = HostToken(token=Secret(value), source=TokenSource.VARIABLE, origin=origin)
         return tokens
 
-    def _block_of(self, host: str) -> ServiceCredentials | None:
+    def _find_block(self, host: str) -> ServiceCredentials | None:
         blocks = reversed(self._config.credentials)
         return next((block for block in blocks if block.hostname is not None and block.hostname.ascii == host), None)
 
-    def _asked(self, host: str, ask: AskHelper) -> Secret | None:
+    def _query_cached(self, host: str, query: HelperQuery) -> Secret | None:
         with self._lock:
-            if host not in self._answers:
+            if host not in self._helper_results:
                 try:
-                    self._answers[host] = ask(host)
+                    self._helper_results[host] = query(host)
                 except NoAnswerError as error:
-                    self._answers[host] = error
-            result = self._answers[host]
+                    self._helper_results[host] = error
+            result = self._helper_results[host]
         if isinstance(result, NoAnswerError):
             raise result
         return result
 
 
-def host_of_variable(name: str) -> Hostname | None:
+def parse_token_variable(name: str) -> Hostname | None:
     """Return the host of a `TF_TOKEN_*` variable, or None if the name does not encode one.
 
     `__` encodes a hyphen and `_` a dot. Both Unicode and Punycode are accepted.
     """
-    if not name.startswith(PREFIX):
+    if not name.startswith(TOKEN_VARIABLE_PREFIX):
         return None
-    authority = name.removeprefix(PREFIX).replace("__", "-").replace("_", ".")
+    authority = name.removeprefix(TOKEN_VARIABLE_PREFIX).replace("__", "-").replace("_", ".")
     host, colon, port = authority.partition(":")
-    unicode_host = ".".join(map(_readable, host.split(".")))
+    unicode_host = ".".join(map(_decode_label, host.split(".")))
     try:
         return Hostname.parse(unicode_host + colon + port)
     except InvalidAddressError:
         return None
 
 
-def _readable(label: str) -> str:
+def _decode_label(label: str) -> str:
     """Convert a hostname label from Punycode to Unicode."""
     lowered = label.lower()
     if not lowered.startswith(_ACE):

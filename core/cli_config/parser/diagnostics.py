@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from lockwarden.core.cli_config.parser.ignored_settings import NO_CLIENT, IgnoredKind, IgnoredSetting
+from lockwarden.core.cli_config.parser.ignored_settings import UNKNOWN_SETTING_REASON, IgnoredKind, IgnoredSetting
 from lockwarden.core.hcl.syntax import HclBody, HclItem
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.severity import Severity
 
-_OF_TERRAFORM: Final = frozenset({"disable_checkpoint", "disable_checkpoint_signature"})
-_TERRAFORM_ALONE: Final = "only affects Terraform's update checks"
+_CHECKPOINT_SETTINGS: Final = frozenset({"disable_checkpoint", "disable_checkpoint_signature"})
+_CHECKPOINT_REASON: Final = "only affects Terraform's update checks"
 
 
 class ConfigurationDiagnostics:
@@ -26,30 +26,34 @@ class ConfigurationDiagnostics:
         self.diagnostics: list[Diagnostic] = []
         self.ignored: list[IgnoredSetting] = []
 
-    def at(self, line: int) -> Origin:
+    def locate(self, line: int) -> Origin:
         return Origin.of_file(self.path, line)
 
     def error(self, line: int, summary: str, message: str, *, hint: str = "", unreadable: bool = False) -> None:
         """Record a problem that the clients also report."""
-        self._note(Severity.ERROR, line, summary, message, hint, unreadable=unreadable)
+        self._add(Severity.ERROR, line, summary, message, hint, unreadable=unreadable)
 
     def warning(self, line: int, summary: str, message: str, *, hint: str = "") -> None:
         """Record a likely mistake that the clients silently accept."""
-        self._note(Severity.WARNING, line, summary, message, hint)
+        self._add(Severity.WARNING, line, summary, message, hint)
 
     def note(self, line: int, summary: str, message: str, *, hint: str = "") -> None:
         """Record a difference between Terraform and OpenTofu."""
-        self._note(Severity.NOTE, line, summary, message, hint)
+        self._add(Severity.NOTE, line, summary, message, hint)
 
     def ignore(self, items: Iterable[HclItem], inside: str = "") -> None:
         """Record settings that have no effect. `inside` is the path of the enclosing blocks."""
         for item in items:
             kind = IgnoredKind.SETTING if isinstance(item.value, HclBody) or not inside else IgnoredKind.ARGUMENT
             name = ".".join(filter(None, (inside, *item.keys)))
-            reason = _TERRAFORM_ALONE if not inside and item.keys[0].casefold() in _OF_TERRAFORM else NO_CLIENT
-            self.ignored.append(IgnoredSetting(kind=kind, name=name, origin=self.at(item.line), reason=reason))
+            reason = (
+                _CHECKPOINT_REASON
+                if not inside and item.keys[0].casefold() in _CHECKPOINT_SETTINGS
+                else UNKNOWN_SETTING_REASON
+            )
+            self.ignored.append(IgnoredSetting(kind=kind, name=name, origin=self.locate(item.line), reason=reason))
 
-    def _note(
+    def _add(
         self, severity: Severity, line: int, summary: str, message: str, hint: str, *, unreadable: bool = False
     ) -> None:
         self.diagnostics.append(
@@ -57,7 +61,7 @@ class ConfigurationDiagnostics:
                 severity=severity,
                 summary=summary,
                 message=message,
-                origin=self.at(line),
+                origin=self.locate(line),
                 hint=hint,
                 unreadable=unreadable,
             )

@@ -19,11 +19,11 @@ class ConfigFiles(Protocol):
         """Return the file's contents. Raises OSError, ValueError or SyntaxProblem."""
         ...
 
-    def names(self, folder: Path) -> list[str]:
+    def list_names(self, directory: Path) -> list[str]:
         """List a directory. Raises OSError."""
         ...
 
-    def revision(self, path: Path) -> str:
+    def get_revision(self, path: Path) -> str:
         """Return the full ID of the commit that the file is read from, or an empty string if it is read from disk."""
         ...
 
@@ -42,11 +42,11 @@ class FilesOnDisk:
         """Return the file's contents. Raises the same errors as `ConfigFiles.read`."""
         return read_bytes(path)
 
-    def names(self, folder: Path) -> list[str]:
+    def list_names(self, directory: Path) -> list[str]:
         """List a directory. Raises OSError."""
-        return [path.name for path in folder.iterdir()]
+        return [path.name for path in directory.iterdir()]
 
-    def revision(self, path: Path) -> str:  # noqa: ARG002 - required by the protocol
+    def get_revision(self, path: Path) -> str:  # noqa: ARG002 - required by the protocol
         """Return an empty string, since files on disk have no revision."""
         return ""
 

@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from lockwarden.core.values.origins import Origin
 
-NO_CLIENT: Final = "not recognized by Terraform or OpenTofu"
+UNKNOWN_SETTING_REASON: Final = "not recognized by Terraform or OpenTofu"
 
 
 class IgnoredKind(StrEnum):
@@ -27,4 +27,4 @@ class IgnoredSetting(Struct, frozen=True, kw_only=True):
     name: str
     """The full path, such as `provider_installation.direct.url`."""
     origin: Origin
-    reason: str = NO_CLIENT
+    reason: str = UNKNOWN_SETTING_REASON

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from types import MappingProxyType
 from typing import Final
 
-from lockwarden.core.cli_config.parser.decoding import DecodeProblem, text_of
+from lockwarden.core.cli_config.parser.decoding import DecodeProblem, decode_string
 from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
 from lockwarden.core.cli_config.parser.reading import ConfigurationDocument
 from lockwarden.core.cli_config.parser.settings import Method, ProviderInstallation, Setting
@@ -15,9 +15,9 @@ from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InvalidAddressError
 
 NAME: Final = "provider_installation"
-_BLOCK: Final = "Invalid provider_installation block"
-_METHOD: Final = "Invalid provider_installation method block"
-_JSON: Final = 'wrap each JSON block in a list, as in {"provider_installation": [{"direct": [{…}]}]}, or use HCL'
+_BLOCK_SUMMARY: Final = "Invalid provider_installation block"
+_METHOD_SUMMARY: Final = "Invalid provider_installation method block"
+_JSON_HINT: Final = 'wrap each JSON block in a list, as in {"provider_installation": [{"direct": [{…}]}]}, or use HCL'
 
 
 def read_installations(
@@ -33,28 +33,28 @@ def _read_block(
     item: HclItem, document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics
 ) -> ProviderInstallation | None:
     if item.assigned or not isinstance(item.value, HclBody):
-        diagnostics.error(item.line, _BLOCK, f"`{NAME}` must be a block without an equals sign")
+        diagnostics.error(item.line, _BLOCK_SUMMARY, f"`{NAME}` must be a block without an equals sign")
         return None
     if item.labels and document.json:
         diagnostics.warning(
             item.line,
-            _BLOCK,
+            _BLOCK_SUMMARY,
             "Terraform and OpenTofu ignore methods in this JSON layout, so no providers can be installed",
-            hint=_JSON,
+            hint=_JSON_HINT,
         )
     elif item.labels:
-        diagnostics.error(item.line, _BLOCK, f"a `{NAME}` block must not have labels")
-    reader = _Reader(document.json, diagnostics)
+        diagnostics.error(item.line, _BLOCK_SUMMARY, f"a `{NAME}` block must not have labels")
+    reader = _MethodReader(document.json, diagnostics)
     for method in item.value.items:
         reader.read(method)
     return ProviderInstallation(
         methods=tuple(reader.methods),
-        origin=diagnostics.at(item.line),
+        origin=diagnostics.locate(item.line),
         dev_overrides=MappingProxyType(reader.dev_overrides),
     )
 
 
-class _Reader:
+class _MethodReader:
     """Reads the methods of one block."""
 
     def __init__(self, json: bool, diagnostics: ConfigurationDiagnostics) -> None:
@@ -62,17 +62,19 @@ class _Reader:
         self.dev_overrides: dict[ProviderAddress, Setting[str]] = {}
         self._json = json
         self._diagnostics = diagnostics
-        self._seen = 0
+        self._method_count = 0
         """Includes methods with invalid patterns or URLs."""
 
     def read(self, item: HclItem) -> None:
         """Parse one method and record any problems."""
         if item.assigned or not isinstance(item.value, HclBody):
-            hint = _JSON if self._json else ""
-            self._complain(item.line, _METHOD, f"“{item.name}” must be a block without an equals sign", hint=hint)
+            hint = _JSON_HINT if self._json else ""
+            self._report_error(
+                item.line, _METHOD_SUMMARY, f"“{item.name}” must be a block without an equals sign", hint=hint
+            )
             return
         if item.labels and not self._json:
-            self._complain(item.line, _METHOD, f"a {item.name} block must not have labels")
+            self._report_error(item.line, _METHOD_SUMMARY, f"a {item.name} block must not have labels")
         if item.name == "dev_overrides":
             self._read_overrides(item, item.value.items)
             return
@@ -81,21 +83,23 @@ class _Reader:
         try:
             self.methods.append(read_method(item, item.value.items, self._diagnostics))
         except MethodProblem as problem:
-            self._complain(problem.line or item.line, problem.summary, problem.message, hint=problem.hint)
-            self._seen += isinstance(problem, PatternProblem)
+            self._report_error(problem.line or item.line, problem.summary, problem.message, hint=problem.hint)
+            self._method_count += isinstance(problem, PatternProblem)
         except DecodeProblem as problem:
-            self._complain(problem.line, _METHOD, f"in this {item.name} block, {problem.message}")
+            self._report_error(problem.line, _METHOD_SUMMARY, f"in this {item.name} block, {problem.message}")
         else:
-            self._seen += 1
+            self._method_count += 1
 
     def _read_overrides(self, item: HclItem, entries: Sequence[HclItem]) -> None:
-        if self._seen:
-            self._complain(item.line, _METHOD, "`dev_overrides` must come before all other installation methods")
+        if self._method_count:
+            self._report_error(
+                item.line, _METHOD_SUMMARY, "`dev_overrides` must come before all other installation methods"
+            )
             return
         try:
-            overrides = [(entry, text_of(entry.value, entry.name)) for entry in entries]
+            overrides = [(entry, decode_string(entry.value, entry.name)) for entry in entries]
         except DecodeProblem as problem:
-            self._complain(problem.line, _METHOD, f"in this `dev_overrides` block, {problem.message}")
+            self._report_error(problem.line, _METHOD_SUMMARY, f"in this `dev_overrides` block, {problem.message}")
             return
         for entry, directory in overrides:
             try:
@@ -104,12 +108,12 @@ class _Reader:
                     for client in self._diagnostics.clients
                 ]
             except InvalidAddressError as error:
-                self._complain(
+                self._report_error(
                     entry.line, "Invalid provider installation dev overrides", error.message, hint=error.hint
                 )
             else:
-                setting = Setting(directory, self._diagnostics.at(entry.line))
+                setting = Setting(directory, self._diagnostics.locate(entry.line))
                 self.dev_overrides.update(dict.fromkeys(addresses, setting))
 
-    def _complain(self, line: int, summary: str, message: str, *, hint: str = "") -> None:
+    def _report_error(self, line: int, summary: str, message: str, *, hint: str = "") -> None:
         self._diagnostics.error(line, summary, message, hint=hint)

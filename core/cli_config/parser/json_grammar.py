@@ -11,12 +11,12 @@ import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple, assert_never
 
-from lockwarden.core.hcl.lexer import MAX_WORDS
-from lockwarden.core.hcl.parser import MAX_DEPTH, too_deep
+from lockwarden.core.hcl.lexer import MAX_TOKENS
+from lockwarden.core.hcl.parser import MAX_DEPTH, build_nesting_error
 from lockwarden.core.hcl.syntax import HclBody, HclItem, HclList, Literal, LiteralKind, SyntaxProblem, Value
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
-_TOKEN: Final = LatePattern(
+_TOKEN: Final = LazyPattern(
     r"""[ \t\r\n]*+(?:
         (?P<text>"(?:[^"\\\x00-\x1f]|\\.)*+")
       | (?P<float>-?(?:0|[1-9][0-9]*)(?:\.[0-9]+(?:[eE][+-]?[0-9]+)?|[eE][+-]?[0-9]+))
@@ -27,10 +27,12 @@ _TOKEN: Final = LatePattern(
     )""",
     re.VERBOSE,
 )
-_FORM: Final = "use strict JSON, without comments or trailing commas. A file that starts with `{` is parsed as JSON"
+_SYNTAX_HINT: Final = (
+    "use strict JSON, without comments or trailing commas. A file that starts with `{` is parsed as JSON"
+)
 
 
-_SHOWN: Final = {
+_TOKEN_DESCRIPTIONS: Final = {
     "text": "a string",
     "number": "a number",
     "float": "a number",
@@ -46,57 +48,57 @@ class _Token(NamedTuple):
     line: int
 
 
-def read_json_form(text: str) -> tuple[HclItem, ...]:
+def parse_json_items(text: str) -> tuple[HclItem, ...]:
     """Return the top-level items. Raises SyntaxProblem at the first error."""
-    reader = _Reader(text)
-    body = reader.body(depth=0)
+    reader = _JsonParser(text)
+    body = reader.parse_object(depth=0)
     reader.expect_end()
-    return _as_blocks(body).items
+    return _convert_to_blocks(body).items
 
 
-class _Reader:
+class _JsonParser:
     """A recursive descent parser with one token of lookahead."""
 
     def __init__(self, text: str) -> None:
         self._text = text
         self._position = 0
         self._line = 1
-        self._words = 0
-        self._token = self._next()
+        self._token_count = 0
+        self._token = self._read_token()
 
-    def body(self, *, depth: int) -> HclBody:
+    def parse_object(self, *, depth: int) -> HclBody:
         line = self._token.line
         self._enter("{", depth)
         items: list[HclItem] = []
-        while not self._at("}"):
+        while not self._is_at("}"):
             if items:
-                self._take(",")
-            items.append(self._member(depth))
+                self._expect(",")
+            items.append(self._parse_member(depth))
         self._advance()
         return HclBody(tuple(items), line)
 
     def expect_end(self) -> None:
         if self._token.kind != "end":
-            raise self._unexpected("the end of the file")
+            raise self._build_token_error("the end of the file")
 
-    def _member(self, depth: int) -> HclItem:
+    def _parse_member(self, depth: int) -> HclItem:
         token = self._token
         if token.kind != "text":
-            raise self._unexpected("a quoted property name")
-        name = self._text_of(token)
+            raise self._build_token_error("a quoted property name")
+        name = self._decode_string(token)
         self._advance()
-        self._take(":")
-        return HclItem((name,), self._value(depth + 1), token.line, assigned=False)
+        self._expect(":")
+        return HclItem((name,), self._parse_value(depth + 1), token.line, assigned=False)
 
-    def _value(self, depth: int) -> Value:
-        if self._at("{"):
-            return self.body(depth=depth)
-        if self._at("["):
-            return self._list(depth)
+    def _parse_value(self, depth: int) -> Value:
+        if self._is_at("{"):
+            return self.parse_object(depth=depth)
+        if self._is_at("["):
+            return self._parse_list(depth)
         token = self._token
         match token.kind:
             case "text":
-                literal = Literal(LiteralKind.TEXT, self._text_of(token), token.line)
+                literal = Literal(LiteralKind.TEXT, self._decode_string(token), token.line)
             case "number":
                 literal = Literal(LiteralKind.NUMBER, token.source, token.line)
             case "float":
@@ -106,105 +108,105 @@ class _Reader:
             case "word":
                 literal = Literal(LiteralKind.BOOL, token.source, token.line)
             case _:
-                raise self._unexpected("a value")
+                raise self._build_token_error("a value")
         self._advance()
         return literal
 
-    def _list(self, depth: int) -> HclList:
+    def _parse_list(self, depth: int) -> HclList:
         line = self._token.line
         self._enter("[", depth)
         elements: list[Value] = []
-        while not self._at("]"):
+        while not self._is_at("]"):
             if elements:
-                self._take(",")
-            elements.append(self._element(depth + 1))
+                self._expect(",")
+            elements.append(self._parse_element(depth + 1))
         self._advance()
         return HclList(tuple(elements), line)
 
-    def _element(self, depth: int) -> Value:
+    def _parse_element(self, depth: int) -> Value:
         """Parse a string, number or object. The clients drop list elements of other types."""
         token = self._token
-        if self._at("[") or token.kind == "word":
-            description = "a list" if self._at("[") else _SHOWN["word"]
+        if self._is_at("[") or token.kind == "word":
+            description = "a list" if self._is_at("[") else _TOKEN_DESCRIPTIONS["word"]
             raise SyntaxProblem(token.line, f"Terraform and OpenTofu cannot read {description} inside a list")
-        return self._value(depth)
+        return self._parse_value(depth)
 
-    def _text_of(self, token: _Token) -> str:
+    def _decode_string(self, token: _Token) -> str:
         try:
             value: str = json.loads(token.source)
         except ValueError as error:
             raise SyntaxProblem(token.line, "invalid escape sequence in string") from error
         return value.encode("utf-16-le", "surrogatepass").decode("utf-16-le", "replace")
 
-    def _enter(self, mark: str, depth: int) -> None:
+    def _enter(self, punctuation: str, depth: int) -> None:
         if depth >= MAX_DEPTH:
-            raise too_deep(self._token.line)
-        self._take(mark)
+            raise build_nesting_error(self._token.line)
+        self._expect(punctuation)
 
-    def _take(self, mark: str) -> None:
-        if not self._at(mark):
-            raise self._unexpected(f"“{mark}”")
+    def _expect(self, punctuation: str) -> None:
+        if not self._is_at(punctuation):
+            raise self._build_token_error(f"“{punctuation}”")
         self._advance()
 
-    def _at(self, mark: str) -> bool:
-        return self._token.kind == "mark" and self._token.source == mark
+    def _is_at(self, punctuation: str) -> bool:
+        return self._token.kind == "mark" and self._token.source == punctuation
 
     def _advance(self) -> None:
-        self._token = self._next()
+        self._token = self._read_token()
 
-    def _next(self) -> _Token:
-        self._words += 1
-        if self._words > MAX_WORDS:
-            raise SyntaxProblem(self._line, f"the file exceeds the limit of {MAX_WORDS} tokens")
+    def _read_token(self) -> _Token:
+        self._token_count += 1
+        if self._token_count > MAX_TOKENS:
+            raise SyntaxProblem(self._line, f"the file exceeds the limit of {MAX_TOKENS} tokens")
         match = _TOKEN.match(self._text, self._position)
         if match is None:
-            raise self._bad_character()
+            raise self._build_character_error()
         kind = match.lastgroup or ""
         start = match.start(kind)
         self._line += self._text.count("\n", self._position, start)
         self._position = match.end()
         return _Token(kind, match[kind], self._line)
 
-    def _bad_character(self) -> SyntaxProblem:
+    def _build_character_error(self) -> SyntaxProblem:
         rest = re.compile(r"[ \t\r\n]*").match(self._text, self._position)
         position = rest.end() if rest else self._position
         line = self._line + self._text.count("\n", self._position, position)
         if self._text[position] == '"':
             return SyntaxProblem(line, "unterminated string", hint="add the closing quote")
-        return SyntaxProblem(line, f"unexpected character U+{ord(self._text[position]):04X}", hint=_FORM)
+        return SyntaxProblem(line, f"unexpected character U+{ord(self._text[position]):04X}", hint=_SYNTAX_HINT)
 
-    def _unexpected(self, expected: str) -> SyntaxProblem:
+    def _build_token_error(self, expected: str) -> SyntaxProblem:
         token = self._token
-        actual = f"“{token.source}”" if token.kind == "mark" else _SHOWN[token.kind]
-        return SyntaxProblem(token.line, f"expected {expected}, found {actual}", hint=_FORM)
+        actual = f"“{token.source}”" if token.kind == "mark" else _TOKEN_DESCRIPTIONS[token.kind]
+        return SyntaxProblem(token.line, f"expected {expected}, found {actual}", hint=_SYNTAX_HINT)
 
 
-def _as_blocks(body: HclBody) -> HclBody:
+def _convert_to_blocks(body: HclBody) -> HclBody:
     """Recursively turn objects of objects into labels, and lists of objects into repeated blocks."""
-    items = (block for item in body.items for block in _unfolded(item))
-    return HclBody(tuple(HclItem(i.keys, _inside(i.value), i.line, assigned=False) for i in items), body.line)
+    items = (block for item in body.items for block in _expand_item(item))
+    return HclBody(tuple(HclItem(i.keys, _convert_value(i.value), i.line, assigned=False) for i in items), body.line)
 
 
-def _inside(value: Value) -> Value:
+def _convert_value(value: Value) -> Value:
     match value:
         case HclBody():
-            return _as_blocks(value)
+            return _convert_to_blocks(value)
         case HclList():
-            return HclList(tuple(_inside(element) for element in value.elements), value.line)
+            return HclList(tuple(_convert_value(element) for element in value.elements), value.line)
         case Literal():
             return value
         case _:
             assert_never(value)
 
 
-def _unfolded(item: HclItem) -> Iterator[HclItem]:
+def _expand_item(item: HclItem) -> Iterator[HclItem]:
     """Yield the blocks that the item represents. Recursion is bounded by MAX_DEPTH."""
     match item.value:
         case HclBody(items=inner) if inner and all(isinstance(child.value, HclBody) for child in inner):
             for child in inner:
-                yield from _unfolded(HclItem(item.keys + child.keys, child.value, child.line, assigned=False))
+                yield from _expand_item(HclItem(item.keys + child.keys, child.value, child.line, assigned=False))
         case HclList(elements=elements) if elements and all(isinstance(child, HclBody) for child in elements):
             for element in elements:
-                yield from _unfolded(HclItem(item.keys, element, item.line, assigned=False))
+                yield from _expand_item(HclItem(item.keys, element, item.line, assigned=False))
         case _:
             yield item

@@ -6,7 +6,13 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Final, TypeAlias
 from urllib.parse import urlsplit, urlunsplit
 
-from lockwarden.core.cli_config.parser.decoding import all_texts, last_bool, last_number, last_text, unknown
+from lockwarden.core.cli_config.parser.decoding import (
+    decode_last_bool,
+    decode_last_integer,
+    decode_last_string,
+    decode_merged_list,
+    filter_unknown,
+)
 from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, NetworkMirror, OciMirror
 from lockwarden.core.cli_config.parser.templates import TemplateProblem, parse_template
@@ -14,16 +20,16 @@ from lockwarden.core.hcl.syntax import HclItem
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import InvalidAddressError
 from lockwarden.core.values.go_addresses import read_url
-from lockwarden.core.values.mirror_locations import why_no_client_asks
+from lockwarden.core.values.mirror_locations import check_mirror_hostname
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
-_METHOD: Final = "Invalid provider_installation method block"
-_TEMPLATE: Final = "Invalid oci_mirror repository template"
-_URL: Final = "Invalid URL for provider installation source"
+_METHOD_SUMMARY: Final = "Invalid provider_installation method block"
+_TEMPLATE_SUMMARY: Final = "Invalid oci_mirror repository template"
+_URL_SUMMARY: Final = "Invalid URL for provider installation source"
 _PATTERNS: Final = ("include", "exclude")
 _Lists: TypeAlias = Mapping[str, tuple[str, ...]]
 _Patterns: TypeAlias = tuple[ProviderPattern, ...]
-_WORDS: Final = {"include": "inclusion", "exclude": "exclusion"}
+_PATTERN_KINDS: Final = {"include": "inclusion", "exclude": "exclusion"}
 _ARGUMENTS: Final = {
     "direct": (*_PATTERNS, "download_retry_count"),
     "filesystem_mirror": (*_PATTERNS, "path"),
@@ -35,7 +41,7 @@ _ARGUMENTS: Final = {
 class MethodProblem(Exception):  # noqa: N818
     """An installation method is invalid."""
 
-    def __init__(self, message: str, *, summary: str = _METHOD, line: int = 0, hint: str = "") -> None:
+    def __init__(self, message: str, *, summary: str = _METHOD_SUMMARY, line: int = 0, hint: str = "") -> None:
         super().__init__(message)
         self.message = message
         self.summary = summary
@@ -55,55 +61,59 @@ def read_method(item: HclItem, items: Sequence[HclItem], diagnostics: Configurat
             f"unknown provider installation method “{item.name}”",
             hint="use `direct`, `filesystem_mirror`, `network_mirror`, `oci_mirror` or `dev_overrides`",
         )
-    lists = {name: all_texts(items, name) or () for name in _PATTERNS}
+    lists = {name: decode_merged_list(items, name) or () for name in _PATTERNS}
     method = _READERS[item.name](item, items, lists, diagnostics)
-    diagnostics.ignore(unknown(items, _ARGUMENTS[item.name]), f"provider_installation.{item.name}")
+    diagnostics.ignore(filter_unknown(items, _ARGUMENTS[item.name]), f"provider_installation.{item.name}")
     return method
 
 
-def _direct(item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics: ConfigurationDiagnostics) -> Method:
-    retries = last_number(items, "download_retry_count")
-    include, exclude = _patterns(items, lists, diagnostics)
+def _read_direct(
+    item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics: ConfigurationDiagnostics
+) -> Method:
+    retries = decode_last_integer(items, "download_retry_count")
+    include, exclude = _read_patterns(items, lists, diagnostics)
     return Direct(
-        origin=diagnostics.at(item.line),
+        origin=diagnostics.locate(item.line),
         include=include,
         exclude=exclude,
         download_retry_count=retries and retries[0],
     )
 
 
-def _filesystem(
+def _read_filesystem_mirror(
     item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics: ConfigurationDiagnostics
 ) -> Method:
-    path, _ = _required(items, "path")
-    include, exclude = _patterns(items, lists, diagnostics)
-    return FilesystemMirror(origin=diagnostics.at(item.line), include=include, exclude=exclude, path=path)
+    path, _ = _require_string(items, "path")
+    include, exclude = _read_patterns(items, lists, diagnostics)
+    return FilesystemMirror(origin=diagnostics.locate(item.line), include=include, exclude=exclude, path=path)
 
 
-def _network(item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics: ConfigurationDiagnostics) -> Method:
-    retries = last_number(items, "download_retry_count")
-    trusted = last_bool(items, "trust_all_hashes")
-    url, line = _required(items, "url")
-    redacted_url = _shown_url(url, line)
-    include, exclude = _patterns(items, lists, diagnostics)
+def _read_network_mirror(
+    item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics: ConfigurationDiagnostics
+) -> Method:
+    retries = decode_last_integer(items, "download_retry_count")
+    trusted = decode_last_bool(items, "trust_all_hashes")
+    url, line = _require_string(items, "url")
+    redacted_url = _validate_url(url, line)
+    include, exclude = _read_patterns(items, lists, diagnostics)
     method = NetworkMirror(
-        origin=diagnostics.at(item.line),
+        origin=diagnostics.locate(item.line),
         include=include,
         exclude=exclude,
         url=url,
-        shown=redacted_url,
+        redacted_url=redacted_url,
         download_retry_count=retries and retries[0],
         trust_all_hashes=trusted is not None and trusted[0],
     )
-    _warn_of_url(method, line, diagnostics)
+    _check_mirror_url(method, line, diagnostics)
     return method
 
 
-def _warn_of_url(method: NetworkMirror, line: int, diagnostics: ConfigurationDiagnostics) -> None:
+def _check_mirror_url(method: NetworkMirror, line: int, diagnostics: ConfigurationDiagnostics) -> None:
     """Warn about an invalid host, embedded credentials, or a path that the clients truncate."""
-    base, redacted_url = without_secrets(method.base_url), method.shown
+    base, redacted_url = redact_config_url(method.base_url), method.redacted_url
     host = urlsplit(redacted_url).netloc
-    if reason := why_no_client_asks(method.url):
+    if reason := check_mirror_hostname(method.url):
         diagnostics.warning(
             line,
             "Invalid network mirror hostname",
@@ -120,7 +130,7 @@ def _warn_of_url(method: NetworkMirror, line: int, diagnostics: ConfigurationDia
         )
     stripped = method.url.rstrip(" ")
     if stripped != method.url:
-        intended_url = without_secrets(stripped)
+        intended_url = redact_config_url(stripped)
         diagnostics.warning(
             line,
             "Trailing space in URL",
@@ -128,36 +138,40 @@ def _warn_of_url(method: NetworkMirror, line: int, diagnostics: ConfigurationDia
             hint=f"use {intended_url}{'' if intended_url.endswith('/') else '/'}",
         )
     else:
-        warn_of_a_dropped_part(redacted_url, base, line, diagnostics)
+        warn_missing_slash(redacted_url, base, line, diagnostics)
 
 
-def warn_of_a_dropped_part(shown: str, base: str, line: int, diagnostics: ConfigurationDiagnostics) -> None:
+def warn_missing_slash(redacted_url: str, base: str, line: int, diagnostics: ConfigurationDiagnostics) -> None:
     """Warn if a missing trailing slash changes the base URL that the clients use."""
-    if base.rstrip("/") != shown.rstrip("/"):
+    if base.rstrip("/") != redacted_url.rstrip("/"):
         diagnostics.warning(
             line,
             "Missing trailing slash in URL",
-            f"Terraform and OpenTofu drop the last path segment of {shown} and use {base} instead",
-            hint=f"use {shown}/",
+            f"Terraform and OpenTofu drop the last path segment of {redacted_url} and use {base} instead",
+            hint=f"use {redacted_url}/",
         )
 
 
-def _oci(item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics: ConfigurationDiagnostics) -> Method:
-    text, line = _required(items, "repository_template")
+def _read_oci_mirror(
+    item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics: ConfigurationDiagnostics
+) -> Method:
+    text, line = _require_string(items, "repository_template")
     try:
-        template = parse_template(text, include=_readable(lists["include"]))
+        template = parse_template(text, include=_try_parse_patterns(lists["include"]))
     except TemplateProblem as problem:
-        raise MethodProblem(f"invalid repository template: {problem}", summary=_TEMPLATE, line=line) from problem
-    include, exclude = _patterns(items, lists, diagnostics)
+        raise MethodProblem(
+            f"invalid repository template: {problem}", summary=_TEMPLATE_SUMMARY, line=line
+        ) from problem
+    include, exclude = _read_patterns(items, lists, diagnostics)
     if Client.TERRAFORM in diagnostics.clients:
         diagnostics.note(
             item.line,
-            _METHOD,
+            _METHOD_SUMMARY,
             "only OpenTofu supports `oci_mirror`. Terraform reports an error for this file and ignores the block",
             hint="if you also use Terraform, move the block to .tofurc, which only OpenTofu reads",
         )
     if template.unsupported:
-        diagnostics.warning(line, _TEMPLATE, f"cannot expand the repository template: {template.unsupported}")
+        diagnostics.warning(line, _TEMPLATE_SUMMARY, f"cannot expand the repository template: {template.unsupported}")
     elif template.text.endswith(":"):
         diagnostics.warning(
             line,
@@ -165,45 +179,47 @@ def _oci(item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics: Co
             "OpenTofu ignores the colon at the end of the repository template",
             hint=f"use {template.text.removesuffix(':')} (OpenTofu appends the version tag)",
         )
-    return OciMirror(origin=diagnostics.at(item.line), include=include, exclude=exclude, template=template)
+    return OciMirror(origin=diagnostics.locate(item.line), include=include, exclude=exclude, template=template)
 
 
 _READERS: Final[Mapping[str, Callable[[HclItem, Sequence[HclItem], _Lists, ConfigurationDiagnostics], Method]]] = {
-    "direct": _direct,
-    "filesystem_mirror": _filesystem,
-    "network_mirror": _network,
-    "oci_mirror": _oci,
+    "direct": _read_direct,
+    "filesystem_mirror": _read_filesystem_mirror,
+    "network_mirror": _read_network_mirror,
+    "oci_mirror": _read_oci_mirror,
 }
 
 
-def _required(items: Sequence[HclItem], name: str) -> tuple[str, int]:
-    argument = last_text(items, name)
+def _require_string(items: Sequence[HclItem], name: str) -> tuple[str, int]:
+    argument = decode_last_string(items, name)
     if argument is None or not argument[0]:
         raise MethodProblem(f"the argument `{name}` is required")
     return argument
 
 
-def _patterns(
+def _read_patterns(
     items: Sequence[HclItem], lists: _Lists, diagnostics: ConfigurationDiagnostics
 ) -> tuple[_Patterns, _Patterns]:
     """Parse `include` and `exclude` for each client that reads the file. Raises PatternProblem."""
-    include, exclude = (_parsed(items, name, lists[name], diagnostics.clients) for name in _PATTERNS)
+    include, exclude = (_parse_patterns(items, name, lists[name], diagnostics.clients) for name in _PATTERNS)
     return include, exclude
 
 
-def _parsed(items: Sequence[HclItem], name: str, texts: Sequence[str], clients: tuple[Client, ...]) -> _Patterns:
+def _parse_patterns(
+    items: Sequence[HclItem], name: str, texts: Sequence[str], clients: tuple[Client, ...]
+) -> _Patterns:
     try:
         return tuple(pattern for text in texts for pattern in ProviderPattern.parse_for(text, clients))
     except InvalidAddressError as error:
         raise PatternProblem(
             error.message,
-            summary=f"Invalid provider source {_WORDS[name]} patterns",
+            summary=f"Invalid provider source {_PATTERN_KINDS[name]} patterns",
             line=next(item.line for item in items if item.name.casefold() == name),
             hint=error.hint,
         ) from error
 
 
-def _readable(texts: Sequence[str]) -> _Patterns | None:
+def _try_parse_patterns(texts: Sequence[str]) -> _Patterns | None:
     """Return None for invalid patterns, which `_read_patterns` reports."""
     try:
         return tuple(map(ProviderPattern.parse, texts))
@@ -211,7 +227,7 @@ def _readable(texts: Sequence[str]) -> _Patterns | None:
         return None
 
 
-def _shown_url(url: str, line: int) -> str:
+def _validate_url(url: str, line: int) -> str:
     """Return the redacted URL. Raises PatternProblem if the clients would reject it.
 
     Spaces in the path are allowed. The port is not validated, so the URL may still be unusable.
@@ -223,12 +239,12 @@ def _shown_url(url: str, line: int) -> str:
         usable = False
     if not usable:
         raise PatternProblem(
-            "a network mirror URL must use https:// and include a hostname", summary=_URL, line=line
+            "a network mirror URL must use https:// and include a hostname", summary=_URL_SUMMARY, line=line
         ) from None
-    return without_secrets(url)
+    return redact_config_url(url)
 
 
-def without_secrets(url: str) -> str:
+def redact_config_url(url: str) -> str:
     """Remove the userinfo, query and fragment, and percent-encode spaces in the path."""
     parts = urlsplit(url)
     path = parts.path.replace(" ", "%20")

@@ -7,7 +7,13 @@ import posixpath
 from collections.abc import Sequence
 from typing import Final
 
-from lockwarden.core.cli_config.parser.decoding import DecodeProblem, last_bool, last_text, last_texts, unknown
+from lockwarden.core.cli_config.parser.decoding import (
+    DecodeProblem,
+    decode_last_bool,
+    decode_last_list,
+    decode_last_string,
+    filter_unknown,
+)
 from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
 from lockwarden.core.cli_config.parser.reading import ConfigurationDocument
 from lockwarden.core.cli_config.parser.repositories import RepositoryAddressError, RepositoryPrefix
@@ -15,10 +21,10 @@ from lockwarden.core.cli_config.parser.settings import (
     BasicCredential,
     ConfiguredCredential,
     HelperCredential,
+    InvalidCredential,
     OciCredentials,
     OciDefaults,
     TokenCredential,
-    UselessCredential,
 )
 from lockwarden.core.hcl.syntax import HclBody, HclItem
 from lockwarden.core.values.secret import Secret
@@ -29,7 +35,7 @@ _HELPER: Final = "docker_credentials_helper"
 _CREDENTIALS_SUMMARY: Final = "Invalid oci_credentials block"
 _DEFAULTS_SUMMARY: Final = "Invalid oci_default_credentials block"
 _GROUPS: Final = (("username", "password"), ("access_token", "refresh_token"), (_HELPER,))
-_GROUP_WORDS: Final = "`username` and `password`, `access_token` and `refresh_token`, or `docker_credentials_helper`"
+_GROUP_CHOICES: Final = "`username` and `password`, `access_token` and `refresh_token`, or `docker_credentials_helper`"
 _DEFAULT_ARGUMENTS: Final = ("discover_ambient_credentials", "docker_style_config_files", _HELPER)
 
 
@@ -51,7 +57,7 @@ def read_oci_credentials(
     for item in document.items:
         if item.name == CREDENTIALS:
             try:
-                blocks.append(_credentials(_with_one_label(item, json=document.json), diagnostics))
+                blocks.append(_read_credentials_block(_with_one_label(item, json=document.json), diagnostics))
             except _BlockProblem as problem:
                 diagnostics.error(problem.line or item.line, _CREDENTIALS_SUMMARY, problem.message, hint=problem.hint)
             except DecodeProblem as problem:
@@ -67,7 +73,7 @@ def read_oci_defaults(
     for item in document.items:
         if item.name == DEFAULTS:
             try:
-                blocks.append(_defaults(item, document, diagnostics, windows=windows))
+                blocks.append(_read_defaults_block(item, document, diagnostics, windows=windows))
             except _BlockProblem as problem:
                 diagnostics.error(item.line, _DEFAULTS_SUMMARY, problem.message, hint=problem.hint)
             except DecodeProblem as problem:
@@ -75,7 +81,7 @@ def read_oci_defaults(
     return tuple(blocks)
 
 
-def valid_helper_name(name: str) -> bool:
+def is_valid_helper_name(name: str) -> bool:
     """Return whether the name is safe to use as part of a program name."""
     return bool(name) and not any(char in name for char in "/\\\0")
 
@@ -88,7 +94,7 @@ def _with_one_label(item: HclItem, *, json: bool) -> HclItem:
     return HclItem(item.keys[:2], HclBody((inner,), item.line), item.line, assigned=False)
 
 
-def _credentials(item: HclItem, diagnostics: ConfigurationDiagnostics) -> OciCredentials:
+def _read_credentials_block(item: HclItem, diagnostics: ConfigurationDiagnostics) -> OciCredentials:
     if len(item.labels) != 1 or not isinstance(item.value, HclBody):
         raise _BlockProblem("expected a block with one label: the registry or repository prefix")
     label = item.labels[0]
@@ -97,20 +103,20 @@ def _credentials(item: HclItem, diagnostics: ConfigurationDiagnostics) -> OciCre
     except RepositoryAddressError as error:
         raise _BlockProblem(f"invalid label: {error.message}", hint=error.hint) from error
     items = item.value.items
-    values = {name: last_text(items, name) for group in _GROUPS for name in group}
+    values = {name: decode_last_string(items, name) for group in _GROUPS for name in group}
     used_groups = [group for group in _GROUPS if any(values[name] is not None for name in group)]
     if len(used_groups) != 1:
-        raise _BlockProblem(f"the block must set {'only ' if used_groups else ''}one of: {_GROUP_WORDS}")
+        raise _BlockProblem(f"the block must set {'only ' if used_groups else ''}one of: {_GROUP_CHOICES}")
     missing = [name for name in used_groups[0] if values[name] is None]
     if missing:
         raise _BlockProblem(f"the block must set both {' and '.join(used_groups[0])}, but {missing[0]} is missing")
     texts = tuple(argument[0] for argument in map(values.__getitem__, used_groups[0]) if argument is not None)
-    credential = _credential(used_groups[0], texts, prefix)
-    diagnostics.ignore(unknown(items, values), CREDENTIALS)
-    return OciCredentials(label=label, prefix=prefix, credential=credential, origin=diagnostics.at(item.line))
+    credential = _build_credential(used_groups[0], texts, prefix)
+    diagnostics.ignore(filter_unknown(items, values), CREDENTIALS)
+    return OciCredentials(label=label, prefix=prefix, credential=credential, origin=diagnostics.locate(item.line))
 
 
-def _credential(group: tuple[str, ...], texts: tuple[str, ...], prefix: RepositoryPrefix) -> ConfiguredCredential:
+def _build_credential(group: tuple[str, ...], texts: tuple[str, ...], prefix: RepositoryPrefix) -> ConfiguredCredential:
     if group == (_HELPER,):
         if prefix.path:
             raise _BlockProblem(
@@ -121,21 +127,21 @@ def _credential(group: tuple[str, ...], texts: tuple[str, ...], prefix: Reposito
         return HelperCredential(name=texts[0])
     first, second = texts
     if not first:
-        return UselessCredential(message=f"the `oci_credentials` block has an empty `{group[0]}`")
+        return InvalidCredential(message=f"the `oci_credentials` block has an empty `{group[0]}`")
     if group[0] == "username":
         return BasicCredential(username=first, password=Secret(second))
     return TokenCredential(access_token=Secret(first), refresh_token=Secret(second))
 
 
 def _check_helper(name: str) -> None:
-    if not valid_helper_name(name):
+    if not is_valid_helper_name(name):
         raise _BlockProblem(
             f"invalid Docker credential helper name “{name}”",
             hint="use only the part of the program name after `docker-credential-`, and put the program on PATH",
         )
 
 
-def _defaults(
+def _read_defaults_block(
     item: HclItem, document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics, *, windows: bool
 ) -> OciDefaults:
     if item.assigned or not isinstance(item.value, HclBody):
@@ -143,27 +149,27 @@ def _defaults(
     if item.labels and not document.json:
         raise _BlockProblem("the block must not have labels")
     items = item.value.items
-    discover = last_bool(items, "discover_ambient_credentials")
-    files = last_texts(items, "docker_style_config_files")
-    helper = last_text(items, _HELPER)
-    diagnostics.ignore(unknown(items, _DEFAULT_ARGUMENTS), DEFAULTS)
-    _complain_of_contradictions(discover, files, helper, diagnostics)
+    discover = decode_last_bool(items, "discover_ambient_credentials")
+    files = decode_last_list(items, "docker_style_config_files")
+    helper = decode_last_string(items, _HELPER)
+    diagnostics.ignore(filter_unknown(items, _DEFAULT_ARGUMENTS), DEFAULTS)
+    _check_default_arguments(discover, files, helper, diagnostics)
     return OciDefaults(
-        origin=diagnostics.at(item.line),
+        origin=diagnostics.locate(item.line),
         discover_ambient_credentials=discover is None or discover[0],
-        docker_style_config_files=files and _absolute(files[0], document.path, windows=windows),
-        docker_credentials_helper=helper[0] if helper and valid_helper_name(helper[0]) else "",
+        docker_style_config_files=files and _resolve_paths(files[0], document.path, windows=windows),
+        docker_credentials_helper=helper[0] if helper and is_valid_helper_name(helper[0]) else "",
     )
 
 
-def _complain_of_contradictions(
+def _check_default_arguments(
     discover: tuple[bool, int] | None,
     files: tuple[tuple[str, ...], int] | None,
     helper: tuple[str, int] | None,
     diagnostics: ConfigurationDiagnostics,
 ) -> None:
     """Report invalid arguments. As in the clients, the block still applies."""
-    if helper is not None and not valid_helper_name(helper[0]):
+    if helper is not None and not is_valid_helper_name(helper[0]):
         message = f"invalid Docker credential helper name “{helper[0]}”"
         diagnostics.error(helper[1], _DEFAULTS_SUMMARY, message)
     if discover is not None and not discover[0] and files is not None:
@@ -175,7 +181,7 @@ def _complain_of_contradictions(
         )
 
 
-def _absolute(files: Sequence[str], config_file: str, *, windows: bool) -> tuple[str, ...]:
+def _resolve_paths(files: Sequence[str], config_file: str, *, windows: bool) -> tuple[str, ...]:
     """Resolve paths against the configuration file's directory."""
     paths = ntpath if windows else posixpath
     directory = paths.dirname(config_file)

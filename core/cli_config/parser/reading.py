@@ -10,26 +10,26 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.hcl.parser import read_hcl
-from lockwarden.core.hcl.syntax import HclItem, SyntaxProblem, decoded
+from lockwarden.core.hcl.syntax import HclItem, SyntaxProblem, decode_config_text
 from lockwarden.core.system.safe_open import open_to_read
 
 MAX_BYTES: Final = 4 * 1024 * 1024
 """Size limit per file. Typical files are a few kilobytes."""
 
 
-def parse(data: bytes, *, path: str) -> ConfigurationDocument:
+def parse_config_file(data: bytes, *, path: str) -> ConfigurationDocument:
     """Parse HCL 1 or JSON. As in the clients, the first character determines the format, not the filename.
 
     Raises SyntaxProblem at the first error.
     """
     if len(data) > MAX_BYTES:
         raise SyntaxProblem(1, f"the file is larger than the limit of {MAX_BYTES} bytes")
-    text = decoded(data)
+    text = decode_config_text(data)
     is_json = text.lstrip().startswith("{")
     if is_json:
-        from lockwarden.core.cli_config.parser.json_grammar import read_json_form
+        from lockwarden.core.cli_config.parser.json_grammar import parse_json_items
 
-        return ConfigurationDocument(path, read_json_form(text), is_json)
+        return ConfigurationDocument(path, parse_json_items(text), is_json)
     return ConfigurationDocument(path, read_hcl(text), is_json)
 
 

@@ -7,17 +7,17 @@ from typing import Final, Self
 from msgspec import Struct
 
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
 MAX_LENGTH: Final = 1024
 
-_DOMAIN: Final = LatePattern(r"(?:[A-Za-z0-9._~-]|[^\x00-\x7f])+(?::[0-9]*)?|\[[0-9A-Fa-f:.]+\](?::[0-9]*)?")
+_DOMAIN: Final = LazyPattern(r"(?:[A-Za-z0-9._~-]|[^\x00-\x7f])+(?::[0-9]*)?|\[[0-9A-Fa-f:.]+\](?::[0-9]*)?")
 _SEGMENT: Final = r"[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*"
-_PATH: Final = LatePattern(rf"{_SEGMENT}(?:/{_SEGMENT})*")
-_FORM: Final = "use HOST[:PORT]/PATH with a lower-case path, for example registry.example.com/team/name"
+_PATH: Final = LazyPattern(rf"{_SEGMENT}(?:/{_SEGMENT})*")
+_SYNTAX_HINT: Final = "use HOST[:PORT]/PATH with a lower-case path, for example registry.example.com/team/name"
 
 
-def without_user(text: str) -> str:
+def strip_userinfo(text: str) -> str:
     return text.rpartition("@")[2]
 
 
@@ -40,18 +40,18 @@ class RepositoryPrefix(Struct, frozen=True):
             raise RepositoryAddressError(f"an address of {len(text)} characters is too long; the limit is {MAX_LENGTH}")
         domain, slash, path = text.partition("/")
         if not _DOMAIN.fullmatch(domain):
-            raise RepositoryAddressError(f"invalid registry domain “{without_user(domain)}”", hint=_FORM)
+            raise RepositoryAddressError(f"invalid registry domain “{strip_userinfo(domain)}”", hint=_SYNTAX_HINT)
         if not slash:
             return cls(domain, "")
         path, separator, reference = path.partition("@" if "@" in path else ":")
         path, *tag = path.split(":", 1)
         if not _PATH.fullmatch(path):
-            raise RepositoryAddressError(f"invalid repository path “{path}”", hint=_FORM)
+            raise RepositoryAddressError(f"invalid repository path “{path}”", hint=_SYNTAX_HINT)
         if reference or tag or separator == "@":
-            raise RepositoryAddressError("the address must not include a tag or digest", hint=_FORM)
+            raise RepositoryAddressError("the address must not include a tag or digest", hint=_SYNTAX_HINT)
         return cls(domain, path)
 
-    def matched_segments(self, domain: str, repository: str) -> int | None:
+    def count_matching_segments(self, domain: str, repository: str) -> int | None:
         """Return the number of matching path segments: 0 for a domain-only prefix, None for no match.
 
         Only whole segments match, so `team/x` is not a prefix of `team/xyz`.

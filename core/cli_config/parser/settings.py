@@ -34,7 +34,7 @@ class Setting(Struct, Generic[T], frozen=True):
     origin: Origin
 
 
-def asked_below(url: str) -> str:
+def get_effective_base_url(url: str) -> str:
     """Return the base URL that the clients use, dropping everything after the last slash of the path."""
     url = url.partition("#")[0].partition("?")[0]
     head, slash, _ = url.rpartition("/")
@@ -54,10 +54,10 @@ class InstallationMethod(Struct, frozen=True, kw_only=True):
 
         A match does not mean that the source has the provider.
         """
-        from lockwarden.core.values.provider_patterns import as_read_by, selects
+        from lockwarden.core.values.provider_patterns import filter_patterns_for_client, is_provider_selected
 
-        include, exclude = (as_read_by(patterns, reader) for patterns in (self.include, self.exclude))
-        return selects(address, include=include, exclude=exclude)
+        include, exclude = (filter_patterns_for_client(patterns, reader) for patterns in (self.include, self.exclude))
+        return is_provider_selected(address, include=include, exclude=exclude)
 
 
 class Direct(InstallationMethod, frozen=True, kw_only=True):
@@ -80,19 +80,19 @@ class NetworkMirror(InstallationMethod, frozen=True, kw_only=True):
 
     url: str
     """As configured. May contain a username and password."""
-    shown: str
+    redacted_url: str
     """The URL without userinfo, query and fragment."""
     download_retry_count: int | None = None
     trust_all_hashes: bool = False
 
     def __repr__(self) -> str:
         """Omit `url`, which may contain secrets."""
-        return f"NetworkMirror(shown={self.shown!r}, origin={self.origin!r})"
+        return f"NetworkMirror(shown={self.redacted_url!r}, origin={self.origin!r})"
 
     @property
     def base_url(self) -> str:
         """The URL against which the clients resolve requests."""
-        return asked_below(self.url)
+        return get_effective_base_url(self.url)
 
 
 class OciMirror(InstallationMethod, frozen=True, kw_only=True):
@@ -123,12 +123,12 @@ class HostServices(Struct, frozen=True, kw_only=True):
     """None if the label is invalid, in which case the block has no effect."""
     services: Mapping[str, str | None]
     """URLs by service ID, which may contain secrets. None for a non-string value, which disables the service."""
-    to_terraform: Mapping[str, str | None]
+    terraform_services: Mapping[str, str | None]
     """Terraform's view of `services`. It uses only a file's last block for a host."""
     origin: Origin
 
-    def services_to(self, client: Client) -> Mapping[str, str | None]:
-        return self.to_terraform if client is Client.TERRAFORM else self.services
+    def get_services(self, client: Client) -> Mapping[str, str | None]:
+        return self.terraform_services if client is Client.TERRAFORM else self.services
 
     def __repr__(self) -> str:
         return f"HostServices(label={self.label!r}, origin={self.origin!r})"
@@ -179,14 +179,14 @@ class HelperCredential(Struct, frozen=True, kw_only=True):
     name: str
 
 
-class UselessCredential(Struct, frozen=True, kw_only=True):
+class InvalidCredential(Struct, frozen=True, kw_only=True):
     """A credentials entry with unusable contents."""
 
     message: str
 
 
 UsableCredential: TypeAlias = BasicCredential | TokenCredential | HelperCredential
-ConfiguredCredential: TypeAlias = UsableCredential | UselessCredential
+ConfiguredCredential: TypeAlias = UsableCredential | InvalidCredential
 
 
 class OciCredentials(Struct, frozen=True, kw_only=True):
@@ -245,10 +245,10 @@ class CliConfig(Struct, frozen=True, kw_only=True):
     diagnostics: tuple[Diagnostic, ...]
     ignored: tuple[IgnoredSetting, ...]
 
-    def with_diagnostics(self, more: Iterable[Diagnostic]) -> Self:
-        return replace(self, diagnostics=(*self.diagnostics, *more))
+    def with_diagnostics(self, diagnostics: Iterable[Diagnostic]) -> Self:
+        return replace(self, diagnostics=(*self.diagnostics, *diagnostics))
 
-    def checked(self) -> Self:
+    def raise_for_errors(self) -> Self:
         """Raise CliConfigError if a file was unreadable. Otherwise return `self`."""
         unreadable = tuple(diagnostic for diagnostic in self.diagnostics if diagnostic.unreadable)
         if unreadable:

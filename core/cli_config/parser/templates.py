@@ -15,19 +15,19 @@ from lockwarden.core.cli_config.parser.repositories import RepositoryAddressErro
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
 
 SYMBOLS: Final = ("hostname", "namespace", "type")
 MAX_LENGTH: Final = 4096
 
-_PIECE: Final = LatePattern(
+_PIECE: Final = LazyPattern(
     r"(?P<escape>\$\$\{|%%\{)|\$\{[ \t\n]*+(?P<symbol>[^\W\d][\w-]*+)[ \t\n]*+\}"
     r"|(?P<other>[$%]\{)|(?P<text>[^$%]++|[$%])"
 )
-_ROOT: Final = LatePattern(r"\$\{~?[ \t\n]*(?P<name>[^\W\d][\w-]*)[ \t\n]*(?P<next>.?)")
+_ROOT: Final = LazyPattern(r"\$\{~?[ \t\n]*(?P<name>[^\W\d][\w-]*)[ \t\n]*(?P<next>.?)")
 _EXAMPLE: Final = {"hostname": "example.com", "namespace": "example-namespace", "type": "example-type"}
-_ALL: Final = "only `hostname`, `namespace` and `type` are available"
+_AVAILABLE_VARIABLES: Final = "only `hostname`, `namespace` and `type` are available"
 _SELECTS: Final = {
     "hostname": "selects exactly one host",
     "namespace": "selects exactly one namespace",
@@ -68,7 +68,7 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
                 hint=Hint("specify the repository with `--source oci://REGISTRY/REPOSITORY`", Action.ADD_OCI_SOURCE),
             )
         values = {"hostname": address.hostname.ascii, "namespace": address.namespace, "type": address.type}
-        text = self._filled(values)
+        text = self._substitute(values)
         try:
             repository = RepositoryPrefix.parse(text)
         except RepositoryAddressError as error:
@@ -81,7 +81,7 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
             raise InputError(f"the repository template {self.text} has no repository path after the registry")
         return repository
 
-    def _filled(self, values: dict[str, str]) -> str:
+    def _substitute(self, values: dict[str, str]) -> str:
         return "".join(values[piece.name] if isinstance(piece, Symbol) else piece for piece in self.pieces)
 
     def _check(self, include: Iterable[ProviderPattern]) -> None:
@@ -92,7 +92,7 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
             if name not in self.symbols and len(literals) != 1:
                 raise TemplateProblem(f"it must use ${{{name}}} unless `include` {_SELECTS[name]}")
         try:
-            RepositoryPrefix.parse(self._filled(_EXAMPLE))
+            RepositoryPrefix.parse(self._substitute(_EXAMPLE))
         except RepositoryAddressError as error:
             raise TemplateProblem(f"it must expand to REGISTRY/REPOSITORY: {error.message}") from error
 
@@ -109,11 +109,11 @@ def parse_template(text: str, *, include: Sequence[ProviderPattern] | None) -> R
     for match in _PIECE.finditer(text):
         match match.lastgroup:
             case "symbol":
-                pieces.append(Symbol(_available(match["symbol"])))
+                pieces.append(Symbol(_validate_symbol(match["symbol"])))
             case "escape":
                 pieces.append(match["escape"][1:])
             case "other":
-                unsupported = unsupported or _other(text, match.start())
+                unsupported = unsupported or _explain_unsupported(text, match.start())
             case _:
                 pieces.append(match[0])
     template = RepositoryTemplate(text=text, pieces=tuple(pieces), unsupported=unsupported)
@@ -122,18 +122,18 @@ def parse_template(text: str, *, include: Sequence[ProviderPattern] | None) -> R
     return template
 
 
-def _available(name: str) -> str:
+def _validate_symbol(name: str) -> str:
     if name not in SYMBOLS:
-        raise TemplateProblem(f"unknown variable “{name}”; {_ALL}")
+        raise TemplateProblem(f"unknown variable “{name}”; {_AVAILABLE_VARIABLES}")
     return name
 
 
-def _other(text: str, start: int) -> str:
+def _explain_unsupported(text: str, start: int) -> str:
     """Return why an expression is unsupported. Raises TemplateProblem if OpenTofu would certainly reject it."""
     if root := _ROOT.match(text, start):
         if root["next"] == "(":
             raise TemplateProblem(f"function calls such as “{root['name']}” are not allowed")
-        _available(root["name"])
+        _validate_symbol(root["name"])
     if "}" not in text[start:]:
         raise TemplateProblem("unclosed ${ or %{ expression")
     return "Lockwarden supports only ${hostname}, ${namespace} and ${type}"

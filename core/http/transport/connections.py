@@ -15,8 +15,8 @@ import httpx
 from lockwarden.core.http.transport.client_certificates import load_client_certificate
 from lockwarden.core.http.transport.proxies import bypasses_proxy, select_proxy
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.http.transport.streams import WideReads
-from lockwarden.core.http.transport.tls import tls_context
+from lockwarden.core.http.transport.streams import BufferedTlsBackend
+from lockwarden.core.http.transport.tls import create_tls_context
 
 _IDLE_SECONDS: Final = 5.0
 
@@ -34,7 +34,7 @@ class PooledTransport(httpx.AsyncBaseTransport):
             max_connections=connections,
             max_keepalive_connections=idle,
             keepalive_expiry=_IDLE_SECONDS,
-            network_backend=WideReads(),
+            network_backend=BufferedTlsBackend(),
         )
 
     async def __aenter__(self) -> Self:
@@ -47,7 +47,7 @@ class PooledTransport(httpx.AsyncBaseTransport):
         exc_value: BaseException | None = None,
         traceback: TracebackType | None = None,
     ) -> None:
-        with _as_httpx():
+        with _map_exceptions():
             await self._pool.__aexit__(exc_type, exc_value, traceback)
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
@@ -60,7 +60,7 @@ class PooledTransport(httpx.AsyncBaseTransport):
             content=request.stream,
             extensions=request.extensions,
         )
-        with _as_httpx():
+        with _map_exceptions():
             response = await self._pool.handle_async_request(core_request)
         return httpx.Response(
             response.status, headers=response.headers, stream=_Body(response), extensions=response.extensions
@@ -102,21 +102,21 @@ def _convert_proxy(proxy: httpx.Proxy, context: ssl.SSLContext) -> httpcore.Prox
 
 
 class _Body(httpx.AsyncByteStream):
-    def __init__(self, answer: httpcore.Response) -> None:
-        self._answer = answer
+    def __init__(self, response: httpcore.Response) -> None:
+        self._response = response
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
-        with _as_httpx():
-            async for chunk in self._answer.aiter_stream():
+        with _map_exceptions():
+            async for chunk in self._response.aiter_stream():
                 yield chunk
 
     async def aclose(self) -> None:
-        with _as_httpx():
-            await self._answer.aclose()
+        with _map_exceptions():
+            await self._response.aclose()
 
 
 @contextmanager
-def _as_httpx() -> Iterator[None]:
+def _map_exceptions() -> Iterator[None]:
     """Convert httpcore exceptions to the httpx exceptions of the same name."""
     try:
         yield
@@ -129,9 +129,9 @@ def _as_httpx() -> Iterator[None]:
         raise
 
 
-_CONNECTIONS: Final = 100
+_MAX_CONNECTIONS: Final = 100
 """Across all hosts."""
-_IDLE: Final = 50
+_MAX_IDLE_CONNECTIONS: Final = 50
 
 
 def open_client(settings: HttpSettings, transport: httpx.AsyncBaseTransport | None) -> httpx.AsyncClient:
@@ -144,15 +144,15 @@ def open_client(settings: HttpSettings, transport: httpx.AsyncBaseTransport | No
     cookies = CookieJar(DefaultCookiePolicy(allowed_domains=[]))  # rejects all cookies
     if transport is not None:
         return httpx.AsyncClient(transport=transport, headers=headers, cookies=cookies, trust_env=False)
-    verify = tls_context(ca_file=settings.ca_file, ca_folders=settings.ca_folders)
+    verify = create_tls_context(ca_file=settings.ca_file, ca_directories=settings.ca_folders)
     load_client_certificate(verify, certificate=settings.client_certificate, key=settings.client_key)
     # HTTP_PROXY is irrelevant, even if invalid, unless plain HTTP is allowed for some host.
     schemes = ("https", "http") if settings.insecure_http_hosts else ("https",)
     proxied = {
-        scheme: PooledTransport(verify, connections=_CONNECTIONS, idle=_IDLE, proxy=proxy)
+        scheme: PooledTransport(verify, connections=_MAX_CONNECTIONS, idle=_MAX_IDLE_CONNECTIONS, proxy=proxy)
         for scheme in schemes
         if (proxy := select_proxy(settings.proxies, scheme)) is not None
     }
-    direct = PooledTransport(verify, connections=_CONNECTIONS, idle=_IDLE)
+    direct = PooledTransport(verify, connections=_MAX_CONNECTIONS, idle=_MAX_IDLE_CONNECTIONS)
     transport = ProxyRouter(direct, proxied, settings.proxies) if proxied else direct
     return httpx.AsyncClient(transport=transport, headers=headers, cookies=cookies, trust_env=False)

@@ -20,7 +20,7 @@ class EncodingError(Exception):
     """The body cannot be decoded. The message is a noun phrase that describes the data."""
 
 
-class EncodedEndError(EncodingError):
+class TruncatedEncodingError(EncodingError):
     """The encoded data ends too early."""
 
 
@@ -29,7 +29,7 @@ def is_encoded(encoding: str) -> bool:
     return encoding.lower() == _GZIP
 
 
-async def decoded(chunks: AsyncIterator[bytes], encoding: str) -> AsyncGenerator[bytes, None]:
+async def decode_content(chunks: AsyncIterator[bytes], encoding: str) -> AsyncGenerator[bytes, None]:
     """Yield decoded chunks no larger than 1 MiB or the input chunk. Raises EncodingError."""
     if not is_encoded(encoding):
         async for chunk in chunks:
@@ -50,4 +50,4 @@ async def decoded(chunks: AsyncIterator[bytes], encoding: str) -> AsyncGenerator
         except DamagedStreamError as error:
             raise EncodingError("corrupt gzip data") from error
     if not gunzip.complete:
-        raise EncodedEndError("truncated gzip data")
+        raise TruncatedEncodingError("truncated gzip data")

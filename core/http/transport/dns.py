@@ -17,42 +17,42 @@ _T = TypeVar("_T")
 _STAGGER: Final = 0.25
 """Seconds before the next address is tried in parallel (RFC 8305)."""
 
-_Found = tuple[str, ...] | OSError
+_LookupResult = tuple[str, ...] | OSError
 
 
-class NameLookups:
+class DnsResolver:
     """Resolves names for one client, sharing concurrent lookups of the same name."""
 
     def __init__(self) -> None:
-        self._under_way: dict[str, asyncio.Future[_Found]] = {}
+        self._pending: dict[str, asyncio.Future[_LookupResult]] = {}
 
-    async def addresses(self, host: str) -> tuple[str, ...]:
+    async def resolve(self, host: str) -> tuple[str, ...]:
         """Return the host's addresses in order of preference. Raises OSError if there are none."""
-        future = self._under_way.get(host)
+        future = self._pending.get(host)
         if future is None:
-            future = self._under_way[host] = asyncio.get_running_loop().create_future()
+            future = self._pending[host] = asyncio.get_running_loop().create_future()
             threading.Thread(target=self._look_up, args=(host, future), name="name lookup", daemon=True).start()
         outcome = await asyncio.shield(future)
         if isinstance(outcome, OSError):
             raise outcome
         return outcome
 
-    def _look_up(self, host: str, found: asyncio.Future[_Found]) -> None:
-        outcome: _Found
+    def _look_up(self, host: str, future: asyncio.Future[_LookupResult]) -> None:
+        outcome: _LookupResult
         try:
             infos = socket.getaddrinfo(host.encode("ascii"), None, type=socket.SOCK_STREAM)
             outcome = tuple(dict.fromkeys(str(address[0]) for *_, address in infos))
         except OSError as error:
             outcome = error
         with contextlib.suppress(RuntimeError):  # the loop may be closed by now
-            found.get_loop().call_soon_threadsafe(self._settle, host, found, outcome)
+            future.get_loop().call_soon_threadsafe(self._settle, host, future, outcome)
 
-    def _settle(self, host: str, found: asyncio.Future[_Found], outcome: _Found) -> None:
-        del self._under_way[host]
-        found.set_result(outcome)
+    def _settle(self, host: str, future: asyncio.Future[_LookupResult], outcome: _LookupResult) -> None:
+        del self._pending[host]
+        future.set_result(outcome)
 
 
-async def first_connected(
+async def connect_to_any(
     addresses: Sequence[str], connect: Callable[[str], Awaitable[_T]], close: Callable[[_T], Awaitable[None]]
 ) -> _T:
     """Race staggered connection attempts, return the first to succeed and close the others.

@@ -13,28 +13,30 @@ import httpx
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.http.transport.client_certificates import CERTIFICATE, KEY
+from lockwarden.core.http.transport.client_certificates import CLIENT_CERT_VARIABLE, CLIENT_KEY_VARIABLE
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
-_PROXY: Final = (
+_CA_HINT: Final = (
     "if you use a private CA or a TLS-inspecting proxy, set `SSL_CERT_FILE` to its CA certificate. "
     "Verification cannot be disabled"
 )
-_SELF_SIGNED: Final = (
+_SELF_SIGNED_HINT: Final = (
     "if you trust this certificate, set `SSL_CERT_FILE` to it. It may come from a TLS-inspecting proxy. "
     "Verification cannot be disabled"
 )
 _UNKNOWN_ISSUER: Final = "it is signed by an unknown authority"
 _WRONG_NAME: Final = "it is not valid for this hostname"
-_CHECK_NAME: Final = (
+_HOSTNAME_HINT: Final = (
     "check the URL and proxy settings, or ask the server's administrator for a certificate that covers this host"
 )
 _VERSION_HINT: Final = "ask the server or proxy administrator to enable TLS 1.2 or later"
-_NAMED: Final = f"set `{CERTIFICATE}` and `{KEY}` to a PEM certificate and its key"
+_CLIENT_CERTIFICATE_HINT: Final = (
+    f"set `{CLIENT_CERT_VARIABLE}` and `{CLIENT_KEY_VARIABLE}` to a PEM certificate and its key"
+)
 
 
-class TlsWords(Struct, frozen=True, kw_only=True):
+class TlsProblem(Struct, frozen=True, kw_only=True):
     """The description of a TLS failure."""
 
     code: ProblemCode
@@ -42,25 +44,25 @@ class TlsWords(Struct, frozen=True, kw_only=True):
     hint: str
 
 
-_CERTIFICATE: Final[Mapping[int, tuple[str, str]]] = MappingProxyType(
+_VERIFICATION_ERRORS: Final[Mapping[int, tuple[str, str]]] = MappingProxyType(
     {
-        2: (_UNKNOWN_ISSUER, _PROXY),
+        2: (_UNKNOWN_ISSUER, _CA_HINT),
         9: ("it is not valid yet", "check the system clock, or ask the server's administrator to fix the certificate"),
         10: (
             "a certificate in its chain has expired",
             "check the system clock, or ask the server's administrator to renew the certificate",
         ),
-        18: ("it is self-signed", _SELF_SIGNED),
-        19: (f"{_UNKNOWN_ISSUER} (self-signed certificate in the chain)", _PROXY),
-        20: (_UNKNOWN_ISSUER, _PROXY),
-        21: (_UNKNOWN_ISSUER, _PROXY),
-        62: (_WRONG_NAME, _CHECK_NAME),
-        64: (_WRONG_NAME, _CHECK_NAME),
+        18: ("it is self-signed", _SELF_SIGNED_HINT),
+        19: (f"{_UNKNOWN_ISSUER} (self-signed certificate in the chain)", _CA_HINT),
+        20: (_UNKNOWN_ISSUER, _CA_HINT),
+        21: (_UNKNOWN_ISSUER, _CA_HINT),
+        62: (_WRONG_NAME, _HOSTNAME_HINT),
+        64: (_WRONG_NAME, _HOSTNAME_HINT),
     }
 )
 """Reason and hint for each OpenSSL verification code (x509_vfy.h)."""
 
-_HANDSHAKE: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
+_HANDSHAKE_ERRORS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
     {
         "UNSUPPORTED_PROTOCOL": ("the server supports only TLS 1.1 or older", _VERSION_HINT),
         "TLSV1_ALERT_PROTOCOL_VERSION": ("the server rejected TLS 1.2 and TLS 1.3", _VERSION_HINT),
@@ -70,14 +72,17 @@ _HANDSHAKE: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "NO_SHARED_CIPHER": ("the server offers no secure cipher suite", _VERSION_HINT),
         "SSLV3_ALERT_HANDSHAKE_FAILURE": (
             "the server rejected the handshake",
-            f"if the server requires a client certificate, {_NAMED}. Otherwise check its cipher suites",
+            (
+                "if the server requires a client certificate, "
+                f"{_CLIENT_CERTIFICATE_HINT}. Otherwise check its cipher suites"
+            ),
         ),
     }
 )
 """Reason and hint for each OpenSSL error. Alerts come from the server."""
 
-_WANTED: Final = frozenset({"TLSV13_ALERT_CERTIFICATE_REQUIRED", "PEER_DID_NOT_RETURN_A_CERTIFICATE"})
-_NOT_ACCEPTED: Final[Mapping[str, str]] = MappingProxyType(
+_CERTIFICATE_REQUIRED: Final = frozenset({"TLSV13_ALERT_CERTIFICATE_REQUIRED", "PEER_DID_NOT_RETURN_A_CERTIFICATE"})
+_CERTIFICATE_REJECTED: Final[Mapping[str, str]] = MappingProxyType(
     {
         "TLSV1_ALERT_UNKNOWN_CA": "unknown certificate authority",
         "SSLV3_ALERT_BAD_CERTIFICATE": "bad certificate",
@@ -91,43 +96,46 @@ _NOT_ACCEPTED: Final[Mapping[str, str]] = MappingProxyType(
 )
 
 
-def certificate_refusal(error: ssl.SSLCertVerificationError, host: str) -> TlsWords:
+def describe_certificate_error(error: ssl.SSLCertVerificationError, host: str) -> TlsProblem:
     """Describe a rejected server certificate. The exception does not include the issuer."""
     text = getattr(error, "verify_message", "") or "it cannot be verified"
-    reason, hint = _CERTIFICATE.get(getattr(error, "verify_code", -1), (text, _PROXY))
-    return TlsWords(
+    reason, hint = _VERIFICATION_ERRORS.get(getattr(error, "verify_code", -1), (text, _CA_HINT))
+    return TlsProblem(
         code=ProblemCode.TLS_CERTIFICATE, message=f"the TLS certificate of {host} is not trusted: {reason}", hint=hint
     )
 
 
-def handshake_failure(error: ssl.SSLError, host: str) -> TlsWords:
+def describe_handshake_error(error: ssl.SSLError, host: str) -> TlsProblem:
     """Describe a failed handshake or a rejected client certificate."""
     reason = getattr(error, "reason", None) or ""
-    if reason in _WANTED:
-        return TlsWords(
+    if reason in _CERTIFICATE_REQUIRED:
+        return TlsProblem(
             code=ProblemCode.TLS_CLIENT_CERTIFICATE,
             message=f"{host} requires a client certificate, but none was sent",
-            hint=_NAMED,
+            hint=_CLIENT_CERTIFICATE_HINT,
         )
-    if reason in _NOT_ACCEPTED:
-        return TlsWords(
+    if reason in _CERTIFICATE_REJECTED:
+        return TlsProblem(
             code=ProblemCode.TLS_CLIENT_CERTIFICATE,
-            message=f"{host} rejected the client certificate: {_NOT_ACCEPTED[reason]}",
-            hint=f"check the file in `{CERTIFICATE}`, or ask the server's administrator which certificates are "
+            message=f"{host} rejected the client certificate: {_CERTIFICATE_REJECTED[reason]}",
+            hint=f"check the file in `{CLIENT_CERT_VARIABLE}`, or ask the server's "
+            "administrator which certificates are "
             "accepted",
         )
-    description, hint = _HANDSHAKE.get(
+    description, hint = _HANDSHAKE_ERRORS.get(
         reason, (reason or "the handshake failed", "check that this host and port serve TLS")
     )
-    return TlsWords(code=ProblemCode.TLS_FAILURE, message=f"TLS connection to {host} failed: {description}", hint=hint)
+    return TlsProblem(
+        code=ProblemCode.TLS_FAILURE, message=f"TLS connection to {host} failed: {description}", hint=hint
+    )
 
 
 _UNREACHABLE: Final = frozenset({errno.EHOSTUNREACH, errno.ENETUNREACH, errno.ENETDOWN, errno.EADDRNOTAVAIL})
-_DEEPEST: Final = 20
+_MAX_CAUSE_DEPTH: Final = 20
 """Guards against cyclic exception chains."""
-_SLOW: Final = "try again. The server or network is slow"
-_MORE_TIME: Final = "try again, or increase `TF_REGISTRY_CLIENT_TIMEOUT` (in seconds)"
-_RESET_HINT: Final = f"try again. If the server requires a client certificate, set `{CERTIFICATE}`"
+_STALLED_HINT: Final = "try again. The server or network is slow"
+_TIMEOUT_HINT: Final = "try again, or increase `TF_REGISTRY_CLIENT_TIMEOUT` (in seconds)"
+_RESET_HINT: Final = f"try again. If the server requires a client certificate, set `{CLIENT_CERT_VARIABLE}`"
 
 
 class TransportFailure(Struct, frozen=True, kw_only=True):
@@ -136,13 +144,13 @@ class TransportFailure(Struct, frozen=True, kw_only=True):
     code: ProblemCode
     message: str
     hint: str = ""
-    passing: bool = True
-    answered: bool = False
+    retryable: bool = True
+    has_response: bool = False
     """Whether the server sent an invalid response rather than none."""
     host: str = ""
 
-    def error(self, stage: Stage, cause: BaseException) -> SourceError:
-        error_type = BadAnswerError if self.answered else NoAnswerError
+    def to_error(self, stage: Stage, cause: BaseException) -> SourceError:
+        error_type = BadAnswerError if self.has_response else NoAnswerError
         error = error_type(self.message, stage=stage, hint=self.hint, code=self.code)
         error.host = self.host
         error.__cause__ = cause
@@ -155,36 +163,38 @@ def explain_transport_error(error: Exception, *, host: str, in_body: bool) -> Tr
 
 
 def _classify(error: Exception, host: str, *, in_body: bool) -> TransportFailure:
-    causes = list(_causes(error))
+    causes = list(_iter_causes(error))
     for cause in causes:
         if isinstance(cause, ssl.SSLCertVerificationError):
-            return _certificate(cause, host)
+            return _classify_certificate_error(cause, host)
     for cause in causes:
-        failure = _by_system_error(cause, host)
+        failure = _classify_system_error(cause, host)
         if failure is not None:
             return failure
-    return _by_kind(error, causes, host, in_body=in_body)
+    return _classify_httpx_error(error, causes, host, in_body=in_body)
 
 
-def with_issuer(failure: TransportFailure, issuer: str) -> TransportFailure:
+def add_certificate_issuer(failure: TransportFailure, issuer: str) -> TransportFailure:
     return replace(failure, message=f"{failure.message} (issuer: “{issuer}”)") if issuer else failure
 
 
-def _causes(error: BaseException) -> Iterator[BaseException]:
+def _iter_causes(error: BaseException) -> Iterator[BaseException]:
     current: BaseException | None = error
-    for _ in range(_DEEPEST):
+    for _ in range(_MAX_CAUSE_DEPTH):
         if current is None:
             return
         yield current
         current = current.__cause__ or current.__context__
 
 
-def _certificate(error: ssl.SSLCertVerificationError, host: str) -> TransportFailure:
-    problem = certificate_refusal(error, host)
-    return TransportFailure(code=ProblemCode.TLS_CERTIFICATE, message=problem.message, hint=problem.hint, passing=False)
+def _classify_certificate_error(error: ssl.SSLCertVerificationError, host: str) -> TransportFailure:
+    problem = describe_certificate_error(error, host)
+    return TransportFailure(
+        code=ProblemCode.TLS_CERTIFICATE, message=problem.message, hint=problem.hint, retryable=False
+    )
 
 
-def _by_system_error(error: BaseException, host: str) -> TransportFailure | None:
+def _classify_system_error(error: BaseException, host: str) -> TransportFailure | None:
     match error:
         case socket.gaierror():
             return TransportFailure(
@@ -196,14 +206,15 @@ def _by_system_error(error: BaseException, host: str) -> TransportFailure | None
             return TransportFailure(
                 code=ProblemCode.TLS_FAILURE,
                 message=f"{host} closed the connection during the TLS handshake",
-                hint=f"check whether the server supports TLS 1.2, requires a client certificate (`{CERTIFICATE}`) "
+                hint="check whether the server supports TLS 1.2, requires a client "
+                f"certificate (`{CLIENT_CERT_VARIABLE}`) "
                 "or is blocked by a firewall",
             )
         case ssl.SSLWantReadError() | ssl.SSLWantWriteError():
             return None
         case ssl.SSLError():
-            problem = handshake_failure(error, host)
-            return TransportFailure(code=problem.code, message=problem.message, hint=problem.hint, passing=False)
+            problem = describe_handshake_error(error, host)
+            return TransportFailure(code=problem.code, message=problem.message, hint=problem.hint, retryable=False)
         case ConnectionRefusedError():
             return TransportFailure(
                 code=ProblemCode.CONNECTION_REFUSED,
@@ -223,47 +234,49 @@ def _by_system_error(error: BaseException, host: str) -> TransportFailure | None
     return None
 
 
-def _by_kind(error: Exception, causes: list[BaseException], host: str, *, in_body: bool) -> TransportFailure:
+def _classify_httpx_error(
+    error: Exception, causes: list[BaseException], host: str, *, in_body: bool
+) -> TransportFailure:
     match error:
         case httpx.TimeoutException() | TimeoutError():
             reason = "stopped sending data" if in_body else "timed out"
             return TransportFailure(
-                code=ProblemCode.TIMEOUT, message=f"{host} {reason}", hint=_SLOW if in_body else _MORE_TIME
+                code=ProblemCode.TIMEOUT, message=f"{host} {reason}", hint=_STALLED_HINT if in_body else _TIMEOUT_HINT
             )
         case httpx.RemoteProtocolError() if any(isinstance(cause, httpx.InvalidURL) for cause in causes):
             return TransportFailure(
                 code=ProblemCode.REDIRECT_REFUSED,
                 message=f"refusing to follow a redirect from {host}: the target URL is invalid",
                 hint="report this to the server's administrator",
-                passing=False,
+                retryable=False,
             )
         case httpx.RemoteProtocolError() if in_body:
             return TransportFailure(
                 code=ProblemCode.SHORT_BODY,
                 message=f"the response from {host} was truncated",
                 hint="try again. A proxy may have interrupted the transfer",
-                answered=True,
+                has_response=True,
             )
         case httpx.RemoteProtocolError() if len(causes) > 2:  # caused by an HTTP parser error
             return TransportFailure(
                 code=ProblemCode.NOT_HTTP,
                 message=f"the response from {host} is not valid HTTP",
                 hint="check the host and port",
-                passing=False,
-                answered=True,
+                retryable=False,
+                has_response=True,
             )
         case httpx.ProxyError():
             return TransportFailure(
                 code=ProblemCode.PROXY_REFUSED,
                 message=f"the proxy failed to connect to {host}: {error}",
                 hint="check `HTTPS_PROXY` and `NO_PROXY`",
-                passing=False,
+                retryable=False,
             )
         case httpx.LocalProtocolError() | httpx.UnsupportedProtocol():
             return TransportFailure(
                 code=ProblemCode.NOT_SENT,
                 message=f"the request to {host} could not be sent",
-                passing=False,
+                retryable=False,
                 hint="check the URL and the host's token for invalid characters",
             )
         case httpx.RemoteProtocolError() | httpx.ReadError() | httpx.WriteError() | httpx.CloseError():

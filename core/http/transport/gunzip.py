@@ -14,18 +14,18 @@ class Gunzip:
 
     def __init__(self) -> None:
         self._member = GzipStream()
-        self._begun = False
+        self._started = False
 
     @property
     def complete(self) -> bool:
         """Whether the input so far ends on a member boundary."""
-        return self._member.ended or not self._begun
+        return self._member.ended or not self._started
 
     def feed(self, data: bytes) -> Iterator[bytes]:
         """Decompress more input. Raises DamagedStreamError."""
         while data:
-            self._begun = True
+            self._started = True
             if self._member.ended:
                 self._member = GzipStream()
             yield from self._member.decompress(data)
-            data = self._member.behind
+            data = self._member.unused_data

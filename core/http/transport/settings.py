@@ -7,11 +7,11 @@ from typing import Final, Self
 
 from msgspec import Struct
 
-from lockwarden.core.http.transport.client_certificates import CERTIFICATE, KEY
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.http.transport.client_certificates import CLIENT_CERT_VARIABLE, CLIENT_KEY_VARIABLE
+from lockwarden.core.values.late_patterns import LazyPattern
 
-_POSITIVE: Final = LatePattern(r"\+?0*([1-9][0-9]{0,6})\Z")
-_LONGEST_SUFFIX: Final = 200
+_POSITIVE: Final = LazyPattern(r"\+?0*([1-9][0-9]{0,6})\Z")
+_MAX_SUFFIX_LENGTH: Final = 200
 
 
 class HttpSettings(Struct, frozen=True, kw_only=True):
@@ -65,27 +65,27 @@ class HttpSettings(Struct, frozen=True, kw_only=True):
         As in Terraform, numeric variables are ignored unless they are positive integers.
         """
         return cls(
-            metadata_timeout=float(_positive(environ, "TF_REGISTRY_CLIENT_TIMEOUT", 10)),
-            metadata_retries=_positive(environ, "TF_REGISTRY_DISCOVERY_RETRY", 1),
-            package_retries=_positive(environ, "TF_PROVIDER_DOWNLOAD_RETRY", 2),
+            metadata_timeout=float(_get_positive_int(environ, "TF_REGISTRY_CLIENT_TIMEOUT", 10)),
+            metadata_retries=_get_positive_int(environ, "TF_REGISTRY_DISCOVERY_RETRY", 1),
+            package_retries=_get_positive_int(environ, "TF_PROVIDER_DOWNLOAD_RETRY", 2),
             insecure_http_hosts=insecure_http_hosts,
             offline=offline,
-            user_agent=_with_suffix(user_agent, environ.get("TF_APPEND_USER_AGENT", "")),
+            user_agent=_append_suffix(user_agent, environ.get("TF_APPEND_USER_AGENT", "")),
             ca_file=environ.get("SSL_CERT_FILE", ""),
             ca_folders=environ.get("SSL_CERT_DIR", ""),
-            client_certificate=environ.get(CERTIFICATE, ""),
-            client_key=environ.get(KEY, ""),
+            client_certificate=environ.get(CLIENT_CERT_VARIABLE, ""),
+            client_key=environ.get(CLIENT_KEY_VARIABLE, ""),
             proxies=proxies or {},
         )
 
 
-def _positive(environ: Mapping[str, str], name: str, default: int) -> int:
+def _get_positive_int(environ: Mapping[str, str], name: str, default: int) -> int:
     match = _POSITIVE.match(environ.get(name, ""))
     return int(match[1]) if match else default
 
 
-def _with_suffix(user_agent: str, suffix: str) -> str:
+def _append_suffix(user_agent: str, suffix: str) -> str:
     """Append the user's suffix, unless it would be invalid in a header."""
     text = suffix.strip()
-    usable = text.isascii() and text.isprintable() and len(text) <= _LONGEST_SUFFIX
+    usable = text.isascii() and text.isprintable() and len(text) <= _MAX_SUFFIX_LENGTH
     return f"{user_agent} {text}" if text and usable else user_agent

@@ -13,18 +13,18 @@ from typing import Any, Final
 
 import httpcore
 
-from lockwarden.core.http.transport.dns import NameLookups, first_connected
+from lockwarden.core.http.transport.dns import DnsResolver, connect_to_any
 
-_ENCRYPTED: Final = 256 * 1024
+_SOCKET_READ_SIZE: Final = 256 * 1024
 
 
-class WideReads(httpcore.AsyncNetworkBackend):
+class BufferedTlsBackend(httpcore.AsyncNetworkBackend):
     """Opens TCP connections whose TLS reads several records at once."""
 
     def __init__(self, network: httpcore.AsyncNetworkBackend | None = None) -> None:
         """`network` replaces httpcore's default TCP backend."""
         self._network = network or httpcore.AnyIOBackend()
-        self._names = NameLookups()
+        self._resolver = DnsResolver()
 
     async def connect_tcp(
         self,
@@ -37,17 +37,17 @@ class WideReads(httpcore.AsyncNetworkBackend):
         """Open a TCP connection that can be upgraded to TLS."""
         try:
             async with asyncio.timeout(timeout):
-                addresses = await self._names.addresses(host)
+                addresses = await self._resolver.resolve(host)
         except TimeoutError as error:
             raise httpcore.ConnectTimeout(str(error)) from error
         except OSError as error:
             raise httpcore.ConnectError(str(error)) from error
-        stream = await first_connected(
+        stream = await connect_to_any(
             addresses,
             lambda address: self._network.connect_tcp(address, port, timeout, local_address, socket_options),
             lambda unused: unused.aclose(),
         )
-        return _Plain(stream)
+        return _PlainStream(stream)
 
     async def connect_unix_socket(
         self,
@@ -61,7 +61,7 @@ class WideReads(httpcore.AsyncNetworkBackend):
         await self._network.sleep(seconds)
 
 
-class _Plain(httpcore.AsyncNetworkStream):
+class _PlainStream(httpcore.AsyncNetworkStream):
     """Wraps an httpcore stream to replace its `start_tls`."""
 
     def __init__(self, stream: httpcore.AsyncNetworkStream) -> None:
@@ -79,9 +79,9 @@ class _Plain(httpcore.AsyncNetworkStream):
     async def start_tls(
         self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
     ) -> httpcore.AsyncNetworkStream:
-        stream = _Encrypted(self, ssl_context, server_hostname)
+        stream = _TlsStream(self, ssl_context, server_hostname)
         try:
-            await stream.shake_hands(timeout)
+            await stream.do_handshake(timeout)
         except BaseException:  # includes cancellation, since the pool does not own the connection yet
             await self.aclose()
             raise
@@ -91,7 +91,7 @@ class _Plain(httpcore.AsyncNetworkStream):
         return self._stream.get_extra_info(info)
 
 
-class _Encrypted(_Plain):
+class _TlsStream(_PlainStream):
     """TLS over another connection."""
 
     def __init__(self, stream: httpcore.AsyncNetworkStream, context: ssl.SSLContext, name: str | None) -> None:
@@ -100,7 +100,7 @@ class _Encrypted(_Plain):
         self._outgoing = ssl.MemoryBIO()
         self._ssl = context.wrap_bio(self._incoming, self._outgoing, server_hostname=name)
 
-    async def shake_hands(self, timeout: float | None) -> None:
+    async def do_handshake(self, timeout: float | None) -> None:
         """Perform the TLS handshake. `timeout` applies to each step."""
         while True:
             try:
@@ -153,7 +153,7 @@ class _Encrypted(_Plain):
             await self._stream.write(self._outgoing.read(), timeout)
 
     async def _feed(self, timeout: float | None) -> None:
-        data = await self._stream.read(_ENCRYPTED, timeout)
+        data = await self._stream.read(_SOCKET_READ_SIZE, timeout)
         if data:
             self._incoming.write(data)
         else:

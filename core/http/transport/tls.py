@@ -12,8 +12,8 @@ from typing import Final
 
 from lockwarden.core.values.errors import InputError
 
-_MOST_FILES: Final = 4096
-_LARGEST_FILE: Final = 16 * 1024 * 1024
+_MAX_FILES: Final = 4096
+_MAX_FILE_SIZE: Final = 16 * 1024 * 1024
 
 
 _SEQUENCE: Final = 0x30
@@ -24,34 +24,34 @@ _COMMON_NAME: Final = b"\x55\x04\x03"
 _ORGANISATION: Final = b"\x55\x04\x0a"
 _UNIT: Final = b"\x55\x04\x0b"
 _TEXT_ENCODINGS: Final = {0x0C: "utf-8", 0x13: "ascii", 0x14: "latin-1", 0x16: "ascii", 0x1E: "utf-16-be"}
-_LONGEST: Final = 200
+_MAX_ISSUER_LENGTH: Final = 200
 
 
-def tls_context(*, ca_file: str = "", ca_folders: str = "") -> ssl.SSLContext:
+def create_tls_context(*, ca_file: str = "", ca_directories: str = "") -> ssl.SSLContext:
     """Create a client context for TLS 1.2 or later that uses the system trust store.
 
     As in Terraform, `ca_file` (SSL_CERT_FILE) and `ca_directories` (SSL_CERT_DIR) each replace the corresponding system
     default. Raises InputError if they cannot be read.
     """
-    if ca_file or ca_folders:
+    if ca_file or ca_directories:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         defaults = ssl.get_default_verify_paths()
         if ca_file:
             _load_file(context, ca_file)
         elif defaults.cafile:
             context.load_verify_locations(cafile=defaults.cafile)
-        if ca_folders:
-            for directory in ca_folders.split(os.pathsep):
-                _load_folder(context, Path(directory))
+        if ca_directories:
+            for directory in ca_directories.split(os.pathsep):
+                _load_directory(context, Path(directory))
         elif defaults.capath:
             context.load_verify_locations(capath=defaults.capath)
     else:
-        context = _system_context()
+        context = _create_system_context()
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     return context
 
 
-def _system_context() -> ssl.SSLContext:
+def _create_system_context() -> ssl.SSLContext:
     import truststore  # not needed with custom CA certificates
 
     try:
@@ -70,13 +70,13 @@ def _load_file(context: ssl.SSLContext, ca_file: str) -> None:
         ) from error
 
 
-def _load_folder(context: ssl.SSLContext, folder: Path) -> None:
+def _load_directory(context: ssl.SSLContext, directory: Path) -> None:
     """Load certificates from every file regardless of its name, as Terraform does."""
     try:
-        paths = sorted(folder.iterdir())[:_MOST_FILES] if str(folder) != "." else []
+        paths = sorted(directory.iterdir())[:_MAX_FILES] if str(directory) != "." else []
     except OSError as error:
         raise InputError(
-            f"cannot read “{folder}” (`SSL_CERT_DIR`): {error.strerror}",
+            f"cannot read “{directory}” (`SSL_CERT_DIR`): {error.strerror}",
             hint="set `SSL_CERT_DIR` to a directory of PEM certificates, or unset it",
         ) from error
     seen: set[tuple[int, int]] = set()
@@ -84,14 +84,14 @@ def _load_folder(context: ssl.SSLContext, folder: Path) -> None:
         try:
             status = path.stat()
             file_id = (status.st_dev, status.st_ino)  # most systems also have a symlink to each file
-            if stat.S_ISREG(status.st_mode) and status.st_size <= _LARGEST_FILE and file_id not in seen:
+            if stat.S_ISREG(status.st_mode) and status.st_size <= _MAX_FILE_SIZE and file_id not in seen:
                 seen.add(file_id)
                 context.load_verify_locations(cafile=path)
         except (OSError, ValueError):
             continue  # like Terraform, ignore files that are not certificates
 
 
-async def issuer_shown_by(host: str, port: int, *, seconds: float) -> str:
+async def fetch_certificate_issuer(host: str, port: int, *, seconds: float) -> str:
     """Return the issuer of a server's certificate, or an empty string on failure.
 
     This makes an unverified handshake and sends no data. Use the result only in messages.
@@ -106,33 +106,33 @@ async def issuer_shown_by(host: str, port: int, *, seconds: float) -> str:
         return ""
     try:
         connection = writer.get_extra_info("ssl_object")
-        return issuer_name(connection.getpeercert(binary_form=True) or b"")
+        return parse_issuer_name(connection.getpeercert(binary_form=True) or b"")
     finally:
         writer.transport.abort()
 
 
-def issuer_name(certificate: bytes) -> str:
+def parse_issuer_name(certificate: bytes) -> str:
     """Return the issuer's common name, unit and organisation as untrusted text. Empty if they cannot be parsed."""
     try:
-        (_, body), *_ = _elements(certificate)
-        (_, signed), *_ = _elements(body)
-        fields = [content for tag, content in _elements(signed) if tag != _VERSION]
-        names = dict(_attributes(fields[2]))  # serial number, algorithm, issuer
+        (_, body), *_ = _iter_der_elements(certificate)
+        (_, signed), *_ = _iter_der_elements(body)
+        fields = [content for tag, content in _iter_der_elements(signed) if tag != _VERSION]
+        names = dict(_iter_attributes(fields[2]))  # serial number, algorithm, issuer
     except (ValueError, IndexError):
         return ""
     parts = [names[identifier] for identifier in (_COMMON_NAME, _UNIT, _ORGANISATION) if names.get(identifier)]
-    return ", ".join(dict.fromkeys(parts))[:_LONGEST]
+    return ", ".join(dict.fromkeys(parts))[:_MAX_ISSUER_LENGTH]
 
 
-def _attributes(name: bytes) -> Iterator[tuple[bytes, str]]:
-    for set_tag, group in _elements(name):
-        for tag, pair in _elements(group) if set_tag == _SET else ():
-            (identifier_tag, identifier), (text_tag, text) = _elements(pair)
+def _iter_attributes(name: bytes) -> Iterator[tuple[bytes, str]]:
+    for set_tag, group in _iter_der_elements(name):
+        for tag, pair in _iter_der_elements(group) if set_tag == _SET else ():
+            (identifier_tag, identifier), (text_tag, text) = _iter_der_elements(pair)
             if tag == _SEQUENCE and identifier_tag == _OBJECT_IDENTIFIER and text_tag in _TEXT_ENCODINGS:
                 yield identifier, text.decode(_TEXT_ENCODINGS[text_tag], "replace")
 
 
-def _elements(data: bytes) -> Iterator[tuple[int, bytes]]:
+def _iter_der_elements(data: bytes) -> Iterator[tuple[int, bytes]]:
     """Yield the tag and content of each DER element. Raises ValueError if one is truncated."""
     offset = 0
     while offset < len(data):

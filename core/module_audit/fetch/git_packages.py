@@ -12,77 +12,83 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.archives.writing import MOST_FOLDERS
-from lockwarden.core.git.errors import words_of
+from lockwarden.core.archives.writing import MAX_DIRECTORY_DEPTH
+from lockwarden.core.git.errors import extract_git_message
 from lockwarden.core.git.executable import find_git
-from lockwarden.core.git.process import GitOutput, git_bounds, run
-from lockwarden.core.module_audit.fetch.git_remotes import asking_environment, asking_settings
+from lockwarden.core.git.process import GitOutput, build_process_limits, run_git_process
+from lockwarden.core.module_audit.fetch.git_remotes import build_remote_environment, build_remote_options
 from lockwarden.core.modules.model.resolution import GitRepository, Unresolved
-from lockwarden.core.system.processes import Bounds, search_path
+from lockwarden.core.system.processes import ProcessLimits, get_search_path
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.errors import GitError, ToolError
 
-_BOUNDS: Final = git_bounds(seconds=120.0, output_bytes=32 * 1024 * 1024)
+_LIMITS: Final = build_process_limits(seconds=120.0, output_bytes=32 * 1024 * 1024)
 _MAX_FILES: Final = 50_000
-_MAX_SIZE: Final = 1024 * 1024 * 1024
+_MAX_TREE_BYTES: Final = 1024 * 1024 * 1024
 _HINT: Final = "inspect the repository with `git clone`"
-_OURS: Final = ("core.hooksPath=/dev/null", "core.fsmonitor=false", "core.symlinks=true", "gc.auto=0")
-_ALL: Final = ("+refs/heads/*:refs/fetched/heads/*", "+refs/tags/*:refs/fetched/tags/*")
-_LFS: Final = b"version https://git-lfs.github.com/spec/"
+_CONFIG_OVERRIDES: Final = ("core.hooksPath=/dev/null", "core.fsmonitor=false", "core.symlinks=true", "gc.auto=0")
+_ALL_REFSPECS: Final = ("+refs/heads/*:refs/fetched/heads/*", "+refs/tags/*:refs/fetched/tags/*")
+_LFS_HEADER: Final = b"version https://git-lfs.github.com/spec/"
 
 
 class GitPackages:
     """Checks out commits from remote repositories."""
 
-    def __init__(self, environ: Mapping[str, str], *, bounds: Bounds = _BOUNDS) -> None:
+    def __init__(self, environ: Mapping[str, str], *, limits: ProcessLimits = _LIMITS) -> None:
         self._environ = environ
-        self._bounds = bounds
+        self._limits = limits
 
-    async def check_out(self, repository: GitRepository, commit: str, folder: Path) -> Unresolved | None:
+    async def check_out(self, repository: GitRepository, commit: str, directory: Path) -> Unresolved | None:
         """Check out `commit` into an empty private directory. Return None on success, or else the reason."""
-        return await asyncio.to_thread(self._check_out, repository, commit, folder)
+        return await asyncio.to_thread(self._check_out, repository, commit, directory)
 
-    def _check_out(self, repository: GitRepository, commit: str, folder: Path) -> Unresolved | None:
+    def _check_out(self, repository: GitRepository, commit: str, directory: Path) -> Unresolved | None:
         operation = f"fetch {commit} from {repository.url}"
         try:
-            init_result = self._alone(folder, "init", "--quiet", "--template=", doing=operation)
+            init_result = self._run_isolated(directory, "init", "--quiet", "--template=", operation=operation)
             if init_result.exit_code != 0:
-                return _failed(init_result, operation)
-            failure = self._fetched(repository, commit, folder, operation)
+                return _describe_failure(init_result, operation)
+            failure = self._fetch(repository, commit, directory, operation)
             if failure is not None:
                 return failure
-            listing = self._alone(folder, "ls-tree", "-r", "-l", "-z", "--full-tree", commit, doing=operation)
+            listing = self._run_isolated(
+                directory, "ls-tree", "-r", "-l", "-z", "--full-tree", commit, operation=operation
+            )
             if listing.exit_code != 0:
-                return _failed(listing, operation)
-            if reason := _too_much(listing.printed):
+                return _describe_failure(listing, operation)
+            if reason := _explain_unsupported_tree(listing.stdout):
                 return Unresolved(reason=reason, hint=_HINT)
-            checkout = self._alone(folder, "checkout", "--quiet", "--force", "--detach", commit, doing=operation)
+            checkout = self._run_isolated(
+                directory, "checkout", "--quiet", "--force", "--detach", commit, operation=operation
+            )
         except (GitError, ToolError) as error:
             return Unresolved(reason=error.message, hint=error.hint)
         if checkout.exit_code != 0:
-            return _failed(checkout, operation)
-        if any(_is_pointer(folder, path) for _, _, path in _entries(listing.printed)):
+            return _describe_failure(checkout, operation)
+        if any(_is_lfs_pointer(directory, path) for _, _, path in _parse_entries(listing.stdout)):
             return Unresolved(reason="the repository uses Git LFS, which is not supported", hint=_HINT)
         return None
 
-    def _fetched(self, repository: GitRepository, commit: str, folder: Path, doing: str) -> Unresolved | None:
+    def _fetch(self, repository: GitRepository, commit: str, directory: Path, operation: str) -> Unresolved | None:
         """Fetch the commit by ID, falling back to all branches and tags if the server does not allow that."""
-        environ = asking_environment(self._environ, str(folder))
+        environ = build_remote_environment(self._environ, str(directory))
         result = None
-        for arguments in (("--depth=1", "--", repository.url, commit), ("--", repository.url, *_ALL)):
+        for arguments in (("--depth=1", "--", repository.url, commit), ("--", repository.url, *_ALL_REFSPECS)):
             options = ("--quiet", "--no-tags", "--no-recurse-submodules", "--no-auto-maintenance")
-            result = self._run(folder, environ, *asking_settings(), "fetch", *options, *arguments, doing=doing)
-            lookup = self._alone(folder, "cat-file", "-e", f"{commit}^{{commit}}", doing=doing)
+            result = self._run(
+                directory, environ, *build_remote_options(), "fetch", *options, *arguments, operation=operation
+            )
+            lookup = self._run_isolated(directory, "cat-file", "-e", f"{commit}^{{commit}}", operation=operation)
             if lookup.exit_code == 0:
                 return None
         if result is not None and result.exit_code == 0:
             return Unresolved(reason=f"commit {commit} is no longer in the repository", hint=_HINT, absent=True)
-        return None if result is None else _failed(result, doing)
+        return None if result is None else _describe_failure(result, operation)
 
-    def _alone(self, folder: Path, *arguments: str, doing: str) -> GitOutput:
+    def _run_isolated(self, directory: Path, *arguments: str, operation: str) -> GitOutput:
         """Run Git without user configuration, prompts or network access."""
         environ = {
-            "PATH": os.pathsep.join(search_path(self._environ)),
+            "PATH": os.pathsep.join(get_search_path(self._environ)),
             "HOME": os.devnull,
             "LC_ALL": "C",
             "GIT_CONFIG_NOSYSTEM": "1",
@@ -90,21 +96,23 @@ class GitPackages:
             "GIT_ALLOW_PROTOCOL": "none",
             "GIT_TERMINAL_PROMPT": "0",
             "GIT_LFS_SKIP_SMUDGE": "1",
-            "GIT_CEILING_DIRECTORIES": str(folder.parent),
+            "GIT_CEILING_DIRECTORIES": str(directory.parent),
         }
-        return self._run(folder, environ, *arguments, doing=doing)
+        return self._run(directory, environ, *arguments, operation=operation)
 
-    def _run(self, folder: Path, environ: Mapping[str, str], *arguments: str, doing: str) -> GitOutput:
-        overrides = [part for setting in _OURS for part in ("-c", setting)]
+    def _run(self, directory: Path, environ: Mapping[str, str], *arguments: str, operation: str) -> GitOutput:
+        overrides = [part for setting in _CONFIG_OVERRIDES for part in ("-c", setting)]
         command = [str(find_git(self._environ)), *overrides, *arguments]
-        return run(command, environ=environ, folder=folder, given=b"", bounds=self._bounds, doing=doing)
+        return run_git_process(
+            command, environ=environ, directory=directory, stdin=b"", limits=self._limits, operation=operation
+        )
 
 
-def _failed(answer: GitOutput, doing: str) -> Unresolved:
-    return Unresolved(reason=f"git could not {doing}: {words_of(answer)}", hint=_HINT)
+def _describe_failure(result: GitOutput, operation: str) -> Unresolved:
+    return Unresolved(reason=f"git could not {operation}: {extract_git_message(result)}", hint=_HINT)
 
 
-def _entries(listing: bytes) -> Iterator[tuple[bytes, int, bytes]]:
+def _parse_entries(listing: bytes) -> Iterator[tuple[bytes, int, bytes]]:
     """Yield the mode, size and path of each `git ls-tree -l -z` entry. Submodules have size 0."""
     for line in listing.split(b"\0"):
         if line:
@@ -113,29 +121,29 @@ def _entries(listing: bytes) -> Iterator[tuple[bytes, int, bytes]]:
             yield mode, int(size) if size.isdigit() else 0, path
 
 
-def _too_much(listing: bytes) -> str:
+def _explain_unsupported_tree(listing: bytes) -> str:
     """Return why the tree cannot be checked out, or an empty string."""
     files = size = 0
-    for mode, length, path in _entries(listing):
+    for mode, length, path in _parse_entries(listing):
         if mode == b"160000":
             return "the repository has submodules, which are not supported"
-        if path.count(b"/") > MOST_FOLDERS:
-            return f"the repository nests directories more than {MOST_FOLDERS} levels deep"
+        if path.count(b"/") > MAX_DIRECTORY_DEPTH:
+            return f"the repository nests directories more than {MAX_DIRECTORY_DEPTH} levels deep"
         files += 1
         size += length
-    if files > _MAX_FILES or size > _MAX_SIZE:
-        return f"the repository exceeds the limit of {_MAX_FILES} files or {_MAX_SIZE} bytes"
+    if files > _MAX_FILES or size > _MAX_TREE_BYTES:
+        return f"the repository exceeds the limit of {_MAX_FILES} files or {_MAX_TREE_BYTES} bytes"
     return ""
 
 
-def _is_pointer(folder: Path, path: bytes) -> bool:
+def _is_lfs_pointer(directory: Path, path: bytes) -> bool:
     """Return whether a file is a Git LFS pointer, without following symlinks."""
-    full_path = os.path.join(os.fsencode(folder), path)  # noqa: PTH118 - the path is bytes
+    full_path = os.path.join(os.fsencode(directory), path)  # noqa: PTH118 - the path is bytes
     try:
         file = open_to_read(full_path, follow=False)
     except OSError:
         return False
     try:
-        return os.read(file, len(_LFS)) == _LFS
+        return os.read(file, len(_LFS_HEADER)) == _LFS_HEADER
     finally:
         os.close(file)

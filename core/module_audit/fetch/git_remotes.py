@@ -13,20 +13,20 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.git.errors import words_of
+from lockwarden.core.git.errors import extract_git_message
 from lockwarden.core.git.executable import find_git
-from lockwarden.core.git.process import git_bounds, run
+from lockwarden.core.git.process import build_process_limits, run_git_process
 from lockwarden.core.modules.model.resolution import (
     GitRepository,
     Unresolved,
-    is_beginning,
-    revision_in,
-    wanted_references,
+    find_ref_commit,
+    is_short_commit,
+    list_candidate_refs,
 )
-from lockwarden.core.system.processes import Bounds, search_path, temporary_folder
+from lockwarden.core.system.processes import ProcessLimits, get_search_path, get_temp_dir
 from lockwarden.core.values.errors import GitError, ToolError
 
-_KEPT: Final = (
+_INHERITED_VARIABLES: Final = (
     "HOME",
     "XDG_CONFIG_HOME",
     "GIT_CONFIG_GLOBAL",
@@ -40,54 +40,61 @@ _KEPT: Final = (
 )
 _SSH: Final = "ssh -o BatchMode=yes -o StrictHostKeyChecking=yes"
 _SETTINGS: Final = ("core.askPass=", "core.pager=cat", "http.followRedirects=initial")
-_BOUNDS: Final = git_bounds(seconds=30.0, output_bytes=1024 * 1024)
+_LIMITS: Final = build_process_limits(seconds=30.0, output_bytes=1024 * 1024)
 _HINT: Final = "run `git ls-remote` with the same URL to check your access and credentials"
 
 
 class GitRemotes:
     """Resolves refs in remote repositories."""
 
-    def __init__(self, environ: Mapping[str, str], *, bounds: Bounds = _BOUNDS) -> None:
+    def __init__(self, environ: Mapping[str, str], *, limits: ProcessLimits = _LIMITS) -> None:
         self._environ = environ
-        self._bounds = bounds
+        self._limits = limits
 
-    async def commit_of(self, repository: GitRepository) -> tuple[str, str] | Unresolved:
+    async def resolve_ref(self, repository: GitRepository) -> tuple[str, str] | Unresolved:
         """Return the ref's current commit and a description of the matched ref. The ref can move at any time."""
-        return await asyncio.to_thread(self._commit_of, repository)
+        return await asyncio.to_thread(self._resolve_ref, repository)
 
-    def _commit_of(self, repository: GitRepository) -> tuple[str, str] | Unresolved:
+    def _resolve_ref(self, repository: GitRepository) -> tuple[str, str] | Unresolved:
         operation = f"list the refs of {repository.url}"
-        patterns = [name for name, _ in wanted_references(repository.ref)]
-        if patterns and is_beginning(repository.ref):
+        patterns = [name for name, _ in list_candidate_refs(repository.ref)]
+        if patterns and is_short_commit(repository.ref):
             patterns = ["refs/heads/*", "refs/tags/*"]
         if not patterns:
-            return revision_in(b"", repository.ref)
+            return find_ref_commit(b"", repository.ref)
         patterns += [f"{name}^{{}}" for name in patterns if not name.endswith("*")]
         try:
-            with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=temporary_folder()) as directory:
-                result = run(
-                    [str(find_git(self._environ)), *asking_settings(), "ls-remote", "--", repository.url, *patterns],
-                    environ=asking_environment(self._environ, directory),
-                    folder=Path(directory),
-                    given=b"",
-                    bounds=self._bounds,
-                    doing=operation,
+            with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=get_temp_dir()) as directory:
+                result = run_git_process(
+                    [
+                        str(find_git(self._environ)),
+                        *build_remote_options(),
+                        "ls-remote",
+                        "--",
+                        repository.url,
+                        *patterns,
+                    ],
+                    environ=build_remote_environment(self._environ, directory),
+                    directory=Path(directory),
+                    stdin=b"",
+                    limits=self._limits,
+                    operation=operation,
                 )
         except (GitError, ToolError) as error:
             return Unresolved(reason=error.message, hint=error.hint)
         if result.exit_code != 0:
-            return Unresolved(reason=f"git could not {operation}: {words_of(result)}", hint=_HINT)
-        return revision_in(result.printed, repository.ref)
+            return Unresolved(reason=f"git could not {operation}: {extract_git_message(result)}", hint=_HINT)
+        return find_ref_commit(result.stdout, repository.ref)
 
 
-def asking_settings() -> list[str]:
+def build_remote_options() -> list[str]:
     """Return the Git options for network operations."""
     return [part for setting in _SETTINGS for part in ("-c", setting)]
 
 
-def asking_environment(environ: Mapping[str, str], folder: str) -> dict[str, str]:
+def build_remote_environment(environ: Mapping[str, str], directory: str) -> dict[str, str]:
     """Return Git's complete environment for network operations run in the empty `directory`."""
-    inherited = {name: environ[name] for name in _KEPT if environ.get(name)}
+    inherited = {name: environ[name] for name in _INHERITED_VARIABLES if environ.get(name)}
     if "GIT_SSL_CAINFO" not in inherited and environ.get("SSL_CERT_FILE"):
         inherited["GIT_SSL_CAINFO"] = environ["SSL_CERT_FILE"]  # use the same CAs as the HTTP client
     return {
@@ -96,6 +103,6 @@ def asking_environment(environ: Mapping[str, str], folder: str) -> dict[str, str
         "LC_ALL": "C",
         "GIT_ALLOW_PROTOCOL": "https:ssh",
         "GIT_TERMINAL_PROMPT": "0",
-        "GIT_CEILING_DIRECTORIES": os.path.dirname(folder),  # noqa: PTH120 - needs a str
-        "PATH": os.pathsep.join(search_path(environ)),
+        "GIT_CEILING_DIRECTORIES": os.path.dirname(directory),  # noqa: PTH120 - needs a str
+        "PATH": os.pathsep.join(get_search_path(environ)),
     }

@@ -11,41 +11,41 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.system.symlinks import link_on_the_way
+from lockwarden.core.system.symlinks import find_symlinked_parent
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, InputError, SaveError
 
 _PREFIX: Final = ".lockwarden-"
-_UMASKED: Final = 0o755
-_WILD: Final = re.compile(r"[*\[\\]")
-_ABSENT: Final = "choose a new or empty directory"
+_DIRECTORY_MODE: Final = 0o755
+_GLOB_CHARACTER: Final = re.compile(r"[*\[\\]")
+_DESTINATION_HINT: Final = "choose a new or empty directory"
 
 
-class Staging:
+class StagingDirectory:
     """A private temporary directory and its final destination."""
 
-    def __init__(self, folder: Path, target: Path) -> None:
-        self.folder = folder
+    def __init__(self, directory: Path, target: Path) -> None:
+        self.directory = directory
         self._target = target
 
-    def place(self) -> None:
+    def commit(self) -> None:
         """Move the directory to its destination. Raises SaveError if that is occupied or the move fails."""
         mask = os.umask(0)
         os.umask(mask)
         try:
-            self.folder.chmod(_UMASKED & ~mask)
-            self.folder.rename(self._target)
+            self.directory.chmod(_DIRECTORY_MODE & ~mask)
+            self.directory.rename(self._target)
         except OSError as error:
-            raise SaveError(f"cannot create {self._target}: {error.strerror}", hint=_ABSENT) from error
+            raise SaveError(f"cannot create {self._target}: {error.strerror}", hint=_DESTINATION_HINT) from error
 
 
 @asynccontextmanager
-async def staging(named: str) -> AsyncIterator[Staging]:
+async def stage_directory(destination: str) -> AsyncIterator[StagingDirectory]:
     """Yield a staging directory, and remove it on exit unless it was committed.
 
     Raises InputError if the destination is occupied or not writable.
     """
-    target = _target(named)
+    target = _validate_destination(destination)
     try:
         directory = Path(tempfile.mkdtemp(prefix=_PREFIX, dir=target.parent))
     except OSError as error:
@@ -54,17 +54,17 @@ async def staging(named: str) -> AsyncIterator[Staging]:
             hint="check that this directory exists and is writable",
         ) from error
     try:
-        yield Staging(directory, target)
+        yield StagingDirectory(directory, target)
     finally:
         # Remove synchronously: waiting for a thread could be cancelled again.
         shutil.rmtree(directory, ignore_errors=True)
 
 
-def _target(named: str) -> Path:
-    if not named or "\0" in named:
-        raise InputError("a destination directory is required", hint=_ABSENT)
-    target = Path(os.path.abspath(named))  # noqa: PTH100 - no link may be followed
-    if (link := link_on_the_way(target)) is not None:
+def _validate_destination(destination: str) -> Path:
+    if not destination or "\0" in destination:
+        raise InputError("a destination directory is required", hint=_DESTINATION_HINT)
+    target = Path(os.path.abspath(destination))  # noqa: PTH100 - no link may be followed
+    if (link := find_symlinked_parent(target)) is not None:
         raise InputError(
             f"refusing to write through {link}, a symlink in the working tree",
             hint="choose a destination whose path has no symlinks in the working tree",
@@ -72,17 +72,19 @@ def _target(named: str) -> Path:
     if not os.path.lexists(target):
         return target
     if target == Path.cwd() or target.is_symlink() or not target.is_dir() or any(target.iterdir()):
-        raise InputError(f"{target} already exists", hint=_ABSENT)
+        raise InputError(f"{target} already exists", hint=_DESTINATION_HINT)
     return target
 
 
-def module_folder(tree: Path, subdirectory: str) -> str:
+def resolve_subdirectory(tree: Path, subdirectory: str) -> str:
     """Expand a source's subdirectory pattern. Raises ArchiveError unless exactly one directory matches."""
     if not subdirectory:
         return ""
     matches = [""]
     for part in filter(None, subdirectory.split("/")):
-        matches = [f"{parent}/{name}" if parent else name for parent in matches for name in _named(tree / parent, part)]
+        matches = [
+            f"{parent}/{name}" if parent else name for parent in matches for name in _match_names(tree / parent, part)
+        ]
     reason = ""
     if not matches:
         reason = "not found"
@@ -91,16 +93,18 @@ def module_folder(tree: Path, subdirectory: str) -> str:
     elif not (tree / matches[0]).is_dir():
         reason = "is not a directory"
     if reason:
-        raise ArchiveError(f"subdir “{subdirectory}” {reason}", code=ArchiveFault.NO_SUBDIRECTORY, hint=_holds(tree))
+        raise ArchiveError(
+            f"subdir “{subdirectory}” {reason}", code=ArchiveFault.NO_SUBDIRECTORY, hint=_suggest_directories(tree)
+        )
     return matches[0]
 
 
-def _named(folder: Path, part: str) -> list[str]:
+def _match_names(directory: Path, part: str) -> list[str]:
     try:
-        names = sorted(path.name for path in folder.iterdir())
+        names = sorted(path.name for path in directory.iterdir())
     except OSError:
         return []
-    if not _WILD.search(part):
+    if not _GLOB_CHARACTER.search(part):
         return [part] if part in names else []
     if "[" in part or "\\" in part:
         message = f"subdir “{part}” uses an unsupported glob pattern"
@@ -110,7 +114,7 @@ def _named(folder: Path, part: str) -> list[str]:
     return [name for name in names if pattern.fullmatch(name)]
 
 
-def _holds(tree: Path) -> str:
+def _suggest_directories(tree: Path) -> str:
     directories = sorted(path.name for path in tree.iterdir() if path.is_dir())[:10]
     return (
         f"use one of the package's directories: {', '.join(directories)}"

@@ -16,11 +16,11 @@ from msgspec import Struct
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
-from lockwarden.core.oci.blobs import Blobs
+from lockwarden.core.oci.blobs import BlobClient
 from lockwarden.core.oci.documents import Descriptor, ImageDocument, read_image
-from lockwarden.core.oci.manifests import Manifests, ResolvedTag
+from lockwarden.core.oci.manifests import ManifestClient, ResolvedTag
 from lockwarden.core.oci.media_types import MODULE, OCI_MANIFEST, PROVIDER, PROVIDER_TARGET, ZIP_LAYER
-from lockwarden.core.oci.registry import Registries
+from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
@@ -28,11 +28,11 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.problem_codes import ProblemCode
 
-_LONGEST: Final = 200
+_MAX_QUOTED_LENGTH: Final = 200
 _NO_PACKAGE: Final = "image manifest contains no layers of types supported as module packages by OpenTofu"
 _OTHER_VERSION: Final = "this OCI artifact might be intended for a different version of OpenTofu"
-_READ: Final = 1024 * 1024
-_PUSH: Final = f"push the module with artifact type {MODULE} and one layer of media type {ZIP_LAYER}"
+_CHUNK_SIZE: Final = 1024 * 1024
+_PUSH_HINT: Final = f"push the module with artifact type {MODULE} and one layer of media type {ZIP_LAYER}"
 
 
 class ResolvedPackage(Struct, frozen=True, kw_only=True):
@@ -67,7 +67,7 @@ class UnpackedPackage(Struct, frozen=True, kw_only=True):
 class OciPackages:
     """Resolves and extracts OCI module packages."""
 
-    def __init__(self, registries: Registries, store: PackageStore) -> None:
+    def __init__(self, registries: OciClient, store: PackageStore) -> None:
         self._registries = registries
         self._store = store
 
@@ -77,30 +77,30 @@ class OciPackages:
         Raises NotThereError if it does not exist, NoAnswerError if the request fails, and BadAnswerError if OpenTofu
         would reject it.
         """
-        access = self._registries.pulling(source.repository)
-        manifests = Manifests(self._registries, access)
-        resolved_tag = await self._found(manifests, source)
+        access = self._registries.get_pull_auth(source.repository)
+        manifests = ManifestClient(self._registries, access)
+        resolved_tag = await self._resolve_reference(manifests, source)
         if resolved_tag.media_type != OCI_MANIFEST:
-            raise _refused(
+            raise _build_package_error(
                 source,
                 "selected object is not an OCI image manifest",
-                hint=f"reference a module's image manifest instead of “{resolved_tag.media_type[:_LONGEST]}”",
+                hint=f"reference a module's image manifest instead of “{resolved_tag.media_type[:_MAX_QUOTED_LENGTH]}”",
             )
         manifest = await manifests.get(resolved_tag.descriptor, stage=Stage.INDEX)
         try:
             image = read_image(manifest.body)
         except BodyError as error:
-            raise _refused(source, f"invalid manifest content: it {error}", hint=_PUSH) from error
-        layer = _layer_of(source, image)
+            raise _build_package_error(source, f"invalid manifest content: it {error}", hint=_PUSH_HINT) from error
+        layer = _select_layer(source, image)
         try:
             digest = Digest.parse(layer.digest)
         except ValueError as error:
-            raise _refused(source, f"invalid manifest content: {error}", hint=_PUSH) from error
+            raise _build_package_error(source, f"invalid manifest content: {error}", hint=_PUSH_HINT) from error
         return ResolvedPackage(
-            source=source, manifest=manifest.digest, layer=layer, digest=digest, credentials=access.credentials
+            source=source, manifest=manifest.digest, layer=layer, digest=digest, credentials=access.credentials_origin
         )
 
-    async def _found(self, manifests: Manifests, source: OciModuleSource) -> ResolvedTag:
+    async def _resolve_reference(self, manifests: ManifestClient, source: OciModuleSource) -> ResolvedTag:
         operation = "resolving tag" if source.digest is None else "resolving digest"
         separator = ":" if source.digest is None else "@"
         try:
@@ -112,9 +112,11 @@ class OciPackages:
                 hint="check the repository name and its tags",
             ) from error
         if resolved_tag.client_refusal:
-            raise _refused(source, f"{operation}: {resolved_tag.client_refusal}", hint="contact the registry operator")
+            raise _build_package_error(
+                source, f"{operation}: {resolved_tag.client_refusal}", hint="contact the registry operator"
+            )
         if source.digest is not None and resolved_tag.digest != source.digest:
-            raise _refused(
+            raise _build_package_error(
                 source,
                 f"{operation}: digest mismatch: requested {source.digest}, got {resolved_tag.digest}",
                 hint="do not use this registry until the mismatch has been investigated",
@@ -122,24 +124,26 @@ class OciPackages:
         return resolved_tag
 
     async def unpack(
-        self, package: ResolvedPackage, folder: Path, *, on_bytes: Callable[[int], None] = lambda _: None
+        self, package: ResolvedPackage, directory: Path, *, on_bytes: Callable[[int], None] = lambda _: None
     ) -> UnpackedPackage:
         """Download and extract a package into an empty private directory, which an error may leave partly filled.
 
         Raises NoAnswerError, BadAnswerError or ArchiveError.
         """
         digest = package.digest
-        access = self._registries.pulling(package.source.repository)
-        blobs = Blobs(self._registries, access, self._store)
+        access = self._registries.get_pull_auth(package.source.repository)
+        blobs = BlobClient(self._registries, access, self._store)
         stored = await blobs.fetch(package.layer, on_bytes=on_bytes)
         download = stored.stored
         if digest.zh not in {None, download.zh}:
-            raise _other_bytes(package, str(download.zh))
+            raise _build_mismatch_error(package, str(download.zh))
         try:
-            files = await self._store.unpack(download.zh, folder, alike=lambda file: _has_digest(file, digest))
+            files = await self._store.unpack(
+                download.zh, directory, matches_digest=lambda file: _has_digest(file, digest)
+            )
         except ArchiveError as error:
             if error.code == "digest-mismatch":
-                raise _other_bytes(package, "a different digest") from error
+                raise _build_mismatch_error(package, "a different digest") from error
             raise ArchiveError(f"decompressing package: {error.message}", code=error.code, hint=error.hint) from error
         if files is None:
             raise ArchiveError(
@@ -156,34 +160,36 @@ class OciPackages:
         )
 
 
-def _layer_of(source: OciModuleSource, image: ImageDocument) -> Descriptor:
+def _select_layer(source: OciModuleSource, image: ImageDocument) -> Descriptor:
     if image.media_type != OCI_MANIFEST:
-        raise _refused(source, f"unexpected manifest media type “{image.media_type[:_LONGEST]}”", hint=_PUSH)
+        raise _build_package_error(
+            source, f"unexpected manifest media type “{image.media_type[:_MAX_QUOTED_LENGTH]}”", hint=_PUSH_HINT
+        )
     if image.artifact_type != MODULE:
         kind = "this is a provider artifact. " if image.artifact_type in {PROVIDER, PROVIDER_TARGET} else ""
         kind = kind or ("" if image.artifact_type else "this may be a container image. ")
-        raise _refused(
+        raise _build_package_error(
             source,
-            f"unexpected artifact type “{image.artifact_type[:_LONGEST]}”",
+            f"unexpected artifact type “{image.artifact_type[:_MAX_QUOTED_LENGTH]}”",
             hint=f"{kind}OpenTofu modules need artifact type {MODULE}",
         )
     packages = [layer for layer in image.layers if layer.media_type == ZIP_LAYER]
     if len(packages) > 1:
-        raise _refused(source, f"multiple layers with media type “{ZIP_LAYER}”", hint=_PUSH)
+        raise _build_package_error(source, f"multiple layers with media type “{ZIP_LAYER}”", hint=_PUSH_HINT)
     if packages:
         return packages[0]
     others = f", but has other unsupported formats; {_OTHER_VERSION}" if image.layers else ""
-    raise _refused(source, f"{_NO_PACKAGE}{others}", hint=_PUSH)
+    raise _build_package_error(source, f"{_NO_PACKAGE}{others}", hint=_PUSH_HINT)
 
 
-def _refused(source: OciModuleSource, why: str, *, hint: str) -> SourceError:
-    return BadAnswerError(f"{source}: {why}", stage=Stage.INDEX, code=ProblemCode.MODULE_PACKAGE_REFUSED, hint=hint)
+def _build_package_error(source: OciModuleSource, reason: str, *, hint: str) -> SourceError:
+    return BadAnswerError(f"{source}: {reason}", stage=Stage.INDEX, code=ProblemCode.MODULE_PACKAGE_REFUSED, hint=hint)
 
 
-def _other_bytes(package: ResolvedPackage, which: str) -> SourceError:
+def _build_mismatch_error(package: ResolvedPackage, actual: str) -> SourceError:
     return BadAnswerError(
         f"{package.source.repository}: invalid blob returned from registry: expected digest "
-        f"{package.digest}, got {which}",
+        f"{package.digest}, got {actual}",
         stage=Stage.PACKAGE,
         code=ProblemCode.DIGEST_MISMATCH,
         hint="do not use this registry until the mismatch has been investigated",
@@ -196,7 +202,7 @@ def _has_digest(file: int, digest: Digest) -> bool:
         return True
     computed = hashlib.new(digest.algorithm)
     offset = 0
-    while data := os.pread(file, _READ, offset):
+    while data := os.pread(file, _CHUNK_SIZE, offset):
         offset += len(data)
         computed.update(data)
     return computed.hexdigest() == digest.value

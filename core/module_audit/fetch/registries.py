@@ -12,19 +12,25 @@ from urllib.parse import quote
 
 import httpx
 
-from lockwarden.core.http.access_hints import if_hidden, if_refused, may_be_hidden
-from lockwarden.core.http.busy_servers import phrase
+from lockwarden.core.http.access_hints import get_access_denied_hint, get_not_found_hint, may_be_hidden
+from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.server_messages import beyond_not_found, quoted
-from lockwarden.core.modules.model.indirection import HEADER, Location, is_relative, listed_versions, location_in
-from lockwarden.core.modules.model.registry_versions import newest_version
+from lockwarden.core.http.server_messages import drop_generic_not_found, quote_server_message
+from lockwarden.core.modules.model.indirection import (
+    TERRAFORM_GET_HEADER,
+    Location,
+    is_relative,
+    parse_download_location,
+    parse_module_versions,
+)
+from lockwarden.core.modules.model.registry_versions import select_newest_version
 from lockwarden.core.modules.model.resolution import RegistryModule
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of, redacted, resolved
+from lockwarden.core.values.urls import get_url_host, redact_url, resolve_url
 
 MODULES: Final = "modules.v1"
 _VERSION_HEADERS: Final = {"X-Terraform-Version": "1.12.6"}
@@ -34,7 +40,7 @@ _OK: Final = 200
 _NO_CONTENT: Final = 204
 _NOT_FOUND: Final = 404
 _NO_ACCESS: Final = frozenset({401, 403})
-_ASK: Final = "contact the registry operator"
+_CONTACT_HINT: Final = "contact the registry operator"
 
 
 class ModuleRegistries:
@@ -46,134 +52,139 @@ class ModuleRegistries:
         self._configured = services
         self._bases: dict[Hostname, str] = {}
 
-    async def location(self, module: RegistryModule) -> tuple[str, Location]:
+    async def locate(self, module: RegistryModule) -> tuple[str, Location]:
         """Return the newest matching version and its absolute download location.
 
         Raises NotThereError if the module or version does not exist, NoAnswerError if the request fails, and
         BadAnswerError if the response is invalid.
         """
         host, name = module.source.host, str(module.source)
-        base = await self._base(host)
+        base = await self._get_base_url(host)
         path = "/".join(
             quote(segment, safe="") for segment in (module.source.namespace, module.source.name, module.source.target)
         )
-        listing = await self._ask(host, f"{base}{path}/versions")
+        listing = await self._request(host, f"{base}{path}/versions")
         if listing.status == _NOT_FOUND:
-            raise _without_module(listing, host, name)
-        _require(listing, host, {_OK})
+            raise _classify_not_found(listing, host, name)
+        _check_status(listing, host, {_OK})
         try:
-            version = newest_version(listed_versions(listing.body), module.constraint)
+            version = select_newest_version(parse_module_versions(listing.body), module.constraint)
         except BodyError as error:
-            raise _malformed(f"the version list for {name}", error) from error
+            raise _build_malformed_error(f"the version list for {name}", error) from error
         if version is None:
             requirement = (
                 f"that matches “{module.constraint[:100]}”" if module.constraint else "that is not a pre-release"
             )
-            raise _absent(f"{name} has no version {requirement}")
-        document = await self._ask(host, f"{base}{path}/{quote(str(version), safe='+~')}/download")
+            raise _build_absent_error(f"{name} has no version {requirement}")
+        document = await self._request(host, f"{base}{path}/{quote(str(version), safe='+~')}/download")
         if document.status == _NOT_FOUND:
-            raise _absent(f"{host.display} lists {name} {version} but has no download for it")
-        _require(document, host, {_OK, _NO_CONTENT})
+            raise _build_absent_error(f"{host.display} lists {name} {version} but has no download for it")
+        _check_status(document, host, {_OK, _NO_CONTENT})
         try:
-            location = location_in(document.body, document.headers.get(HEADER, ""))
+            location = parse_download_location(document.body, document.headers.get(TERRAFORM_GET_HEADER, ""))
         except BodyError as error:
-            raise _malformed(f"the location of {name} {version}", error) from error
-        return str(version), _absolute(location, document, f"{name} {version}")
+            raise _build_malformed_error(f"the location of {name} {version}", error) from error
+        return str(version), _make_absolute(location, document, f"{name} {version}")
 
-    async def _base(self, host: Hostname) -> str:
+    async def _get_base_url(self, host: Hostname) -> str:
         """Return the module registry URL, with a trailing slash."""
         if host not in self._bases:
-            url = await self._discovered(host)
+            url = await self._discover(host)
             self._bases[host] = url if url.endswith("/") else f"{url}/"
         return self._bases[host]
 
-    async def _discovered(self, host: Hostname) -> str:
+    async def _discover(self, host: Hostname) -> str:
         overrides = self._configured.get(host.ascii)
         discovery = f"https://{host.ascii}{_WELL_KNOWN}"
         if overrides is not None:
             value = overrides.get(MODULES)
             if not value:
-                raise _unusable(f"the host block for {host.display} in the CLI configuration has no URL for {MODULES}")
-            return resolved(discovery, value, stage=Stage.DISCOVERY, by_operator=True)
+                raise _build_discovery_error(
+                    f"the host block for {host.display} in the CLI configuration has no URL for {MODULES}"
+                )
+            return resolve_url(discovery, value, stage=Stage.DISCOVERY, by_operator=True)
         document = await self._http.get_document(
             discovery, stage=Stage.DISCOVERY, limit=_LIMIT, credentials_for=host.ascii
         )
         if document.status == _NOT_FOUND:
-            raise _absent(f"{host.display} does not offer a module registry")
-        _require(document, host, {_OK})
+            raise _build_absent_error(f"{host.display} does not offer a module registry")
+        _check_status(document, host, {_OK})
         try:
             services = read_json(document.body, dict[str, Any])
         except BodyError as error:
-            raise _malformed(f"the discovery document of {host.display}", error) from error
+            raise _build_malformed_error(f"the discovery document of {host.display}", error) from error
         value = services.get(MODULES)
         if value is None:
-            raise _absent(f"{host.display} does not offer a module registry")
+            raise _build_absent_error(f"{host.display} does not offer a module registry")
         if not isinstance(value, str) or not value:
-            raise _unusable(f"the module registry URL of {host.display} is empty or not a string")
-        return resolved(document.url, value, stage=Stage.DISCOVERY)
+            raise _build_discovery_error(f"the module registry URL of {host.display} is empty or not a string")
+        return resolve_url(document.url, value, stage=Stage.DISCOVERY)
 
-    async def _ask(self, host: Hostname, url: str) -> HttpDocument:
+    async def _request(self, host: Hostname, url: str) -> HttpDocument:
         return await self._http.get_document(
             url,
             stage=Stage.METADATA,
             limit=_LIMIT,
             credentials_for=host.ascii,
-            credentials_also_at=frozenset({host_of(httpx.URL(url))}),
+            extra_credential_hosts=frozenset({get_url_host(httpx.URL(url))}),
             headers=_VERSION_HEADERS,
         )
 
 
-def _absolute(found: Location, document: HttpDocument, what: str) -> Location:
-    if not found.address:
+def _make_absolute(location: Location, document: HttpDocument, module_name: str) -> Location:
+    if not location.address:
         raise BadAnswerError(
-            f"the registry returned no download location for {what}",
+            f"the registry returned no download location for {module_name}",
             stage=Stage.METADATA,
             code=ProblemCode.ANSWER_MALFORMED,
         )
-    if not is_relative(found.address):
-        return found
+    if not is_relative(location.address):
+        return location
     return Location(
-        address=resolved(document.url, found.address, stage=Stage.METADATA),
-        direct=found.direct,
-        with_credentials=found.with_credentials,
+        address=resolve_url(document.url, location.address, stage=Stage.METADATA),
+        direct=location.direct,
+        with_credentials=location.with_credentials,
     )
 
 
-def _require(document: HttpDocument, host: Hostname, statuses: set[int]) -> None:
+def _check_status(document: HttpDocument, host: Hostname, statuses: set[int]) -> None:
     if document.status in statuses:
         return
-    status = f"{document.status} {phrase(document.status)}".rstrip()
-    message = f"{redacted(document.url)} returned HTTP {status}{quoted(document.said)}"
+    status = f"{document.status} {get_status_phrase(document.status)}".rstrip()
+    message = f"{redact_url(document.url)} returned HTTP {status}{quote_server_message(document.server_message)}"
     if document.status in _NO_ACCESS or document.status >= 500:
-        hint = if_refused(document, host) if document.status in _NO_ACCESS else _ASK
+        hint = get_access_denied_hint(document, host) if document.status in _NO_ACCESS else _CONTACT_HINT
         raise NoAnswerError(message, stage=Stage.METADATA, code=ProblemCode.HTTP_STATUS, hint=hint)
-    raise BadAnswerError(message, stage=Stage.METADATA, code=ProblemCode.HTTP_STATUS, hint=_ASK)
+    raise BadAnswerError(message, stage=Stage.METADATA, code=ProblemCode.HTTP_STATUS, hint=_CONTACT_HINT)
 
 
-def _without_module(document: HttpDocument, host: Hostname, name: str) -> SourceError:
+def _classify_not_found(document: HttpDocument, host: Hostname, name: str) -> SourceError:
     """Build the error for a 404, which a registry may also return for a private module."""
-    message = f"module {name} not found on {host.display}{quoted(beyond_not_found(document.said))}"
+    message = (
+        f"module {name} not found on "
+        f"{host.display}{quote_server_message(drop_generic_not_found(document.server_message))}"
+    )
     if not may_be_hidden(document, host):
-        return _absent(message)
-    hint = if_hidden(document, host, "")
+        return _build_absent_error(message)
+    hint = get_not_found_hint(document, host, "")
     return NoAnswerError(
         f"{message}. The module may be private", stage=Stage.VERSIONS, code=ProblemCode.HTTP_STATUS, hint=hint
     )
 
 
-def _absent(what: str) -> SourceError:
+def _build_absent_error(message: str) -> SourceError:
     hint = "check `source` and `version` for typos, and configure credentials if the module is private"
-    return NotThereError(what, stage=Stage.VERSIONS, code=ProblemCode.MODULE_ABSENT, hint=hint)
+    return NotThereError(message, stage=Stage.VERSIONS, code=ProblemCode.MODULE_ABSENT, hint=hint)
 
 
-def _malformed(what: str, error: BodyError) -> SourceError:
+def _build_malformed_error(subject: str, error: BodyError) -> SourceError:
     return BadAnswerError(
-        f"{what} {error}",
+        f"{subject} {error}",
         stage=Stage.METADATA,
         code=ProblemCode.ANSWER_MALFORMED,
         hint="check whether a proxy or login page is intercepting the request",
     )
 
 
-def _unusable(what: str) -> SourceError:
-    return BadAnswerError(what, stage=Stage.DISCOVERY, code=ProblemCode.URL_REFUSED, hint=_ASK)
+def _build_discovery_error(message: str) -> SourceError:
+    return BadAnswerError(message, stage=Stage.DISCOVERY, code=ProblemCode.URL_REFUSED, hint=_CONTACT_HINT)

@@ -9,12 +9,18 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace as replace_struct
 
-from lockwarden.core.modules.model.pinning import Classified, Pinning, classify, refused, unknown
+from lockwarden.core.modules.model.pinning import (
+    Pinning,
+    SourceClassification,
+    classify_invalid_source,
+    classify_module_source,
+    classify_unknown_source,
+)
 from lockwarden.core.modules.model.sources import ModuleSource, parse_module_source
 from lockwarden.core.tfconfig.syntax import Block, Body, Reference, Span, Text, Value
 from lockwarden.core.values.errors import ModuleSourceError
 
-_SHOWN: Final = 100
+_MAX_QUOTED_LENGTH: Final = 100
 
 
 class CallsFile(Struct, frozen=True, kw_only=True):
@@ -49,76 +55,76 @@ class ModuleCall:
     source_unknown: str = ""
     """Why the source cannot be determined, or an empty string."""
     version_unknown: str = ""
-    refused: str = ""
+    invalid_reason: str = ""
     """Why `init` would reject the call regardless of its source, or an empty string."""
     test: bool = False
     """Whether the call is in a test's `run` block."""
 
-    def parsed(self, default_registry: str) -> ModuleSource:
+    def parse_source(self, default_registry: str) -> ModuleSource:
         """Parse the source address. Raises ModuleSourceError."""
         return parse_module_source(self.source, versioned=self.versioned, default_registry=default_registry)
 
-    def classified(self, default_registry: str) -> Classified:
+    def classify(self, default_registry: str) -> SourceClassification:
         """Determine how tightly the call pins its module."""
-        if self.refused:
-            return Classified(kind="", pinning=Pinning.REFUSED, reason=self.refused)
+        if self.invalid_reason:
+            return SourceClassification(kind="", pinning=Pinning.REFUSED, reason=self.invalid_reason)
         if self.source_unknown:
-            return unknown(self.source_unknown)
+            return classify_unknown_source(self.source_unknown)
         try:
-            classification = classify(self.parsed(default_registry), self.version)
+            classification = classify_module_source(self.parse_source(default_registry), self.version)
         except ModuleSourceError as error:
-            return refused(error)
+            return classify_invalid_source(error)
         if self.version_unknown and classification.pinning is not Pinning.REFUSED:
             return replace_struct(classification, pinning=Pinning.UNKNOWN, reason=self.version_unknown)
         return classification
 
 
-def calls_of(files: Iterable[CallsFile]) -> tuple[ModuleCall, ...]:
+def extract_module_calls(files: Iterable[CallsFile]) -> tuple[ModuleCall, ...]:
     """Return the calls in file order. Duplicates are preserved, although `init` rejects them."""
     all_files = tuple(files)
-    calls = [call for file in all_files if not file.override or file.test for call in _written(file)]
+    calls = [call for file in all_files if not file.override or file.test for call in _iter_calls(file)]
     for file in all_files:
         if file.override and not file.test:
-            for override in _blocks(file):
-                _override(calls, file, *override)
+            for override in _iter_module_blocks(file):
+                _apply_override(calls, file, *override)
     return tuple(calls)
 
 
-def _written(file: CallsFile) -> Iterator[ModuleCall]:
-    for name, block in _blocks(file):
+def _iter_calls(file: CallsFile) -> Iterator[ModuleCall]:
+    for name, block in _iter_module_blocks(file):
         empty = ModuleCall(
             name=name,
             path=file.path,
             line=block.line,
             file=file.file,
             test=file.test,
-            refused="`source` is missing",
+            invalid_reason="`source` is missing",
         )
-        yield _with(empty, file, block)
+        yield _apply_attributes(empty, file, block)
 
 
-def _blocks(file: CallsFile) -> Iterator[tuple[str, Block]]:
+def _iter_module_blocks(file: CallsFile) -> Iterator[tuple[str, Block]]:
     if not file.test:
-        yield from ((block.labels[0] if block.labels else "", block) for block in file.body.of_type("module"))
+        yield from ((block.labels[0] if block.labels else "", block) for block in file.body.get_blocks("module"))
         return
-    for run in file.body.of_type("run"):
+    for run in file.body.get_blocks("run"):
         name = run.labels[0] if run.labels else ""
-        yield from ((name, block) for block in run.body.of_type("module"))
+        yield from ((name, block) for block in run.body.get_blocks("module"))
 
 
-def _override(calls: list[ModuleCall], file: CallsFile, name: str, block: Block) -> None:
+def _apply_override(calls: list[ModuleCall], file: CallsFile, name: str, block: Block) -> None:
     indexes = [index for index, call in enumerate(calls) if call.name == name and not call.test]
     for index in indexes:
-        calls[index] = _with(calls[index], file, block)
+        calls[index] = _apply_attributes(calls[index], file, block)
     if not indexes:
         reason = "the override has no matching module block"
-        calls.append(ModuleCall(name=name, path=file.path, line=block.line, file=file.file, refused=reason))
+        calls.append(ModuleCall(name=name, path=file.path, line=block.line, file=file.file, invalid_reason=reason))
 
 
-def _with(call: ModuleCall, file: CallsFile, block: Block) -> ModuleCall:
+def _apply_attributes(call: ModuleCall, file: CallsFile, block: Block) -> ModuleCall:
     for attribute in block.body.attributes:
         text = attribute.value.value if isinstance(attribute.value, Text) else ""
-        unknown_reason = _why(attribute.name, attribute.value)
+        unknown_reason = _explain_unknown_value(attribute.name, attribute.value)
         if attribute.name == "source":
             call = replace(
                 call,
@@ -128,17 +134,17 @@ def _with(call: ModuleCall, file: CallsFile, block: Block) -> ModuleCall:
                 span=attribute.span,
                 source=text,
                 source_unknown=unknown_reason,
-                refused="" if text or unknown_reason else "`source` is empty",
+                invalid_reason="" if text or unknown_reason else "`source` is empty",
             )
         elif attribute.name == "version":
             call = replace(call, version=text, versioned=True, version_unknown=unknown_reason)
     return call
 
 
-def _why(name: str, value: Value) -> str:
+def _explain_unknown_value(name: str, value: Value) -> str:
     """Return why a value cannot be determined, or an empty string for a literal."""
     if isinstance(value, Text):
         return ""
     if isinstance(value, Reference):
-        return f"`{name}` depends on {'.'.join(value.names)[:_SHOWN]}, which is only known at run time"
+        return f"`{name}` depends on {'.'.join(value.names)[:_MAX_QUOTED_LENGTH]}, which is only known at run time"
     return f"`{name}` is an expression that is only known at run time"

@@ -7,8 +7,8 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from lockwarden.core.modules.model.module_lock import as_copied, differences_of
-from lockwarden.core.values.hashes import h1_of_members
+from lockwarden.core.modules.model.module_lock import describe_file_differences, select_expected_files
+from lockwarden.core.values.hashes import compute_h1
 
 
 class CopyState(StrEnum):
@@ -37,42 +37,42 @@ class CopyComparison(Struct, frozen=True, kw_only=True):
     """The `h1` of the upstream files expected in this copy. Empty if unknown."""
 
 
-def unknown_copy(reason: str) -> CopyComparison:
+def skip_comparison(reason: str) -> CopyComparison:
     return CopyComparison(state=CopyState.UNKNOWN, reason=reason)
 
 
-def compared_copy(
+def compare_installed_copy(
     installed: Mapping[str, str],
     package: Mapping[str, str],
     *,
-    today: str,
+    current_revision: str,
     installed_revision: str = "",
-    fixed: bool = False,
+    is_immutable: bool = False,
 ) -> CopyComparison:
     """Compare installed and upstream files, both given as SHA-256 digests by path.
 
     `installed_revision` comes from `.git` or a matching lock entry, and is empty if unknown. `is_immutable` means that
     the source can only ever resolve to `current_revision`.
     """
-    differences = differences_of(package, installed)
+    differences = describe_file_differences(package, installed)
     state, reason = CopyState.EQUAL, ""
     if differences:
-        if installed_revision and installed_revision != today:
+        if installed_revision and installed_revision != current_revision:
             state, reason = (
                 CopyState.OTHER_REVISION,
-                f"{installed_revision} is installed, but the source now resolves to {today}",
+                f"{installed_revision} is installed, but the source now resolves to {current_revision}",
             )
         else:
-            state = CopyState.CHANGED if installed_revision or fixed else CopyState.DIFFERENT
+            state = CopyState.CHANGED if installed_revision or is_immutable else CopyState.DIFFERENT
     return CopyComparison(
         state=state,
         differences=differences,
         reason=reason,
-        installed=tree_h1(installed),
-        package=tree_h1(as_copied(package, installed)),
+        installed=compute_tree_h1(installed),
+        package=compute_tree_h1(select_expected_files(package, installed)),
     )
 
 
-def tree_h1(tree: Mapping[str, str]) -> str:
+def compute_tree_h1(tree: Mapping[str, str]) -> str:
     """Compute an `h1` from SHA-256 digests by path, as for provider packages."""
-    return str(h1_of_members((path.encode(), bytes.fromhex(digest)) for path, digest in tree.items()))
+    return str(compute_h1((path.encode(), bytes.fromhex(digest)) for path, digest in tree.items()))

@@ -12,10 +12,10 @@ from msgspec import Struct
 
 from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
 from lockwarden.core.values.errors import ModuleSourceError
-from lockwarden.core.values.go_addresses import cleaned
+from lockwarden.core.values.go_addresses import clean_go_path
 from lockwarden.core.values.go_json import BodyError, read_json
 
-HEADER: Final = "x-terraform-get"
+TERRAFORM_GET_HEADER: Final = "x-terraform-get"
 MAX_HOPS: Final = 10
 """Maximum number of indirections to follow."""
 _META: Final = "terraform-get"
@@ -49,7 +49,7 @@ class _Versions(Struct):
     modules: list[_Module] = []
 
 
-def listed_versions(body: bytes) -> tuple[str, ...]:
+def parse_module_versions(body: bytes) -> tuple[str, ...]:
     """Return the versions of the first module in a response. Raises BodyError."""
     modules = read_json(body, _Versions).modules
     if not modules:
@@ -57,7 +57,7 @@ def listed_versions(body: bytes) -> tuple[str, ...]:
     return tuple(version.version for version in modules[0].versions)
 
 
-def location_in(body: bytes, header: str) -> Location:
+def parse_download_location(body: bytes, header: str) -> Location:
     """Read the location from the response body, falling back to the header. Raises BodyError."""
     if not body.strip():
         return Location(address=header)
@@ -75,40 +75,43 @@ def is_relative(address: str) -> bool:
     return address.startswith(("/", "./", "../"))
 
 
-def led_to(address: str, subdirectory: str) -> RemoteSource:
+def parse_indirect_source(address: str, subdirectory: str) -> RemoteSource:
     """Parse an address returned by a server and append `subdirectory`. Raises ModuleSourceError."""
     source = parse_module_source(address)
     if not isinstance(source, RemoteSource):
         raise ModuleSourceError("expected a remote source, not a local path or registry address")
     if not subdirectory:
         return source
-    combined = cleaned(f"{source.subdirectory}/{subdirectory}") if source.subdirectory else subdirectory
+    combined = clean_go_path(f"{source.subdirectory}/{subdirectory}") if source.subdirectory else subdirectory
     return RemoteSource(
-        getter=source.getter, url=source.url, subdirectory=combined, asks_bitbucket=source.asks_bitbucket
+        getter=source.getter,
+        url=source.url,
+        subdirectory=combined,
+        is_bitbucket_shorthand=source.is_bitbucket_shorthand,
     )
 
 
-class _Head(HTMLParser):
+class _MetaTagParser(HTMLParser):
     """Finds the first `terraform-get` meta tag in a page's head."""
 
     def __init__(self) -> None:
         super().__init__()
         self.address = ""
-        self._over = False
+        self._head_ended = False
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         attributes = dict(reversed(attrs))
         if tag == "body":
-            self._over = True
-        elif tag == "meta" and attributes.get("name") == _META and not self._over and not self.address:
+            self._head_ended = True
+        elif tag == "meta" and attributes.get("name") == _META and not self._head_ended and not self.address:
             self.address = attributes.get("content") or ""
 
     def handle_endtag(self, tag: str) -> None:
-        self._over |= tag == "head"
+        self._head_ended |= tag == "head"
 
 
-def address_in_page(body: bytes) -> str:
+def extract_meta_address(body: bytes) -> str:
     """Return the address in a page's `terraform-get` meta tag, or an empty string."""
-    parser = _Head()
+    parser = _MetaTagParser()
     parser.feed(body.decode("utf-8", "replace"))
     return parser.address

@@ -18,7 +18,7 @@ from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.labels import LabelledEnum
 
 MANIFEST: Final = "modules/modules.json"
-DATA_FOLDER: Final = ".terraform"
+DEFAULT_DATA_DIRECTORY: Final = ".terraform"
 
 
 class InstalledState(LabelledEnum):
@@ -38,12 +38,12 @@ class InstalledModule(Struct, frozen=True, kw_only=True):
     """The recorded address. May contain secrets."""
     version: str
     """Set only for registry modules."""
-    folder: str
+    directory: str
     """Relative to the root module, with slashes."""
 
-    def is_of(self, source: ModuleSource) -> bool:
+    def matches_source(self, source: ModuleSource) -> bool:
         try:
-            return _comparable(parse_module_source(self.source)) == _comparable(source)
+            return _normalize_source(parse_module_source(self.source)) == _normalize_source(source)
         except ModuleSourceError:
             return False
 
@@ -59,18 +59,18 @@ class _Manifest(msgspec.Struct):
     Modules: list[_Module] = []
 
 
-def read_installed(data: bytes) -> Mapping[str, InstalledModule]:
+def parse_module_manifest(data: bytes) -> Mapping[str, InstalledModule]:
     """Return the installed modules by key, such as `network.subnets`. Raises BodyError."""
     modules: dict[str, InstalledModule] = {}
     for module in read_json(data, _Manifest, whole=True).Modules:
         if module.Key in modules:
             raise BodyError(f"has two entries for “{module.Key[:100]}”")
         directory = posixpath.normpath(module.Dir.replace("\\", "/")) if module.Dir else ""
-        modules[module.Key] = InstalledModule(source=module.Source, version=module.Version, folder=directory)
+        modules[module.Key] = InstalledModule(source=module.Source, version=module.Version, directory=directory)
     return modules
 
 
-def _comparable(source: ModuleSource) -> object:
+def _normalize_source(source: ModuleSource) -> object:
     """Return a comparison key that ignores the order of query arguments, which `init` sorts."""
     if not isinstance(source, RemoteSource):
         return source

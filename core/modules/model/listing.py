@@ -7,9 +7,9 @@ from msgspec import Struct
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.comparison import CopyComparison
 from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.lock_changes import FilesOfEntry, LockChange
-from lockwarden.core.modules.model.module_lock import HeldAgainst
-from lockwarden.core.modules.model.pinning import Classified
+from lockwarden.core.modules.model.lock_changes import LockChange, LockedFilesStatus
+from lockwarden.core.modules.model.module_lock import LockComparison
+from lockwarden.core.modules.model.pinning import SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.values.clients import Client
@@ -29,24 +29,24 @@ class ListedCall(Struct, frozen=True, kw_only=True):
     key: str
     """The dotted call path, such as `network.subnets`."""
     call: ModuleCall
-    classified: Classified
+    classification: SourceClassification
     installed: InstalledState | None = None
     """None for local modules and calls that cannot be installed."""
-    own: bool = True
+    is_editable: bool = True
     """True if the call is in the user's configuration, not in a downloaded module."""
-    folder: str = ""
+    directory: str = ""
     """The module's display path. Empty if unknown."""
     version: str = ""
     """The installed version of a registry module."""
     package: str = ""
     """The absolute path of the installed package's root, or an empty string."""
-    held_against: HeldAgainst | None = None
+    lock_comparison: LockComparison | None = None
     """None if there is no module lock or the call is not lockable."""
     resolution: Resolved | Unresolved | None = None
     """None if resolution was not requested or does not apply."""
     lock_change: LockChange | None = None
     """The change to the call's lock entry. None if it is unchanged or there is no base."""
-    locked_files: FilesOfEntry = FilesOfEntry.NONE
+    locked_files: LockedFilesStatus = LockedFilesStatus.NONE
     """Whether the files in a newly added lock entry match the upstream package."""
     comparison: CopyComparison | None = None
     """The installed copy compared with upstream. None if not requested."""

@@ -9,13 +9,13 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.modules.model.module_lock import LockedModule, ModuleLock
-from lockwarden.core.modules.model.oci_sources import oci_source
+from lockwarden.core.modules.model.oci_sources import parse_oci_module_source
 from lockwarden.core.modules.model.sources import Getter, RegistryModuleSource, RemoteSource, parse_module_source
 from lockwarden.core.values.errors import ModuleSourceError
 
 _DEFAULT_PORTS: Final = (":443", ":22", ":80")
 _REF_PREFIXES: Final = ("refs/", "tags/", "heads/", "remotes/", "origin/")
-_NO_NAME: Final = frozenset({"ref", "depth", "checksum", "archive"})
+_NON_IDENTIFYING_ARGUMENTS: Final = frozenset({"ref", "depth", "checksum", "archive"})
 """Arguments that only affect the download, or that are compared separately."""
 
 
@@ -26,14 +26,14 @@ class LockChangeKind(StrEnum):
     REMOVED = "removed"
 
 
-class FilesOfEntry(StrEnum):
+class LockedFilesStatus(StrEnum):
     """Whether a new entry's files match the upstream package at its revision."""
 
     NONE = "none"
     """The entry lists no files."""
-    TRUE = "true"
-    OTHERS = "others"
-    OPEN = "open"
+    MATCH = "true"
+    MISMATCH = "others"
+    UNCHECKED = "open"
 
 
 class LockChange(Struct, frozen=True, kw_only=True):
@@ -44,7 +44,7 @@ class LockChange(Struct, frozen=True, kw_only=True):
     """None if the entry was added."""
     after: LockedModule | None
     """None if the entry was removed."""
-    counts: bool = False
+    is_trusted: bool = False
     """Whether the base policy accepts entries from the change under review."""
 
     @property
@@ -55,9 +55,9 @@ class LockChange(Struct, frozen=True, kw_only=True):
         return entry
 
     @property
-    def respelled(self) -> bool:
+    def is_respelled(self) -> bool:
         """Whether the base writes the same source differently."""
-        return self.before is not None and self.after is not None and _key(self.before) != _key(self.after)
+        return self.before is not None and self.after is not None and _get_key(self.before) != _get_key(self.after)
 
     @property
     def difference(self) -> str:
@@ -74,69 +74,69 @@ LockChanges = Mapping[tuple[str, str], LockChange]
 """Keyed by source and version constraint."""
 
 
-def changes_of_lock(
-    now: ModuleLock, *, tip: ModuleLock, left: Sequence[ModuleLock], counts: bool = False
+def diff_module_locks(
+    current: ModuleLock, *, tip: ModuleLock, ancestors: Sequence[ModuleLock], is_trusted: bool = False
 ) -> dict[tuple[str, str], LockChange]:
     """Compare the current module lock with the one at the base's `tip`.
 
     `ancestors` are the locks at the merge base, or at both parents of a merge. An entry that matches one of them is not
     attributed to the change. Authors and timestamps are unverified and are ignored.
     """
-    by_identity = {what_is_named(*_key(module)): module for module in tip.modules}
+    by_identity = {identify_module_source(*_get_key(module)): module for module in tip.modules}
     changes: dict[tuple[str, str], LockChange] = {}
-    for key in dict.fromkeys(map(_key, (*now.modules, *tip.modules))):
-        after, before = now.of(*key), tip.of(*key)
-        if _says(after) in (_says(before), *(_says(lock.of(*key)) for lock in left)):
+    for key in dict.fromkeys(map(_get_key, (*current.modules, *tip.modules))):
+        after, before = current.get_entry(*key), tip.get_entry(*key)
+        if _get_content(after) in (_get_content(before), *(_get_content(lock.get_entry(*key)) for lock in ancestors)):
             continue
         if before is None:
-            equivalent = by_identity.get(what_is_named(*key))
-            before = equivalent if equivalent is not None and _says(equivalent) != _says(after) else None
+            equivalent = by_identity.get(identify_module_source(*key))
+            before = equivalent if equivalent is not None and _get_content(equivalent) != _get_content(after) else None
         kind = LockChangeKind.ADDED if before is None else LockChangeKind.RELOCKED
         kind = LockChangeKind.REMOVED if after is None else kind
-        changes[key] = LockChange(kind=kind, before=before, after=after, counts=counts)
+        changes[key] = LockChange(kind=kind, before=before, after=after, is_trusted=is_trusted)
     return changes
 
 
-def _key(entry: LockedModule) -> tuple[str, str]:
+def _get_key(entry: LockedModule) -> tuple[str, str]:
     return entry.source, entry.version
 
 
-def _says(entry: LockedModule | None) -> object:
+def _get_content(entry: LockedModule | None) -> object:
     return None if entry is None else (entry.revision, entry.files)
 
 
-def what_is_named(source: str, version: str) -> tuple[str, ...]:
+def identify_module_source(source: str, version: str) -> tuple[str, ...]:
     """Return a normalised key that is equal for sources that refer to the same package and revision."""
     try:
         parsed = parse_module_source(source, versioned=bool(version))
         if isinstance(parsed, RegistryModuleSource):
-            return _registry(parsed, version)
+            return _identify_registry_source(parsed, version)
         if isinstance(parsed, RemoteSource):
-            return _remote(parsed)
+            return _identify_remote_source(parsed)
     except ModuleSourceError:
         pass  # compare invalid sources literally
     return (source, version)
 
 
-def _registry(source: RegistryModuleSource, version: str) -> tuple[str, ...]:
+def _identify_registry_source(source: RegistryModuleSource, version: str) -> tuple[str, ...]:
     constraint = "".join(version.split()).removeprefix("=").removeprefix("v")
     return ("registry", source.host.ascii, source.namespace.lower(), source.name.lower(), source.target, constraint)
 
 
-def _remote(source: RemoteSource) -> tuple[str, ...]:
+def _identify_remote_source(source: RemoteSource) -> tuple[str, ...]:
     if source.getter is Getter.OCI:
-        parsed = oci_source(source)
+        parsed = parse_oci_module_source(source)
         return ("oci", str(parsed.repository), parsed.reference)
     url = source.url
     host = url.host.lower()
     for port in _DEFAULT_PORTS:
         host = host.removesuffix(port)
     path = url.path.strip("/").lower().removesuffix(".git")
-    arguments = sorted(f"{name}={value}" for name, value in url.query if name not in _NO_NAME)
-    return (source.getter.removesuffix("s"), host, path, _ref(url.first("ref")), *arguments)
+    arguments = sorted(f"{name}={value}" for name, value in url.query if name not in _NON_IDENTIFYING_ARGUMENTS)
+    return (source.getter.removesuffix("s"), host, path, _shorten_ref(url.first("ref")), *arguments)
 
 
-def _ref(ref: str) -> str:
+def _shorten_ref(ref: str) -> str:
     for prefix in _REF_PREFIXES:
         ref = ref.removeprefix(prefix)
     return "" if ref == "HEAD" else ref

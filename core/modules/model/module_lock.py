@@ -26,11 +26,11 @@ from typing import Final, TypeVar
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.hcl.blocks import BlockKind, BlockReader, read_blocks
-from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, shown_name
-from lockwarden.core.hcl.writing import NamedValue, appended, block_text
+from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, read_blocks
+from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
+from lockwarden.core.hcl.writing import NamedValue, append_hcl_block, format_hcl_block
 from lockwarden.core.values.errors import ModuleLockError, OwnFileEditError
-from lockwarden.core.values.hashes import h1_of_members
+from lockwarden.core.values.hashes import compute_h1
 from lockwarden.core.values.hints import Action, Hint
 
 _T = TypeVar("_T")
@@ -42,13 +42,13 @@ HEADER: Final = """\
 # What the sources of modules meant, and which files they were, when they were accepted. The clients do not read it.
 # Lockwarden adds a block for each source that has none; to accept a change, remove the block and lock again.
 """
-_KINDS: Final[Mapping[str, BlockKind]] = {
-    "module": BlockKind(label="the module source", settings=("version", "revision", "h1", "files", "by", "at"))
+_KINDS: Final[Mapping[str, BlockSchema]] = {
+    "module": BlockSchema(label="the module source", settings=("version", "revision", "h1", "files", "by", "at"))
 }
 _REVISION: Final = re.compile(r"[0-9a-f]{40}|[0-9a-f]{64}|sha256:[0-9a-f]{64}|sha384:[0-9a-f]{96}|sha512:[0-9a-f]{128}")
 _FILE: Final = re.compile(r"(?P<digest>[0-9a-f]{64})  (?P<path>.+)", re.DOTALL)
-_SHOWN: Final = 5
-_AT: Final = "%Y-%m-%dT%H:%M:%SZ"
+_MAX_LISTED_DIFFERENCES: Final = 5
+_TIMESTAMP_FORMAT: Final = "%Y-%m-%dT%H:%M:%SZ"
 
 
 class LockedModule(Struct, frozen=True, kw_only=True):
@@ -69,7 +69,7 @@ class LockedModule(Struct, frozen=True, kw_only=True):
     @property
     def h1(self) -> str:
         """The `h1` of the files, computed as for provider packages."""
-        return str(h1_of_members((path.encode(), bytes.fromhex(digest)) for path, digest in self.files))
+        return str(compute_h1((path.encode(), bytes.fromhex(digest)) for path, digest in self.files))
 
 
 class ModuleLock(Struct, frozen=True, kw_only=True, dict=True):
@@ -78,7 +78,7 @@ class ModuleLock(Struct, frozen=True, kw_only=True, dict=True):
     data: bytes = b""
     modules: tuple[LockedModule, ...] = ()
 
-    def of(self, source: str, version: str) -> LockedModule | None:
+    def get_entry(self, source: str, version: str) -> LockedModule | None:
         return self._by_source.get((source, version))
 
     @cached_property
@@ -86,21 +86,21 @@ class ModuleLock(Struct, frozen=True, kw_only=True, dict=True):
         return {(module.source, module.version): module for module in self.modules}
 
 
-class HeldAgainst(Struct, frozen=True, kw_only=True):
+class LockComparison(Struct, frozen=True, kw_only=True):
     """The result of comparing an installed module with its lock entry."""
 
     entry: LockedModule | None
     differences: tuple[str, ...] = ()
     """Descriptions of the differing files."""
-    open: str = ""
+    unchecked_reason: str = ""
 
 
-def differences_of(expected: Mapping[str, str], tree: Mapping[str, str]) -> tuple[str, ...]:
+def describe_file_differences(expected: Mapping[str, str], tree: Mapping[str, str]) -> tuple[str, ...]:
     """Describe the first few differences between two maps of path to SHA-256.
 
     See `select_expected_files` for how dotfiles are treated.
     """
-    expected_files = as_copied(expected, tree)
+    expected_files = select_expected_files(expected, tree)
     differences = [f"{path} was removed" for path in sorted(expected_files.keys() - tree.keys())]
     differences += [f"{path} was added" for path in sorted(tree.keys() - expected_files.keys())]
     differences += [
@@ -108,36 +108,36 @@ def differences_of(expected: Mapping[str, str], tree: Mapping[str, str]) -> tupl
         for path in sorted(expected_files.keys() & tree.keys())
         if expected_files[path] != tree[path]
     ]
-    omitted = len(differences) - _SHOWN
-    listed = tuple(differences[:_SHOWN])
+    omitted = len(differences) - _MAX_LISTED_DIFFERENCES
+    listed = tuple(differences[:_MAX_LISTED_DIFFERENCES])
     return (*listed, f"and {omitted} more") if omitted > 0 else listed
 
 
-def as_copied(expected: Mapping[str, _T], tree: Iterable[str]) -> Mapping[str, _T]:
+def select_expected_files(expected: Mapping[str, _T], tree: Iterable[str]) -> Mapping[str, _T]:
     """Return the package files that an installed tree should contain.
 
     `init` omits dotfiles when it copies an already downloaded package, so they are expected only if the tree has some.
     """
-    if any(_hidden(path) for path in tree):
+    if any(_is_hidden(path) for path in tree):
         return expected
-    return {path: value for path, value in expected.items() if not _hidden(path)}
+    return {path: value for path, value in expected.items() if not _is_hidden(path)}
 
 
-def held_against_entry(entry: LockedModule | None, tree: Mapping[str, str] | str | None) -> HeldAgainst:
+def compare_with_lock_entry(entry: LockedModule | None, tree: Mapping[str, str] | str | None) -> LockComparison:
     """Compare installed files with a lock entry.
 
     `tree` is None if the module is not installed, or an error message if it is unreadable.
     """
     if entry is None or tree is None:
-        return HeldAgainst(entry=entry)
+        return LockComparison(entry=entry)
     if isinstance(tree, str):
-        return HeldAgainst(entry=entry, open=tree)
+        return LockComparison(entry=entry, unchecked_reason=tree)
     if not entry.files:
-        return HeldAgainst(entry=entry, open="the module was not installed when it was locked")
-    return HeldAgainst(entry=entry, differences=differences_of(dict(entry.files), tree))
+        return LockComparison(entry=entry, unchecked_reason="the module was not installed when it was locked")
+    return LockComparison(entry=entry, differences=describe_file_differences(dict(entry.files), tree))
 
 
-def _hidden(path: str) -> bool:
+def _is_hidden(path: str) -> bool:
     return any(part.startswith(".") for part in path.split("/"))
 
 
@@ -147,7 +147,7 @@ def read_module_lock(data: bytes, *, path: str = MODULE_LOCK) -> ModuleLock:
     modules: dict[tuple[str, str], LockedModule] = {}
     try:
         for block in read_blocks(data, _KINDS, diagnostics, limit=MAX_BYTES):
-            entry = _entry(block)
+            entry = _parse_entry(block)
             if entry is None:
                 continue
             if (entry.source, entry.version) in modules:
@@ -158,25 +158,29 @@ def read_module_lock(data: bytes, *, path: str = MODULE_LOCK) -> ModuleLock:
     except TooManyDiagnostics:
         pass
     if diagnostics.diagnostics:
-        raise ModuleLockError(path=path, diagnostics=diagnostics.in_order)
+        raise ModuleLockError(path=path, diagnostics=diagnostics.sorted_diagnostics)
     return ModuleLock(data=data, modules=tuple(modules.values()))
 
 
-def _entry(block: BlockReader) -> LockedModule | None:
-    version, revision, author = block.text("version"), block.text("revision"), block.text("by", required=True)
+def _parse_entry(block: BlockReader) -> LockedModule | None:
+    version, revision, author = (
+        block.read_string("version"),
+        block.read_string("revision"),
+        block.read_string("by", required=True),
+    )
     if revision is not None and not _REVISION.fullmatch(revision.value):
-        block.diagnostics.add(revision.line, f"{shown_name(revision.value)} is neither a commit nor a digest")
+        block.diagnostics.add(revision.line, f"{quote_name(revision.value)} is neither a commit nor a digest")
     files: list[tuple[str, str]] = []
-    for text in block.texts("files") or ():
+    for text in block.read_strings("files") or ():
         match = _FILE.fullmatch(text.value)
         if match is None or "\n" in match["path"]:
             block.diagnostics.add(
                 text.line,
-                f"invalid file entry {shown_name(text.value)}: expected a SHA-256 digest, two spaces and a path",
+                f"invalid file entry {quote_name(text.value)}: expected a SHA-256 digest, two spaces and a path",
             )
         else:
             files.append((match["path"], match["digest"]))
-    timestamp = _time(block)
+    timestamp = _parse_timestamp(block)
     if author is None or timestamp is None:
         return None
     entry = LockedModule(
@@ -188,7 +192,7 @@ def _entry(block: BlockReader) -> LockedModule | None:
         at=timestamp,
         line=block.line,
     )
-    h1 = block.text("h1", required=bool(files))
+    h1 = block.read_string("h1", required=bool(files))
     if h1 is not None and h1.value != entry.h1:
         block.diagnostics.add(
             h1.line,
@@ -198,19 +202,19 @@ def _entry(block: BlockReader) -> LockedModule | None:
     return entry
 
 
-def _time(block: BlockReader) -> datetime | None:
-    text = block.text("at", required=True)
+def _parse_timestamp(block: BlockReader) -> datetime | None:
+    text = block.read_string("at", required=True)
     if text is None:
         return None
     try:
-        return datetime.strptime(text.value, _AT).replace(tzinfo=UTC)
+        return datetime.strptime(text.value, _TIMESTAMP_FORMAT).replace(tzinfo=UTC)
     except ValueError:
         hint = "use a UTC timestamp such as 2026-11-28T05:00:00Z"
-        block.diagnostics.add(text.line, f"invalid timestamp {shown_name(text.value)}", hint=hint)
+        block.diagnostics.add(text.line, f"invalid timestamp {quote_name(text.value)}", hint=hint)
         return None
 
 
-def with_modules(lock: ModuleLock, entries: Iterable[LockedModule]) -> bytes:
+def update_module_lock(lock: ModuleLock, entries: Iterable[LockedModule]) -> bytes:
     """Return the file with `entries` added or replaced, preserving everything else.
 
     Raises OwnFileEditError if the result does not parse back to the intended entries.
@@ -219,15 +223,15 @@ def with_modules(lock: ModuleLock, entries: Iterable[LockedModule]) -> bytes:
     replacements = {
         (module.source, module.version): module
         for module in new_entries
-        if lock.of(module.source, module.version) is not None
+        if lock.get_entry(module.source, module.version) is not None
     }
     data = lock.data
     for old in reversed(lock.modules):  # in reverse, so that earlier line numbers stay valid
         if (new := replacements.get((old.source, old.version))) is not None:
-            data = _replaced(data, old.line, _block(new))
+            data = _replace_block(data, old.line, _format_block(new))
     added = [module for module in new_entries if (module.source, module.version) not in replacements]
     for module in added:
-        data = appended(data, _block(module) if data else f"{HEADER}\n{_block(module)}")
+        data = append_hcl_block(data, _format_block(module) if data else f"{HEADER}\n{_format_block(module)}")
     try:
         after = read_module_lock(data)
     except ModuleLockError as error:
@@ -239,16 +243,16 @@ def with_modules(lock: ModuleLock, entries: Iterable[LockedModule]) -> bytes:
     return data
 
 
-def _block(entry: LockedModule) -> str:
+def _format_block(entry: LockedModule) -> str:
     settings: list[NamedValue] = [("version", entry.version)] if entry.version else []
     settings += [("revision", entry.revision)] if entry.revision else []
     if entry.files:
         settings += [("h1", entry.h1), ("files", [f"{digest}  {path}" for path, digest in entry.files])]
-    settings += [("by", entry.by), ("at", entry.at.strftime(_AT))]
-    return block_text("module", entry.source, settings)
+    settings += [("by", entry.by), ("at", entry.at.strftime(_TIMESTAMP_FORMAT))]
+    return format_hcl_block("module", entry.source, settings)
 
 
-def _replaced(data: bytes, line: int, block: str) -> bytes:
+def _replace_block(data: bytes, line: int, block: str) -> bytes:
     """Replace the block that starts at `line`. Its closing brace must be on its own line."""
     lines = data.split(b"\n")
     end = next((index for index in range(line - 1, len(lines)) if lines[index].rstrip() == b"}"), None)

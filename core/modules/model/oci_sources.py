@@ -16,7 +16,7 @@ from lockwarden.core.values.oci_references import Digest, OciRepository, is_tag
 
 DEFAULT_TAG: Final = "latest"
 _SUFFIX: Final = re.compile(r"(?P<path>[^:@]+)(?P<mark>[:@])(?P<rest>.+)", re.DOTALL)
-_LONGEST: Final = 200
+_MAX_QUOTED_LENGTH: Final = 200
 
 
 class OciModuleSource(Struct, frozen=True, kw_only=True):
@@ -34,7 +34,7 @@ class OciModuleSource(Struct, frozen=True, kw_only=True):
         return self.tag if self.digest is None else str(self.digest)
 
     @property
-    def whole(self) -> OciModuleSource:
+    def repository_source(self) -> OciModuleSource:
         """The source without its tag, digest or subdirectory."""
         return OciModuleSource(repository=self.repository)
 
@@ -44,7 +44,7 @@ class OciModuleSource(Struct, frozen=True, kw_only=True):
         return f"oci://{self.repository}{suffix}?{argument}"
 
 
-def oci_source(source: RemoteSource) -> OciModuleSource:
+def parse_oci_module_source(source: RemoteSource) -> OciModuleSource:
     """Parse an OCI source. Raises ModuleSourceError if OpenTofu would reject it."""
     if source.getter is not Getter.OCI or source.url.scheme != "oci":
         raise ModuleSourceError(
@@ -56,10 +56,10 @@ def oci_source(source: RemoteSource) -> OciModuleSource:
             " automatically from the image manifest",
             hint="remove `archive`, and use a repository whose name does not end in an archive extension such as .zip",
         )
-    tag, digest = _arguments(source)
-    repository = _repository(source)
+    tag, digest = _parse_arguments(source)
+    repository = _parse_repository(source)
     if digest is None and not is_tag(tag or DEFAULT_TAG):
-        raise ModuleSourceError(f"invalid reference: invalid tag “{tag[:_LONGEST]}”")
+        raise ModuleSourceError(f"invalid reference: invalid tag “{tag[:_MAX_QUOTED_LENGTH]}”")
     return OciModuleSource(
         repository=repository,
         tag="" if digest is not None else tag or DEFAULT_TAG,
@@ -68,11 +68,11 @@ def oci_source(source: RemoteSource) -> OciModuleSource:
     )
 
 
-def _arguments(source: RemoteSource) -> tuple[str, Digest | None]:
+def _parse_arguments(source: RemoteSource) -> tuple[str, Digest | None]:
     arguments: dict[str, str] = {}
     for name, value in source.url.query:
         if name in arguments:
-            raise ModuleSourceError(f"too many “{name[:_LONGEST]}” arguments")
+            raise ModuleSourceError(f"too many “{name[:_MAX_QUOTED_LENGTH]}” arguments")
         arguments[name] = value
     arguments.pop("archive", None)  # only a false value gets here, and OpenTofu drops it
     unknown = sorted(arguments.keys() - {"tag", "digest"})
@@ -87,7 +87,7 @@ def _arguments(source: RemoteSource) -> tuple[str, Digest | None]:
             raise ModuleSourceError(f"invalid digest: {error}") from error
     if unknown:
         plural = "s" if len(unknown) > 1 else ""
-        names = ", ".join(f"“{name[:_LONGEST]}”" for name in unknown[:5])
+        names = ", ".join(f"“{name[:_MAX_QUOTED_LENGTH]}”" for name in unknown[:5])
         raise ModuleSourceError(
             f"unsupported argument{plural} {names}",
             hint="use only `tag` or `digest`",
@@ -99,19 +99,20 @@ def _arguments(source: RemoteSource) -> tuple[str, Digest | None]:
     return arguments.get("tag", ""), digest
 
 
-def _repository(source: RemoteSource) -> OciRepository:
+def _parse_repository(source: RemoteSource) -> OciRepository:
     path = source.url.path.removeprefix("/")
     try:
         return OciRepository.parse(f"{source.url.host}/{path}")
     except InputError as error:
         raise ModuleSourceError(
-            f"invalid reference: invalid repository “{path[:_LONGEST]}”: {error.message}", hint=_meant(path)
+            f"invalid reference: invalid repository “{path[:_MAX_QUOTED_LENGTH]}”: {error.message}",
+            hint=_suggest_fix(path),
         ) from error
 
 
-def _meant(path: str) -> str:
+def _suggest_fix(path: str) -> str:
     match = _SUFFIX.fullmatch(path)
     if match is None:
         return "use lower-case letters and digits, separated by `.`, `_`, `-` or `/`"
     kind = "tag" if match["mark"] == ":" else "digest"
-    return f"use …/{match['path'][:_LONGEST]}?{kind}={match['rest'][:_LONGEST]}"
+    return f"use …/{match['path'][:_MAX_QUOTED_LENGTH]}?{kind}={match['rest'][:_MAX_QUOTED_LENGTH]}"

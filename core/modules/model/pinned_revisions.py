@@ -3,31 +3,31 @@
 from __future__ import annotations
 
 from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.oci_sources import oci_source
-from lockwarden.core.modules.model.pinning import Pinning, classify
+from lockwarden.core.modules.model.oci_sources import parse_oci_module_source
+from lockwarden.core.modules.model.pinning import Pinning, classify_module_source
 from lockwarden.core.modules.model.resolution import Resolved
 from lockwarden.core.modules.model.sources import Getter, RemoteSource
 from lockwarden.core.values.errors import ModuleSourceError
 
-_SHA256 = 64
+_SHA256_HEX_LENGTH = 64
 
 
-def own_revision(call: ModuleCall, default_registry: str) -> Resolved | None:
+def get_pinned_revision(call: ModuleCall, default_registry: str) -> Resolved | None:
     """Return the commit ID or digest written in a call's source, if there is one."""
     try:
-        source = call.parsed(default_registry)
+        source = call.parse_source(default_registry)
     except ModuleSourceError:
         return None
-    if not isinstance(source, RemoteSource) or classify(source).pinning is not Pinning.IMMUTABLE:
+    if not isinstance(source, RemoteSource) or classify_module_source(source).pinning is not Pinning.IMMUTABLE:
         return None
-    revision = _named_by(source)
-    return Resolved(revision=revision, how="pinned in the source, not checked upstream") if revision else None
+    revision = _extract_revision(source)
+    return Resolved(revision=revision, description="pinned in the source, not checked upstream") if revision else None
 
 
-def _named_by(source: RemoteSource) -> str:
+def _extract_revision(source: RemoteSource) -> str:
     if source.getter is Getter.OCI:
-        return str(oci_source(source).digest)
+        return str(parse_oci_module_source(source).digest)
     if source.getter is Getter.GIT:
         return source.url.first("ref").lower()
     checksum = source.url.first("checksum").rpartition(":")[2].lower()
-    return f"sha256:{checksum}" if len(checksum) == _SHA256 else ""
+    return f"sha256:{checksum}" if len(checksum) == _SHA256_HEX_LENGTH else ""

@@ -10,7 +10,7 @@ from typing import Final, assert_never
 
 from msgspec import Struct
 
-from lockwarden.core.modules.model.oci_sources import DEFAULT_TAG, oci_source
+from lockwarden.core.modules.model.oci_sources import DEFAULT_TAG, parse_oci_module_source
 from lockwarden.core.modules.model.sources import Getter, LocalSource, ModuleSource, RegistryModuleSource, RemoteSource
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.labels import LabelledEnum
@@ -22,15 +22,15 @@ _RELEASE: Final = re.compile(
     r"refs/tags/.+|v?[0-9]+(?:\.[0-9]+)*(?:[-+][\w.+-]+)?|[\w./-]+[/-]v?[0-9]+\.[0-9]+\.[0-9]+[\w.+-]*"
 )
 """Matches typical release tags, including prefixed tags in a monorepo."""
-_LONGEST_NAME: Final = 255
+_MAX_REF_LENGTH: Final = 255
 _TERM: Final = re.compile(
     r"\s*(?P<operator>=|!=|>=|<=|~>|>|<|)\s*v?[0-9]+(?:\.[0-9]+)*(?:-[0-9A-Za-z.~-]+)?(?:\+[0-9A-Za-z.~-]+)?\s*"
 )
-_LONGEST_VERSION: Final = 1_000
+_MAX_CONSTRAINT_LENGTH: Final = 1_000
 _CHECKSUMS: Final = {"md5": 32, "sha1": 40, "sha256": 64, "sha512": 128}
 _HEXADECIMAL: Final = re.compile(r"[0-9A-Fa-f]+")
 _GIT_SCHEMES: Final = frozenset({"https", "ssh", "git+ssh"})
-_SHOWN: Final = 100
+_MAX_QUOTED_LENGTH: Final = 100
 
 
 class Pinning(LabelledEnum):
@@ -50,7 +50,7 @@ class Pinning(LabelledEnum):
     """Rejected by `init`."""
 
 
-class Classified(Struct, frozen=True, kw_only=True):
+class SourceClassification(Struct, frozen=True, kw_only=True):
     """The properties of a source that can be read from its address."""
 
     kind: str
@@ -63,66 +63,68 @@ class Classified(Struct, frozen=True, kw_only=True):
     """Names of the possible secrets in the address, never their values."""
 
 
-def unknown(reason: str) -> Classified:
-    return Classified(kind="", pinning=Pinning.UNKNOWN, reason=reason)
+def classify_unknown_source(reason: str) -> SourceClassification:
+    return SourceClassification(kind="", pinning=Pinning.UNKNOWN, reason=reason)
 
 
-def refused(error: ModuleSourceError) -> Classified:
-    return Classified(kind="", pinning=Pinning.REFUSED, reason=error.message)
+def classify_invalid_source(error: ModuleSourceError) -> SourceClassification:
+    return SourceClassification(kind="", pinning=Pinning.REFUSED, reason=error.message)
 
 
-def classify(source: ModuleSource, version: str = "") -> Classified:
+def classify_module_source(source: ModuleSource, version: str = "") -> SourceClassification:
     """Classify a source. `version` is the constraint of a registry module, if any."""
     match source:
         case LocalSource():
-            return Classified(kind="local", pinning=Pinning.LOCAL, reason="the module is part of the calling package")
+            return SourceClassification(
+                kind="local", pinning=Pinning.LOCAL, reason="the module is part of the calling package"
+            )
         case RegistryModuleSource():
-            pinning, reason = _version(version)
-            return Classified(kind="registry", pinning=pinning, reason=reason)
+            pinning, reason = _classify_constraint(version)
+            return SourceClassification(kind="registry", pinning=pinning, reason=reason)
         case RemoteSource():
-            pinning, reason = _remote(source)
-            return Classified(
+            pinning, reason = _classify_remote(source)
+            return SourceClassification(
                 kind="http" if source.getter is Getter.HTTPS else source.getter.value,
                 pinning=pinning,
                 reason=reason,
-                unverifiable_transport=_transport(source),
-                secrets=tuple(_secrets(source)),
+                unverifiable_transport=_explain_insecure_transport(source),
+                secrets=tuple(_find_secrets(source)),
             )
         case _:
             assert_never(source)
 
 
-def _version(version: str) -> tuple[Pinning, str]:
+def _classify_constraint(version: str) -> tuple[Pinning, str]:
     if not version.strip():
         return Pinning.FLOATING, "no `version` is set, so the latest is installed"
     terms = [_TERM.fullmatch(term) for term in version.split(",")]
-    excerpt = version[:_SHOWN]
-    if len(version) > _LONGEST_VERSION or any(term is None for term in terms):
+    excerpt = version[:_MAX_QUOTED_LENGTH]
+    if len(version) > _MAX_CONSTRAINT_LENGTH or any(term is None for term in terms):
         return Pinning.REFUSED, f"“{excerpt}” is not a valid version constraint"
     if any(term is not None and term["operator"] in {"", "="} for term in terms):
         return Pinning.NAMED, "the registry can change the content of this version"
     return Pinning.FLOATING, f"the latest version matching “{excerpt}” is installed"
 
 
-def _remote(source: RemoteSource) -> tuple[Pinning, str]:
+def _classify_remote(source: RemoteSource) -> tuple[Pinning, str]:
     match source.getter:
         case Getter.GIT:
-            return _git(source)
+            return _classify_git(source)
         case Getter.HG:
-            return _mercurial(source)
+            return _classify_mercurial(source)
         case Getter.OCI:
-            return _oci(source)
+            return _classify_oci(source)
         case Getter.FILE if not source.archive:
             return Pinning.FLOATING, "the contents of the local path can change"
         case Getter.FILE | Getter.HTTP | Getter.HTTPS | Getter.S3 | Getter.GCS:
-            return _archive(source)
+            return _classify_archive(source)
         case _:
             assert_never(source.getter)
 
 
-def _git(source: RemoteSource) -> tuple[Pinning, str]:
+def _classify_git(source: RemoteSource) -> tuple[Pinning, str]:
     ref = source.url.first("ref")
-    excerpt = ref[:_SHOWN]
+    excerpt = ref[:_MAX_QUOTED_LENGTH]
     if not ref:
         return Pinning.FLOATING, "no `ref` is set, so the source follows the default branch"
     if _COMMIT.fullmatch(ref):
@@ -137,10 +139,10 @@ def _git(source: RemoteSource) -> tuple[Pinning, str]:
 
 
 def _is_release(name: str) -> bool:
-    return len(name) <= _LONGEST_NAME and _RELEASE.fullmatch(name) is not None
+    return len(name) <= _MAX_REF_LENGTH and _RELEASE.fullmatch(name) is not None
 
 
-def _mercurial(source: RemoteSource) -> tuple[Pinning, str]:
+def _classify_mercurial(source: RemoteSource) -> tuple[Pinning, str]:
     revision = source.url.first("rev")
     if _COMMIT.fullmatch(revision):
         return Pinning.IMMUTABLE, "pinned to a full changeset ID"
@@ -148,13 +150,13 @@ def _mercurial(source: RemoteSource) -> tuple[Pinning, str]:
         ignored = " (`ref` is ignored)" if source.url.first("ref") else ""
         return Pinning.FLOATING, f"no `rev` is set, so the latest changeset is installed{ignored}"
     if _is_release(revision) or _SHORT_COMMIT.fullmatch(revision):
-        return Pinning.NAMED, f"“{revision[:_SHOWN]}” is a name that can be moved"
-    return Pinning.FLOATING, f"“{revision[:_SHOWN]}” may be a branch"
+        return Pinning.NAMED, f"“{revision[:_MAX_QUOTED_LENGTH]}” is a name that can be moved"
+    return Pinning.FLOATING, f"“{revision[:_MAX_QUOTED_LENGTH]}” may be a branch"
 
 
-def _oci(source: RemoteSource) -> tuple[Pinning, str]:
+def _classify_oci(source: RemoteSource) -> tuple[Pinning, str]:
     try:
-        parsed = oci_source(source)
+        parsed = parse_oci_module_source(source)
     except ModuleSourceError as error:
         return Pinning.REFUSED, error.message
     if parsed.digest is not None:
@@ -164,7 +166,7 @@ def _oci(source: RemoteSource) -> tuple[Pinning, str]:
     return Pinning.NAMED, f"the tag “{parsed.tag}” can be moved"
 
 
-def _archive(source: RemoteSource) -> tuple[Pinning, str]:
+def _classify_archive(source: RemoteSource) -> tuple[Pinning, str]:
     checksum = source.url.first("checksum")
     if not source.archive:
         if checksum:
@@ -186,7 +188,7 @@ def _archive(source: RemoteSource) -> tuple[Pinning, str]:
     return Pinning.IMMUTABLE, f"pinned to a {type_} checksum"
 
 
-def _transport(source: RemoteSource) -> str:
+def _explain_insecure_transport(source: RemoteSource) -> str:
     if source.getter is Getter.FILE or source.scheme == "file":
         return "an absolute path depends on the machine that runs `init`"
     if source.scheme == "http":
@@ -201,10 +203,10 @@ def _transport(source: RemoteSource) -> str:
     return ""
 
 
-def _secrets(source: RemoteSource) -> list[str]:
+def _find_secrets(source: RemoteSource) -> list[str]:
     user = source.url.user
     names = []
     if user and (":" in user or source.scheme not in {"ssh", "git+ssh"}):
         names.append("a user name or password")
-    names += [f"“{name[:_SHOWN]}”" for name, value in source.url.query if value and has_secret_name(name)]
+    names += [f"“{name[:_MAX_QUOTED_LENGTH]}”" for name, value in source.url.query if value and has_secret_name(name)]
     return list(dict.fromkeys(names))

@@ -7,11 +7,11 @@ from collections.abc import Iterable, Mapping
 from msgspec import Struct
 
 from lockwarden.core.modules.model.listing import ListedCall
-from lockwarden.core.tfconfig.editing import read_body, spliced, with_texts
+from lockwarden.core.tfconfig.editing import parse_body, replace_strings, splice_spans
 from lockwarden.core.tfconfig.names import is_json
 from lockwarden.core.tfconfig.syntax import Body, Span, Text, UnreadableProblem
 from lockwarden.core.values.errors import FileChangedError
-from lockwarden.core.values.source_redaction import redacted_source
+from lockwarden.core.values.source_redaction import redact_source
 
 
 class PinnedFile(Struct, frozen=True, kw_only=True):
@@ -25,12 +25,12 @@ class PinnedFile(Struct, frozen=True, kw_only=True):
     """The keys of the pinned calls, one per edited attribute."""
     before: bytes
     after: bytes
-    shown_before: bytes
+    redacted_before: bytes
     """For display, with possible secrets removed from the sources."""
-    shown_after: bytes
+    redacted_after: bytes
 
 
-def pinned_file(data: bytes, calls: Iterable[tuple[ListedCall, str]]) -> PinnedFile:
+def pin_file_sources(data: bytes, calls: Iterable[tuple[ListedCall, str]]) -> PinnedFile:
     """Replace the sources of `calls` in the file content `data`.
 
     Raises FileChangedError if the calls no longer match the file, and OwnFileEditError if the edit would not give the
@@ -43,13 +43,13 @@ def pinned_file(data: bytes, calls: Iterable[tuple[ListedCall, str]]) -> PinnedF
     in_json = is_json(first.file)
     try:
         text = data.decode()
-        sources = _sources(read_body(text, in_json=in_json))
+        sources = _collect_sources(parse_body(text, in_json=in_json))
     except (UnicodeDecodeError, UnreadableProblem) as error:
-        raise _changed(first.path) from error
+        raise _build_changed_error(first.path) from error
     if any(sources.get(span) != listed.call.source for span, (listed, _) in edits.items()):
-        raise _changed(first.path)
+        raise _build_changed_error(first.path)
     pins = {span: pinned for span, (_, pinned) in edits.items()}
-    after = with_texts(text, pins, in_json=in_json)
+    after = replace_strings(text, pins, in_json=in_json)
     data_after = after.encode()
     return PinnedFile(
         path=first.path,
@@ -57,36 +57,36 @@ def pinned_file(data: bytes, calls: Iterable[tuple[ListedCall, str]]) -> PinnedF
         calls=tuple(listed.key for listed, _ in edits.values()),
         before=data,
         after=data_after,
-        shown_before=_shown(text, in_json=in_json),
-        shown_after=_shown(after, in_json=in_json),
+        redacted_before=_redact_sources(text, in_json=in_json),
+        redacted_after=_redact_sources(after, in_json=in_json),
     )
 
 
-def _changed(path: str) -> FileChangedError:
+def _build_changed_error(path: str) -> FileChangedError:
     return FileChangedError(
         f"{path} changed after it was read, so nothing was written", hint="reload the configuration and try again"
     )
 
 
-def _sources(body: Body) -> Mapping[Span, str]:
+def _collect_sources(body: Body) -> Mapping[Span, str]:
     """Return all literal module sources by position."""
     sources: dict[Span, str] = {}
     pending = [body]
     while pending:
         inner = pending.pop()
-        for block in inner.of_type("module"):
+        for block in inner.get_blocks("module"):
             for attribute in block.body.attributes:
                 if attribute.name == "source" and attribute.span is not None and isinstance(attribute.value, Text):
                     sources[attribute.span] = attribute.value.value
-        pending += [block.body for block in inner.of_type("run")]
+        pending += [block.body for block in inner.get_blocks("run")]
     return sources
 
 
-def _shown(text: str, *, in_json: bool) -> bytes:
+def _redact_sources(text: str, *, in_json: bool) -> bytes:
     """Redact possible secrets in module sources, leaving all other bytes unchanged."""
     replacements = {
         span: f'"{safe_source}"'
-        for span, source in _sources(read_body(text, in_json=in_json)).items()
-        if (safe_source := redacted_source(source)) != source
+        for span, source in _collect_sources(parse_body(text, in_json=in_json)).items()
+        if (safe_source := redact_source(source)) != source
     }
-    return spliced(text, replacements).encode()
+    return splice_spans(text, replacements).encode()

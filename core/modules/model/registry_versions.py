@@ -20,10 +20,10 @@ _VERSION: Final = (
     r"|-?(?P<lettered>[A-Za-z~-]+[0-9A-Za-z~-]*(?:\.[0-9A-Za-z~-]+)*))?"
     r"(?P<metadata>\+[0-9A-Za-z~-]+(?:\.[0-9A-Za-z~-]+)*)?"
 )
-_WHOLE: Final = re.compile(_VERSION)
+_VERSION_PATTERN: Final = re.compile(_VERSION)
 _TERM: Final = re.compile(rf"\s*(?P<operator>=|!=|>=|<=|~>|>|<|)\s*{_VERSION}\s*")
-LONGEST: Final = 1_000
-_NUMBERS: Final = 3
+MAX_VERSION_LENGTH: Final = 1_000
+_MIN_SEGMENTS: Final = 3
 
 
 class ModuleVersion(Struct, frozen=True, kw_only=True):
@@ -31,7 +31,7 @@ class ModuleVersion(Struct, frozen=True, kw_only=True):
 
     numbers: tuple[int, ...]
     """Padded to at least three segments."""
-    said: int
+    precision: int
     """The number of segments before padding."""
     prerelease: str = ""
     metadata: str = ""
@@ -42,49 +42,49 @@ class ModuleVersion(Struct, frozen=True, kw_only=True):
         return f"{'.'.join(map(str, self.numbers))}{f'-{self.prerelease}' if self.prerelease else ''}{self.metadata}"
 
 
-def newest_version(versions: Iterable[str], constraint: str) -> ModuleVersion | None:
+def select_newest_version(versions: Iterable[str], constraint: str) -> ModuleVersion | None:
     """Return the newest version that satisfies `constraint`, ignoring invalid versions."""
-    matches = (_WHOLE.fullmatch(version) for version in versions if len(version) <= LONGEST)
-    available = [_version(match) for match in matches if match is not None]
+    matches = (_VERSION_PATTERN.fullmatch(version) for version in versions if len(version) <= MAX_VERSION_LENGTH)
+    available = [_parse_version(match) for match in matches if match is not None]
     terms = [_TERM.fullmatch(term) for term in constraint.split(",")] if constraint.strip() else []
-    requirements = [(match["operator"], _version(match)) for match in terms if match is not None]
-    if len(requirements) != len(terms) or len(constraint) > LONGEST:
+    requirements = [(match["operator"], _parse_version(match)) for match in terms if match is not None]
+    if len(requirements) != len(terms) or len(constraint) > MAX_VERSION_LENGTH:
         return None
-    candidates = [version for version in available if _fits(version, requirements)]
+    candidates = [version for version in available if _satisfies(version, requirements)]
     return max(candidates, key=lambda version: version.numbers, default=None)
 
 
-def _version(match: re.Match[str]) -> ModuleVersion:
+def _parse_version(match: re.Match[str]) -> ModuleVersion:
     numbers = tuple(int(segment) for segment in match["numbers"].split("."))
     return ModuleVersion(
-        numbers=numbers + (0,) * (_NUMBERS - len(numbers)),
-        said=len(numbers),
+        numbers=numbers + (0,) * (_MIN_SEGMENTS - len(numbers)),
+        precision=len(numbers),
         prerelease=match["dashed"] or match["lettered"] or "",
         metadata=match["metadata"] or "",
     )
 
 
-def _fits(version: ModuleVersion, terms: list[tuple[str, ModuleVersion]]) -> bool:
+def _satisfies(version: ModuleVersion, terms: list[tuple[str, ModuleVersion]]) -> bool:
     if version.prerelease:
-        return len(terms) == 1 and terms[0][0] in {"", "="} and _same(version, terms[0][1])
-    return all(_holds(version, operator, boundary) for operator, boundary in terms)
+        return len(terms) == 1 and terms[0][0] in {"", "="} and _is_equal(version, terms[0][1])
+    return all(_satisfies_term(version, operator, boundary) for operator, boundary in terms)
 
 
-def _same(one: ModuleVersion, other: ModuleVersion) -> bool:
-    return _compared(one, other) == 0 and one.prerelease == other.prerelease
+def _is_equal(left: ModuleVersion, right: ModuleVersion) -> bool:
+    return _compare(left, right) == 0 and left.prerelease == right.prerelease
 
 
-def _compared(one: ModuleVersion, other: ModuleVersion) -> int:
+def _compare(left: ModuleVersion, right: ModuleVersion) -> int:
     """Compare numeric segments, padding with zeros. Return -1, 0 or 1."""
-    for left_segment, right_segment in zip_longest(one.numbers, other.numbers, fillvalue=0):
+    for left_segment, right_segment in zip_longest(left.numbers, right.numbers, fillvalue=0):
         if left_segment != right_segment:
             return 1 if left_segment > right_segment else -1
     return 0
 
 
-def _holds(version: ModuleVersion, operator: str, boundary: ModuleVersion) -> bool:
+def _satisfies_term(version: ModuleVersion, operator: str, boundary: ModuleVersion) -> bool:
     """Check a stable version against one term. It sorts after its own pre-releases."""
-    order = _compared(version, boundary)
+    order = _compare(version, boundary)
     after = order > 0 or (order == 0 and bool(boundary.prerelease))
     equal = order == 0 and not boundary.prerelease
     match operator:
@@ -101,14 +101,14 @@ def _holds(version: ModuleVersion, operator: str, boundary: ModuleVersion) -> bo
         case "<=":
             return not after
         case _:
-            return (after or equal) and _within(version, boundary)
+            return (after or equal) and _is_within_pessimistic_bound(version, boundary)
 
 
-def _within(version: ModuleVersion, boundary: ModuleVersion) -> bool:
+def _is_within_pessimistic_bound(version: ModuleVersion, boundary: ModuleVersion) -> bool:
     """Check the upper bound of `~>`: only the last written segment may differ."""
     if boundary.prerelease or len(boundary.numbers) > len(version.numbers):
         return False
-    prefix_length = boundary.said - 1
+    prefix_length = boundary.precision - 1
     last = len(boundary.numbers) - 1
     return (
         version.numbers[:prefix_length] == boundary.numbers[:prefix_length]

@@ -8,15 +8,15 @@ from urllib.parse import quote
 
 from msgspec import Struct
 
-from lockwarden.core.modules.model.oci_sources import OciModuleSource, oci_source
+from lockwarden.core.modules.model.oci_sources import OciModuleSource, parse_oci_module_source
 from lockwarden.core.modules.model.sources import Getter, RegistryModuleSource, RemoteSource
-from lockwarden.core.values.go_addresses import forced_getter, percent_decoded, split_subdirectory
+from lockwarden.core.values.go_addresses import percent_decode, split_forced_getter, split_subdirectory
 
 GIT_ARGUMENTS: Final = frozenset({"ref", "depth", "sshkey"})
 """Query arguments that are not part of the repository URL."""
 _EXPRESSION: Final = re.compile(r"[~^:@{}*?\[\\\s]")
-_WHOLE_ID: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
-_BEGINNING: Final = re.compile(r"[0-9A-Fa-f]{7,39}")
+_FULL_COMMIT: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
+_SHORT_COMMIT: Final = re.compile(r"[0-9A-Fa-f]{7,39}")
 
 
 class GitRepository(Struct, frozen=True):
@@ -41,7 +41,7 @@ class PackageLocation(Struct, frozen=True, kw_only=True):
     """A package's location after all indirections. May contain secrets."""
 
     source: PackageSource
-    within: tuple[str, ...] = ()
+    subdirectories: tuple[str, ...] = ()
     """Nested subdirectories from `terraform-get` pages. The innermost is the package."""
 
 
@@ -52,7 +52,7 @@ class Resolved(Struct, frozen=True, kw_only=True):
     """The commit ID or digest."""
     package: str = ""
     """The package digest, if it differs from `revision`."""
-    how: str
+    description: str
     pinned: str = ""
     """An immutable form of the source. May contain secrets. Empty if it is already immutable or cannot be pinned."""
     location: PackageLocation | None = None
@@ -68,7 +68,7 @@ class Unresolved(Struct, frozen=True, kw_only=True):
     """True if the server reported that the module does not exist, as opposed to a failed or skipped request."""
 
 
-def git_repository(source: RemoteSource) -> GitRepository | Unresolved:
+def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:
     """Build a Git request. URLs with secrets are rejected because they would appear in the process list."""
     url = source.url
     if url.scheme not in {"https", "ssh"}:
@@ -84,10 +84,10 @@ def git_repository(source: RemoteSource) -> GitRepository | Unresolved:
             hint="remove the other arguments, which may contain secrets",
         )
     user = f"{url.user}@" if url.user else ""
-    return GitRepository(f"{url.scheme}://{user}{url.host}{_encoded(url.path)}", url.first("ref"))
+    return GitRepository(f"{url.scheme}://{user}{url.host}{_quote_path(url.path)}", url.first("ref"))
 
 
-def wanted_references(ref: str) -> tuple[tuple[str, str], ...]:
+def list_candidate_refs(ref: str) -> tuple[tuple[str, str], ...]:
     """Return the refs that `ref` could match in a fresh clone, with descriptions, in order of precedence.
 
     Tags come before branches. Revision expressions such as `v1~2` have no candidates.
@@ -107,20 +107,20 @@ def wanted_references(ref: str) -> tuple[tuple[str, str], ...]:
     return tuple(candidates)
 
 
-def is_beginning(ref: str) -> bool:
-    return _BEGINNING.fullmatch(ref) is not None
+def is_short_commit(ref: str) -> bool:
+    return _SHORT_COMMIT.fullmatch(ref) is not None
 
 
-def revision_in(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
+def find_ref_commit(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
     """Find `ref` in `git ls-remote` output. Return its commit and a description of the match."""
     refs: dict[str, str] = {}
     for line in listing.decode("utf-8", "replace").splitlines():
         commit, _, name = line.partition("\t")
-        if _WHOLE_ID.fullmatch(commit):
+        if _FULL_COMMIT.fullmatch(commit):
             refs[name] = commit
-    candidates = wanted_references(ref)
+    candidates = list_candidate_refs(ref)
     matches = [(name, description) for name, description in candidates if name in refs]
-    is_short = is_beginning(ref)
+    is_short = is_short_commit(ref)
     if is_short and not any(name.startswith("refs/tags/") for name, _ in matches):
         tips = {refs.get(f"{name}^{{}}", commit) for name, commit in refs.items() if not name.endswith("^{}")}
         commits = sorted(tip for tip in tips if tip.startswith(ref.lower()))
@@ -148,18 +148,18 @@ def revision_in(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
     )
 
 
-def pinned_git(source: str, commit: str) -> str:
+def pin_git_source(source: str, commit: str) -> str:
     """Set `ref` to `commit` and drop `depth`, which does not work with commit IDs.
 
     Return an empty string if the source has a fragment, since appended arguments would be ignored.
     """
     if "#" in source:
         return ""
-    address = _without(source, {"ref", "depth"})
+    address = _remove_arguments(source, {"ref", "depth"})
     return f"{address}{'&' if '?' in address else '?'}ref={commit}"
 
 
-def archive_url(source: RemoteSource, text: str) -> ArchiveUrl | Unresolved:
+def build_archive_request(source: RemoteSource, text: str) -> ArchiveUrl | Unresolved:
     """Build the download URL from the source as written in `text`."""
     if source.url.scheme != "https":
         return Unresolved(reason=f"unsupported URL scheme “{source.url.scheme}”", hint="use an HTTPS URL")
@@ -168,7 +168,9 @@ def archive_url(source: RemoteSource, text: str) -> ArchiveUrl | Unresolved:
     if source.url.user is not None:
         return Unresolved(reason="the source URL contains credentials", hint="remove the credentials from `source`")
     return ArchiveUrl(
-        _without(forced_getter(split_subdirectory(text.partition("#")[0])[0])[1], {"archive", "checksum"}),
+        _remove_arguments(
+            split_forced_getter(split_subdirectory(text.partition("#")[0])[0])[1], {"archive", "checksum"}
+        ),
         source.archive,
     )
 
@@ -179,9 +181,9 @@ class PageUrl(Struct, frozen=True):
     url: str
 
 
-def page_url(source: RemoteSource, text: str) -> PageUrl | Unresolved:
+def build_page_request(source: RemoteSource, text: str) -> PageUrl | Unresolved:
     """Build the `terraform-get` URL for an HTTP source that is not an archive."""
-    request = archive_url(source, text)
+    request = build_archive_request(source, text)
     if isinstance(request, Unresolved):
         return request
     return PageUrl(f"{request.url}{'&' if '?' in request.url else '?'}terraform-get=1")
@@ -194,47 +196,47 @@ class RegistryModule(Struct, frozen=True):
     constraint: str
 
 
-ModuleQuestion: TypeAlias = OciModuleSource | GitRepository | ArchiveUrl | PageUrl | RegistryModule
+ModuleRequest: TypeAlias = OciModuleSource | GitRepository | ArchiveUrl | PageUrl | RegistryModule
 
 
-def question_of(source: RemoteSource, text: str) -> ModuleQuestion | Unresolved:
+def build_module_request(source: RemoteSource, text: str) -> ModuleRequest | Unresolved:
     """Build the request that resolves a source written as `text`. Raises ModuleSourceError."""
     match source.getter:
         case Getter.OCI:
-            return oci_source(source)
-        case Getter.GIT if source.asks_bitbucket:
-            return _not_here("Bitbucket shorthand", "use `git::https://bitbucket.org/…`")
+            return parse_oci_module_source(source)
+        case Getter.GIT if source.is_bitbucket_shorthand:
+            return _report_unsupported("Bitbucket shorthand", "use `git::https://bitbucket.org/…`")
         case Getter.GIT:
-            return git_repository(source)
+            return build_git_request(source)
         case Getter.HTTP | Getter.HTTPS:
-            return archive_url(source, text) if source.archive else page_url(source, text)
+            return build_archive_request(source, text) if source.archive else build_page_request(source, text)
         case Getter.S3 | Getter.GCS:
-            return _not_here("S3 and GCS", "pin the archive with `checksum`, or serve it over HTTPS")
+            return _report_unsupported("S3 and GCS", "pin the archive with `checksum`, or serve it over HTTPS")
         case Getter.HG:
-            return _not_here("Mercurial", "set `rev` to the full changeset ID")
+            return _report_unsupported("Mercurial", "set `rev` to the full changeset ID")
         case Getter.FILE:
-            return _not_here("absolute path", "use a local path that starts with `./` or `../`")
+            return _report_unsupported("absolute path", "use a local path that starts with `./` or `../`")
         case _:
             assert_never(source.getter)
 
 
-def _not_here(why: str, hint: str) -> Unresolved:
-    return Unresolved(reason=f"Lockwarden does not query {why} sources", hint=hint)
+def _report_unsupported(source_type: str, hint: str) -> Unresolved:
+    return Unresolved(reason=f"Lockwarden does not query {source_type} sources", hint=hint)
 
 
-def pinned_archive(source: str, digest: str) -> str:
+def pin_archive_source(source: str, digest: str) -> str:
     """Set the source's `checksum` argument. Return an empty string if it has a fragment."""
     if "#" in source:
         return ""
-    address = _without(source, {"checksum"})
+    address = _remove_arguments(source, {"checksum"})
     return f"{address}{'&' if '?' in address else '?'}checksum={digest}"
 
 
-def _without(text: str, names: set[str]) -> str:
+def _remove_arguments(text: str, names: set[str]) -> str:
     address, _, query = text.partition("?")
-    pairs = [pair for pair in query.split("&") if pair and percent_decoded(pair.partition("=")[0]) not in names]
+    pairs = [pair for pair in query.split("&") if pair and percent_decode(pair.partition("=")[0]) not in names]
     return f"{address}?{'&'.join(pairs)}" if pairs else address
 
 
-def _encoded(path: str) -> str:
+def _quote_path(path: str) -> str:
     return quote(path.encode("utf-8", "surrogateescape"), safe="/:@!$&'()*+,;=~-._")

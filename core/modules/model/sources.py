@@ -15,8 +15,15 @@ from msgspec import Struct
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import OPENTOFU_REGISTRY
 from lockwarden.core.values.errors import InvalidAddressError, ModuleSourceError
-from lockwarden.core.values.go_addresses import GoUrl, cleaned, forced_getter, read_query, read_url, split_subdirectory
-from lockwarden.core.values.source_redaction import redacted_source
+from lockwarden.core.values.go_addresses import (
+    GoUrl,
+    clean_go_path,
+    read_query,
+    read_url,
+    split_forced_getter,
+    split_subdirectory,
+)
+from lockwarden.core.values.source_redaction import redact_source
 
 _SSH: Final = re.compile(r"(?:([^@]+)@)?([^:]+):/?(.+)", re.DOTALL)
 BITBUCKET: Final = "bitbucket.org/"
@@ -26,17 +33,17 @@ class DetectionProblem(Exception):  # noqa: N818
     """A shorthand address is unrecognised or invalid. The message gives the reason."""
 
 
-def whole_address(text: str) -> str:
+def expand_source_shorthand(text: str) -> str:
     """Expand an address to `[GETTER::]URL`, keeping its subdirectory and query. Raises DetectionProblem."""
-    getter, rest = forced_getter(text)
+    getter, rest = split_forced_getter(text)
     bare, subdirectory = split_subdirectory(rest)
     url = read_url(bare)
     if url is not None and url.scheme:
         return text
-    detected = _detected(bare)
-    detected_getter, detected = forced_getter(detected)
+    detected = _detect(bare)
+    detected_getter, detected = split_forced_getter(detected)
     detected, inner = split_subdirectory(detected)
-    subdirectory = cleaned(f"{inner}/{subdirectory}") if inner and subdirectory else inner or subdirectory
+    subdirectory = clean_go_path(f"{inner}/{subdirectory}") if inner and subdirectory else inner or subdirectory
     if subdirectory:
         address, mark, query = detected.partition("?")
         detected = f"{address}//{subdirectory}{mark}{query}"
@@ -44,9 +51,9 @@ def whole_address(text: str) -> str:
     return f"{getter}::{detected}" if getter else detected
 
 
-def _detected(text: str) -> str:
+def _detect(text: str) -> str:
     if text.startswith("github.com/"):
-        return _github(text)
+        return _expand_github(text)
     match = _SSH.fullmatch(text)
     if match and match[1] == "git":
         path, mark, query = match[3].partition("?")
@@ -57,18 +64,18 @@ def _detected(text: str) -> str:
     if text.startswith(BITBUCKET):
         return f"git::https://{text}"
     if ".googleapis.com/" in text:
-        parts = cleaned(text).split("/")
+        parts = clean_go_path(text).split("/")
         if len(parts) < 5:
             raise DetectionProblem("not a valid GCS URL")
         return f"gcs::https://www.googleapis.com/storage/{'/'.join(parts[2:])}"
     if ".amazonaws.com/" in text:
-        return _s3(text)
+        return _expand_s3(text)
     if text.startswith("/"):
         return f"file://{text}"
     raise DetectionProblem("expected a local path, a registry address or a URL")
 
 
-def _github(text: str) -> str:
+def _expand_github(text: str) -> str:
     address, mark, query = text.partition("?")
     parts = address.split("/")
     if len(parts) < 3:
@@ -79,7 +86,7 @@ def _github(text: str) -> str:
     return f"git::https://{repository}{suffix}{subdirectory}{hash_}{fragment}{mark if query else ''}{query}"
 
 
-def _s3(text: str) -> str:
+def _expand_s3(text: str) -> str:
     host, _, path = text.partition("/")
     match host.split("."):
         case [region, _, _]:
@@ -91,13 +98,13 @@ def _s3(text: str) -> str:
     raise DetectionProblem("not a valid S3 URL")
 
 
-LONGEST_SOURCE: Final = 8_192
+MAX_SOURCE_LENGTH: Final = 8_192
 """Leaves room for signed URLs, which can reach 4,000 characters."""
-LOCAL_BEGINNINGS: Final = ("./", "../", ".\\", "..\\")
+LOCAL_PREFIXES: Final = ("./", "../", ".\\", "..\\")
 _NAME: Final = re.compile(r"[0-9A-Za-z](?:[0-9A-Za-z_-]{0,62}[0-9A-Za-z])?")
 _TARGET: Final = re.compile(r"[0-9a-z]{1,64}")
 _RESERVED: Final = frozenset({"github.com", "bitbucket.org"})
-_REGISTRY_FORM: Final = "use the format `[HOST/]NAMESPACE/NAME/PROVIDER`"
+_REGISTRY_HINT: Final = "use the format `[HOST/]NAMESPACE/NAME/PROVIDER`"
 _ARCHIVES: Final = ("tar.bz2", "tar.tbz2", "tar.gz", "tar.xz", "tgz", "txz", "zip", "bz2", "gz", "xz")
 """The formats that `init` implements, which differ from the documented list."""
 _FALSE: Final = frozenset({"0", "f", "F", "false", "False", "FALSE"})
@@ -142,7 +149,7 @@ class RemoteSource(Struct, frozen=True, kw_only=True):
     url: GoUrl
     """Excludes the subdirectory. May contain secrets."""
     subdirectory: str = ""
-    asks_bitbucket: bool = False
+    is_bitbucket_shorthand: bool = False
     """`init` queries Bitbucket for the repository type. Lockwarden assumes Git."""
 
     @property
@@ -169,81 +176,87 @@ def parse_module_source(
 
     Raises ModuleSourceError, with secrets redacted from the message.
     """
-    if len(text) > LONGEST_SOURCE:
+    if len(text) > MAX_SOURCE_LENGTH:
         raise ModuleSourceError(
-            f"module source is too long: {len(text)} characters (limit: {LONGEST_SOURCE})",
+            f"module source is too long: {len(text)} characters (limit: {MAX_SOURCE_LENGTH})",
             hint="shorten the `source` address",
         )
-    if text.startswith(LOCAL_BEGINNINGS):
+    if text.startswith(LOCAL_PREFIXES):
         if versioned:
-            raise _refused(text, "a local module cannot have a version", hint="remove `version` from the module block")
-        return LocalSource(_local(text))
+            raise _build_source_error(
+                text, "a local module cannot have a version", hint="remove `version` from the module block"
+            )
+        return LocalSource(_normalize_local_path(text))
     try:
-        return _registry(text, default_registry)
+        return _parse_registry_source(text, default_registry)
     except ModuleSourceError:
         if versioned:
             raise
-    return _remote(text)
+    return _parse_remote_source(text)
 
 
-def _local(text: str) -> str:
-    clean = cleaned(text.replace("\\", "/"))
+def _normalize_local_path(text: str) -> str:
+    clean = clean_go_path(text.replace("\\", "/"))
     return clean if clean.startswith("../") else f"./{clean}"
 
 
-def _registry(text: str, default_registry: str) -> RegistryModuleSource:
+def _parse_registry_source(text: str, default_registry: str) -> RegistryModuleSource:
     address, subdirectory = split_subdirectory(text)
-    if climbs(subdirectory):
-        raise _refused(text, "the subdirectory is outside the package")
+    if escapes_package(subdirectory):
+        raise _build_source_error(text, "the subdirectory is outside the package")
     parts = address.split("/")
     if len(parts) not in {3, 4}:
-        raise _refused(text, "`version` requires a registry address", hint=_REGISTRY_FORM)
+        raise _build_source_error(text, "`version` requires a registry address", hint=_REGISTRY_HINT)
     hostname = parts[0] if len(parts) == 4 else default_registry
     try:
         host = Hostname.parse(hostname)
     except InvalidAddressError as error:
-        raise _refused(text, "invalid registry hostname", hint=_REGISTRY_FORM) from error
+        raise _build_source_error(text, "invalid registry hostname", hint=_REGISTRY_HINT) from error
     if "." not in host.ascii:
-        raise _refused(text, "the registry hostname must contain a dot", hint=_REGISTRY_FORM)
+        raise _build_source_error(text, "the registry hostname must contain a dot", hint=_REGISTRY_HINT)
     if host.ascii in _RESERVED:
-        raise _refused(text, f"{host} is not a module registry", hint="remove `version` to fetch the module with Git")
+        raise _build_source_error(
+            text, f"{host} is not a module registry", hint="remove `version` to fetch the module with Git"
+        )
     namespace, name, target = parts[-3:]
     for label, part, grammar in (("namespace", namespace, _NAME), ("name", name, _NAME), ("provider", target, _TARGET)):
         if not grammar.fullmatch(part):
-            raise _refused(text, f"invalid {label} in the registry address", hint=_REGISTRY_FORM)
+            raise _build_source_error(text, f"invalid {label} in the registry address", hint=_REGISTRY_HINT)
     return RegistryModuleSource(host=host, namespace=namespace, name=name, target=target, subdirectory=subdirectory)
 
 
-def _remote(text: str) -> RemoteSource:
+def _parse_remote_source(text: str) -> RemoteSource:
     address, subdirectory = split_subdirectory(text)
-    if climbs(subdirectory):
-        raise _refused(text, "the subdirectory is outside the package")
+    if escapes_package(subdirectory):
+        raise _build_source_error(text, "the subdirectory is outside the package")
     try:
-        expanded = whole_address(address)
+        expanded = expand_source_shorthand(address)
     except DetectionProblem as problem:
-        raise _refused(text, str(problem), hint="for a local module, start the path with `./` or `../`") from problem
+        raise _build_source_error(
+            text, str(problem), hint="for a local module, start the path with `./` or `../`"
+        ) from problem
     expanded, inner = split_subdirectory(expanded)
     if inner:
-        subdirectory = cleaned(f"{inner}/{subdirectory}") if subdirectory else inner
-    if climbs(subdirectory):
-        raise _refused(text, "the subdirectory is outside the package")
-    forced, rest = forced_getter(expanded)
+        subdirectory = clean_go_path(f"{inner}/{subdirectory}") if subdirectory else inner
+    if escapes_package(subdirectory):
+        raise _build_source_error(text, "the subdirectory is outside the package")
+    forced, rest = split_forced_getter(expanded)
     url = read_url(rest)
     if url is None:
-        raise _refused(text, "not a valid URL")
+        raise _build_source_error(text, "not a valid URL")
     try:
         getter = Getter(forced or url.scheme)
     except ValueError:
         supported = ", ".join(Getter)
-        raise _refused(text, "unsupported scheme", hint=f"use one of: {supported}") from None
+        raise _build_source_error(text, "unsupported scheme", hint=f"use one of: {supported}") from None
     return RemoteSource(
-        getter=getter, url=url, subdirectory=subdirectory, asks_bitbucket=address.startswith("bitbucket.org/")
+        getter=getter, url=url, subdirectory=subdirectory, is_bitbucket_shorthand=address.startswith("bitbucket.org/")
     )
 
 
-def climbs(subdirectory: str) -> bool:
+def escapes_package(subdirectory: str) -> bool:
     return subdirectory == ".." or subdirectory.startswith("../")
 
 
-def _refused(text: str, why: str, *, hint: str = "") -> ModuleSourceError:
-    return ModuleSourceError(f"invalid module source “{redacted_source(text)}”: {why}", hint=hint)
+def _build_source_error(text: str, reason: str, *, hint: str = "") -> ModuleSourceError:
+    return ModuleSourceError(f"invalid module source “{redact_source(text)}”: {reason}", hint=hint)

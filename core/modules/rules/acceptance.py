@@ -10,11 +10,11 @@ from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.modules.model.module_lock import MAX_FILES
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved
-from lockwarden.core.modules.rules.findings import findings_of
+from lockwarden.core.modules.rules.findings import collect_module_findings
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 
-_IN_THE_WAY: Final = frozenset(
+_BLOCKING_CODES: Final = frozenset(
     {
         ProblemCode.MODULE_SECRET,
         ProblemCode.MODULE_MISSING,
@@ -23,17 +23,17 @@ _IN_THE_WAY: Final = frozenset(
     }
 )
 """Findings that accepting the module would not fix."""
-_ALARMS: Final = frozenset({ProblemCode.MODULE_MOVED, ProblemCode.MODULE_CHANGED})
-_NEITHER: Final = "the module is not installed and its source could not be resolved"
+_INDIVIDUAL_REVIEW_CODES: Final = frozenset({ProblemCode.MODULE_MOVED, ProblemCode.MODULE_CHANGED})
+_NOTHING_TO_LOCK: Final = "the module is not installed and its source could not be resolved"
 
 
 def is_lockable(listed: ListedCall) -> bool:
-    return listed.classified.pinning not in {Pinning.LOCAL, Pinning.UNKNOWN, Pinning.REFUSED}
+    return listed.classification.pinning not in {Pinning.LOCAL, Pinning.UNKNOWN, Pinning.REFUSED}
 
 
-def why_not_locked(listed: ListedCall, tree: Mapping[str, str] | str | None, revision: str) -> str:
+def find_lock_blocker(listed: ListedCall, tree: Mapping[str, str] | str | None, revision: str) -> str:
     """Return why the module cannot be locked, or an empty string."""
-    if listed.classified.secrets:
+    if listed.classification.secrets:
         return "the source may contain a secret, which would be copied into the module lock"
     if not listed.call.source.isprintable():
         return "the source contains non-printable characters"
@@ -42,32 +42,37 @@ def why_not_locked(listed: ListedCall, tree: Mapping[str, str] | str | None, rev
     if tree is not None and len(tree) > MAX_FILES:
         return f"the module has more than {MAX_FILES} files"
     if not tree and not revision:
-        return _NEITHER
+        return _NOTHING_TO_LOCK
     return ""
 
 
-def why_not_accepted(listed: ListedCall) -> str:
+def find_acceptance_blocker(listed: ListedCall) -> str:
     """Return why the call cannot be accepted in the TUI, or an empty string."""
     if not is_lockable(listed):
-        return f"nothing to accept: {listed.classified.reason}"
-    findings = findings_of(listed)
-    blocker = next((finding for finding in findings if finding.code in _IN_THE_WAY), None)
+        return f"nothing to accept: {listed.classification.reason}"
+    findings = collect_module_findings(listed)
+    blocker = next((finding for finding in findings if finding.code in _BLOCKING_CODES), None)
     if blocker is not None:
         return f"{blocker.message}. Accepting the module would not fix this"
     if listed.resolution is None:
         return Hint("the source has not been resolved yet", Action.QUERY_MODULES)
     is_resolved = isinstance(listed.resolution, Resolved)
     if not is_resolved and listed.installed is not InstalledState.INSTALLED:
-        return _NEITHER
-    entry = None if listed.held_against is None else listed.held_against.entry
+        return _NOTHING_TO_LOCK
+    entry = None if listed.lock_comparison is None else listed.lock_comparison.entry
     if entry is None:
         return ""
     if entry.revision and not is_resolved:
         return "the source could not be resolved, so its locked revision cannot be checked"
-    differs = any(finding.code in _ALARMS or finding.code is ProblemCode.MODULE_NOT_COMPARED for finding in findings)
+    differs = any(
+        finding.code in _INDIVIDUAL_REVIEW_CODES or finding.code is ProblemCode.MODULE_NOT_COMPARED
+        for finding in findings
+    )
     return "" if differs or (is_resolved and not entry.revision) else "the module is already accepted"
 
 
-def accepted_in_bulk(listed: ListedCall) -> bool:
+def can_accept_in_bulk(listed: ListedCall) -> bool:
     """Return whether a call can be accepted with others. Moved or modified modules never can."""
-    return not why_not_accepted(listed) and all(finding.code not in _ALARMS for finding in findings_of(listed))
+    return not find_acceptance_blocker(listed) and all(
+        finding.code not in _INDIVIDUAL_REVIEW_CODES for finding in collect_module_findings(listed)
+    )

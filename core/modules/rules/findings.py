@@ -10,25 +10,25 @@ from msgspec import Struct
 from lockwarden.core.modules.model.comparison import CopyComparison, CopyState
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
-from lockwarden.core.modules.model.lock_changes import FilesOfEntry, LockChange, LockChangeKind
-from lockwarden.core.modules.model.module_lock import HeldAgainst
-from lockwarden.core.modules.model.pinning import Classified, Pinning
+from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind, LockedFilesStatus
+from lockwarden.core.modules.model.module_lock import LockComparison
+from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.review.exit_codes import ExitCode, code_for, code_of_finding, worst
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, get_severity_exit_code, select_exit_code
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-_ELSEWHERE: Final = (
+_SECRET_HINT: Final = (
     "rotate the secret, and move it from `source` to a Git credential helper, .netrc or the CLI configuration"
 )
-_AGAIN: Final = "run `terraform init` or `tofu init` to reinstall the module"
-_MOVED: Final = Hint(
+_REINSTALL_HINT: Final = "run `terraform init` or `tofu init` to reinstall the module"
+_MOVED_HINT: Final = Hint(
     "find out why the source changed. To accept it, remove its entry from .lockwarden/modules.hcl and run "
     "`lockwarden modules --lock`",
     Action.ACCEPT_MOVED_MODULE,
 )
-_RELOCKED: Final = Hint(
+_RELOCKED_HINT: Final = Hint(
     "find out why the source changed, and review it with `lockwarden modules --diff`. To accept it, a "
     "maintainer must merge despite this check",
     Action.DIFF_MODULE,
@@ -44,14 +44,14 @@ class ModuleFinding(Struct, frozen=True, kw_only=True):
     hint: str
 
 
-def findings_of(listed: ListedCall) -> tuple[ModuleFinding, ...]:
+def collect_module_findings(listed: ListedCall) -> tuple[ModuleFinding, ...]:
     """Return the findings for a call. A floating source is not a finding by itself."""
-    return tuple(_findings(listed))
+    return tuple(_iter_findings(listed))
 
 
-def _findings(listed: ListedCall) -> Iterator[ModuleFinding]:
-    yield from _of_source(listed.classified)
-    yield from _of_copy(listed)
+def _iter_findings(listed: ListedCall) -> Iterator[ModuleFinding]:
+    yield from _check_source(listed.classification)
+    yield from _check_installation(listed)
     if isinstance(listed.resolution, Unresolved):
         failure = listed.resolution
         yield ModuleFinding(
@@ -61,63 +61,63 @@ def _findings(listed: ListedCall) -> Iterator[ModuleFinding]:
             hint=failure.hint,
         )
     if listed.lock_change is not None:
-        yield _of_change(listed, listed.lock_change)
-    if listed.held_against is not None:
-        yield from _against_lock(listed, listed.held_against)
+        yield _check_lock_change(listed, listed.lock_change)
+    if listed.lock_comparison is not None:
+        yield from _check_lock_entry(listed, listed.lock_comparison)
     if listed.comparison is not None:
-        yield from _compared(listed, listed.comparison)
+        yield from _check_comparison(listed, listed.comparison)
 
 
-def _of_source(found: Classified) -> Iterator[ModuleFinding]:
-    if found.pinning is Pinning.REFUSED:
+def _check_source(classification: SourceClassification) -> Iterator[ModuleFinding]:
+    if classification.pinning is Pinning.REFUSED:
         yield ModuleFinding(
             code=ProblemCode.MODULE_REFUSED,
             severity=Severity.ERROR,
-            message=f"`init` would reject this module: {found.reason}",
+            message=f"`init` would reject this module: {classification.reason}",
             hint="fix the module block",
         )
-    if found.secrets:
+    if classification.secrets:
         yield ModuleFinding(
             code=ProblemCode.MODULE_SECRET,
             severity=Severity.ERROR,
-            message=f"the module source may contain a secret: {', '.join(found.secrets)}",
-            hint=_ELSEWHERE,
+            message=f"the module source may contain a secret: {', '.join(classification.secrets)}",
+            hint=_SECRET_HINT,
         )
-    if found.unverifiable_transport:
+    if classification.unverifiable_transport:
         yield ModuleFinding(
             code=ProblemCode.MODULE_TRANSPORT,
             severity=Severity.ERROR,
-            message=f"the module's origin cannot be verified: {found.unverifiable_transport}",
+            message=f"the module's origin cannot be verified: {classification.unverifiable_transport}",
             hint="use HTTPS, SSH or a relative local path",
         )
-    if found.pinning is Pinning.UNKNOWN:
+    if classification.pinning is Pinning.UNKNOWN:
         yield ModuleFinding(
             code=ProblemCode.MODULE_UNKNOWN,
             severity=Severity.WARNING,
-            message=f"cannot determine which module will be installed: {found.reason}",
+            message=f"cannot determine which module will be installed: {classification.reason}",
             hint="use literal strings for `source` and `version`",
         )
 
 
-def _of_copy(listed: ListedCall) -> Iterator[ModuleFinding]:
+def _check_installation(listed: ListedCall) -> Iterator[ModuleFinding]:
     if listed.installed is InstalledState.MISSING:
         yield ModuleFinding(
             code=ProblemCode.MODULE_MISSING,
             severity=Severity.ERROR,
-            message=f"the module is listed as installed, but directory {listed.folder} does not exist",
-            hint=_AGAIN,
+            message=f"the module is listed as installed, but directory {listed.directory} does not exist",
+            hint=_REINSTALL_HINT,
         )
     if listed.installed is InstalledState.OTHER_SOURCE:
         yield ModuleFinding(
             code=ProblemCode.MODULE_OTHER_SOURCE,
             severity=Severity.WARNING,
-            message=f"{listed.folder} was installed from a different source and was not checked",
-            hint=_AGAIN,
+            message=f"{listed.directory} was installed from a different source and was not checked",
+            hint=_REINSTALL_HINT,
         )
 
 
-def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFinding]:
-    entry, resolution, change = held.entry, listed.resolution, listed.lock_change
+def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterator[ModuleFinding]:
+    entry, resolution, change = comparison.entry, listed.resolution, listed.lock_change
     if entry is None:
         if change is None:
             yield ModuleFinding(
@@ -127,27 +127,27 @@ def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFindi
                 hint=Hint("review the module, then run `lockwarden modules --lock`", Action.LOCK_MODULE),
             )
         return
-    relocked = change is not None and change.kind is LockChangeKind.RELOCKED and not change.counts
+    relocked = change is not None and change.kind is LockChangeKind.RELOCKED and not change.is_trusted
     if not relocked and isinstance(resolution, Resolved) and entry.revision and resolution.revision != entry.revision:
         yield ModuleFinding(
             code=ProblemCode.MODULE_MOVED,
             severity=Severity.ERROR,
             message=f"the module source has moved: locked at {entry.revision}, now resolves to {resolution.revision}",
-            hint=_MOVED,
+            hint=_MOVED_HINT,
         )
-    if held.differences:
+    if comparison.differences:
         yield ModuleFinding(
             code=ProblemCode.MODULE_CHANGED,
             severity=Severity.ERROR,
-            message=f"the installed files do not match the module lock: {'; '.join(held.differences)}",
-            hint=f"delete {listed.folder} and run `init` again. If the mismatch remains, the upstream files have "
+            message=f"the installed files do not match the module lock: {'; '.join(comparison.differences)}",
+            hint=f"delete {listed.directory} and run `init` again. If the mismatch remains, the upstream files have "
             "changed",
         )
-    if held.open:
+    if comparison.unchecked_reason:
         yield ModuleFinding(
             code=ProblemCode.MODULE_NOT_COMPARED,
             severity=Severity.WARNING,
-            message=f"the installed files were not compared with the module lock: {held.open}",
+            message=f"the installed files were not compared with the module lock: {comparison.unchecked_reason}",
             hint=Hint(
                 "remove the entry from .lockwarden/modules.hcl, run `init`, then run `lockwarden modules --lock`",
                 Action.INSTALL_AND_LOCK_MODULE,
@@ -155,12 +155,12 @@ def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFindi
         )
 
 
-def _of_change(listed: ListedCall, change: LockChange) -> ModuleFinding:
+def _check_lock_change(listed: ListedCall, change: LockChange) -> ModuleFinding:
     """Check a changed lock entry against the source's current revision."""
     current_revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
     if change.kind is LockChangeKind.ADDED:
-        return _of_added(change.entry.revision, current_revision, listed.locked_files)
-    severity = Severity.NOTE if change.counts else Severity.ERROR
+        return _check_added_entry(change.entry.revision, current_revision, listed.locked_files)
+    severity = Severity.NOTE if change.is_trusted else Severity.ERROR
     if change.kind is LockChangeKind.REMOVED:
         return ModuleFinding(
             code=ProblemCode.MODULE_UNLOCKED,
@@ -168,35 +168,35 @@ def _of_change(listed: ListedCall, change: LockChange) -> ModuleFinding:
             message="this change removes the module lock entry for a source that is still in use",
             hint="restore the entry, or remove the module block too",
         )
-    return relocked(change, current_revision)
+    return build_relock_finding(change, current_revision)
 
 
-def relocked(change: LockChange, today: str = "") -> ModuleFinding:
+def build_relock_finding(change: LockChange, current_revision: str = "") -> ModuleFinding:
     """Report that a source is locked to different content. `current_revision` is empty if unknown."""
     before, after = change.before, change.after
-    moved = before is not None and after is not None and today not in {"", before.revision}
-    if moved and after is not None and today == after.revision:
+    moved = before is not None and after is not None and current_revision not in {"", before.revision}
+    if moved and after is not None and current_revision == after.revision:
         detail = ". The source has moved to the new revision"
     elif moved:
-        detail = f". The source resolves to neither revision, but to {today}"
-    elif today and after is not None and today != after.revision:
+        detail = f". The source resolves to neither revision, but to {current_revision}"
+    elif current_revision and after is not None and current_revision != after.revision:
         detail = ". The source still resolves to the old revision"
     else:
         detail = ""
-    qualifier = " (written differently in the base)" if change.respelled else ""
+    qualifier = " (written differently in the base)" if change.is_respelled else ""
     return ModuleFinding(
         code=ProblemCode.MODULE_RELOCKED,
-        severity=Severity.NOTE if change.counts else Severity.ERROR,
+        severity=Severity.NOTE if change.is_trusted else Severity.ERROR,
         message=f"this change locks the same source{qualifier} to different content: {change.difference}{detail}",
-        hint=_RELOCKED,
+        hint=_RELOCKED_HINT,
     )
 
 
-def _of_added(revision: str, today: str, files: FilesOfEntry) -> ModuleFinding:
-    wrong_revision = revision and today and revision != today
-    if wrong_revision or files is FilesOfEntry.OTHERS:
+def _check_added_entry(revision: str, current_revision: str, files: LockedFilesStatus) -> ModuleFinding:
+    wrong_revision = revision and current_revision and revision != current_revision
+    if wrong_revision or files is LockedFilesStatus.MISMATCH:
         detail = (
-            f"it locks {revision}, but the source resolves to {today}"
+            f"it locks {revision}, but the source resolves to {current_revision}"
             if wrong_revision
             else "the locked files differ from the upstream package"
         )
@@ -209,12 +209,12 @@ def _of_added(revision: str, today: str, files: FilesOfEntry) -> ModuleFinding:
                 Action.REINSTALL_MODULE,
             ),
         )
-    if not today or not revision or files is FilesOfEntry.OPEN:
+    if not current_revision or not revision or files is LockedFilesStatus.UNCHECKED:
         detail = "the source could not be resolved"
-        if today:
+        if current_revision:
             detail = f"its files could not be compared with the package at {revision}"
-        if today and not revision:
-            detail = f"it has no revision (the source resolves to {today})"
+        if current_revision and not revision:
+            detail = f"it has no revision (the source resolves to {current_revision})"
         return ModuleFinding(
             code=ProblemCode.MODULE_LOCK_UNCHECKED,
             severity=Severity.WARNING,
@@ -232,10 +232,10 @@ def _of_added(revision: str, today: str, files: FilesOfEntry) -> ModuleFinding:
     )
 
 
-def _compared(listed: ListedCall, found: CopyComparison) -> Iterator[ModuleFinding]:
-    differences = "; ".join(found.differences)
-    reinstall_hint = f"delete {listed.folder} and run `init` again"
-    match found.state:
+def _check_comparison(listed: ListedCall, comparison: CopyComparison) -> Iterator[ModuleFinding]:
+    differences = "; ".join(comparison.differences)
+    reinstall_hint = f"delete {listed.directory} and run `init` again"
+    match comparison.state:
         case CopyState.EQUAL:
             return
         case CopyState.CHANGED:
@@ -247,22 +247,22 @@ def _compared(listed: ListedCall, found: CopyComparison) -> Iterator[ModuleFindi
             hint = f"{reinstall_hint}. The installed revision is unknown, so the change may be local or upstream"
         case CopyState.OTHER_REVISION:
             code, severity = ProblemCode.MODULE_OTHER_REVISION, Severity.ERROR
-            message, hint = f"module revision mismatch: {found.reason}", _MOVED
+            message, hint = f"module revision mismatch: {comparison.reason}", _MOVED_HINT
         case CopyState.UNKNOWN:
             code, severity = ProblemCode.MODULE_NOT_COMPARED, Severity.WARNING
-            message = f"the installed module was not compared with the upstream package: {found.reason}"
+            message = f"the installed module was not compared with the upstream package: {comparison.reason}"
             hint = "try again when the source is reachable"
         case _:
-            assert_never(found.state)
+            assert_never(comparison.state)
     yield ModuleFinding(code=code, severity=severity, message=message, hint=hint)
 
 
-def exit_code_of(listings: Iterable[ModuleListing]) -> ExitCode:
+def compute_module_exit_code(listings: Iterable[ModuleListing]) -> ExitCode:
     """Return 2 for unreadable input, 1 for errors, 3 for incomplete checks, or 0."""
-    return worst(code for listing in listings for code in _codes(listing))
+    return combine_exit_codes(code for listing in listings for code in _iter_exit_codes(listing))
 
 
-def _codes(listing: ModuleListing) -> Iterator[ExitCode]:
-    yield code_for(unusable=bool(listing.problems))
+def _iter_exit_codes(listing: ModuleListing) -> Iterator[ExitCode]:
+    yield select_exit_code(unusable=bool(listing.problems))
     for call in listing.calls:
-        yield from (code_of_finding(finding.severity) for finding in findings_of(call))
+        yield from (get_severity_exit_code(finding.severity) for finding in collect_module_findings(call))

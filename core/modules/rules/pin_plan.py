@@ -11,30 +11,30 @@ NOTHING_TO_PIN = frozenset({Pinning.LOCAL, Pinning.IMMUTABLE})
 """These calls are already fully pinned."""
 
 
-def pinned_source(listed: ListedCall) -> str:
+def get_pinned_source(listed: ListedCall) -> str:
     """Return the immutable source to write, or an empty string if `find_pin_blocker` gives a reason."""
-    return listed.resolution.pinned if isinstance(listed.resolution, Resolved) and not why_not_pinned(listed) else ""
+    return listed.resolution.pinned if isinstance(listed.resolution, Resolved) and not find_pin_blocker(listed) else ""
 
 
-def why_not_pinned(listed: ListedCall) -> str:
+def find_pin_blocker(listed: ListedCall) -> str:
     """Return why a call cannot be pinned, or an empty string.
 
     A source that moved after it was locked is never pinned, because the new revision has not been accepted.
     """
-    classification, resolution = listed.classified, listed.resolution
+    classification, resolution = listed.classification, listed.resolution
     if classification.pinning is Pinning.LOCAL:
         return "the module is part of the calling package"
     if classification.pinning is Pinning.IMMUTABLE:
         return "the source is already pinned"
     if classification.pinning in {Pinning.UNKNOWN, Pinning.REFUSED}:
         return classification.reason
-    if not listed.own:
+    if not listed.is_editable:
         return "the call is inside a downloaded module, which `init` would overwrite"
     if resolution is None:
         return Hint("the source has not been resolved yet", Action.QUERY_MODULES)
     if isinstance(resolution, Unresolved):
         return f"cannot resolve the module source: {resolution.reason}"
-    entry = None if listed.held_against is None else listed.held_against.entry
+    entry = None if listed.lock_comparison is None else listed.lock_comparison.entry
     if entry is not None and entry.revision and entry.revision != resolution.revision:
         return "the source has moved since it was locked. Review that change first"
     if not resolution.pinned and classification.kind == "registry":

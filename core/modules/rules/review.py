@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind
-from lockwarden.core.modules.rules.findings import ModuleFinding, exit_code_of, relocked
-from lockwarden.core.review.exit_codes import ExitCode, code_of_finding, worst
+from lockwarden.core.modules.rules.findings import ModuleFinding, build_relock_finding, compute_module_exit_code
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, get_severity_exit_code
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -31,7 +31,7 @@ class LockReview(Struct, frozen=True, kw_only=True):
     @property
     def findings(self) -> tuple[tuple[int, LockChange, ModuleFinding], ...]:
         """The findings for `changes`, each with its line number (0 for a removed entry)."""
-        return tuple(_of_uncalled(self.changes))
+        return tuple(_check_unused_entries(self.changes))
 
 
 class ModuleReview(Struct, frozen=True, kw_only=True):
@@ -42,42 +42,44 @@ class ModuleReview(Struct, frozen=True, kw_only=True):
 
     @property
     def exit_code(self) -> ExitCode:
-        lock_codes = (code_of_finding(finding.severity) for lock in self.locks for _, _, finding in lock.findings)
-        return worst((exit_code_of(self.listings), *lock_codes))
+        lock_codes = (
+            get_severity_exit_code(finding.severity) for lock in self.locks for _, _, finding in lock.findings
+        )
+        return combine_exit_codes((compute_module_exit_code(self.listings), *lock_codes))
 
 
-def _of_uncalled(changes: Iterable[LockChange]) -> Iterator[tuple[int, LockChange, ModuleFinding]]:
+def _check_unused_entries(changes: Iterable[LockChange]) -> Iterator[tuple[int, LockChange, ModuleFinding]]:
     for change in changes:
         line = 0 if change.after is None else change.after.line
         if change.kind is LockChangeKind.RELOCKED:
-            yield line, change, relocked(change)
+            yield line, change, build_relock_finding(change)
         elif change.kind is LockChangeKind.ADDED:
             finding = ModuleFinding(
                 code=ProblemCode.MODULE_LOCK_UNCHECKED,
-                severity=Severity.NOTE if change.counts else Severity.WARNING,
+                severity=Severity.NOTE if change.is_trusted else Severity.WARNING,
                 message="the new module lock entry was not verified because no checked configuration uses its source",
                 hint="remove the entry, or check all configurations with `--recursive`",
             )
             yield line, change, finding
 
 
-def placed(review: ModuleReview, path_of: Callable[[str], str]) -> ModuleReview:
+def map_module_paths(review: ModuleReview, map_path: Callable[[str], str]) -> ModuleReview:
     """Return the review with `map_path` applied to its paths."""
     return replace(
         review,
         listings=tuple(
             replace(
                 listing,
-                path=path_of(listing.path),
-                calls=tuple(_placed(call, path_of) for call in listing.calls),
-                problems=tuple(replace(problem, path=path_of(problem.path)) for problem in listing.problems),
+                path=map_path(listing.path),
+                calls=tuple(_map_call_path(call, map_path) for call in listing.calls),
+                problems=tuple(replace(problem, path=map_path(problem.path)) for problem in listing.problems),
             )
             for listing in review.listings
         ),
-        locks=tuple(replace(lock, path=path_of(lock.path)) for lock in review.locks),
+        locks=tuple(replace(lock, path=map_path(lock.path)) for lock in review.locks),
     )
 
 
-def _placed(listed: ListedCall, path_of: Callable[[str], str]) -> ListedCall:
-    call = dataclasses.replace(listed.call, path=path_of(listed.call.path))
+def _map_call_path(listed: ListedCall, map_path: Callable[[str], str]) -> ListedCall:
+    call = dataclasses.replace(listed.call, path=map_path(listed.call.path))
     return replace(listed, call=call)

@@ -9,44 +9,44 @@ from lockwarden.core.organisation.reports.html_tables import (
     Cell,
     HtmlColumn,
     Row,
-    TableRoom,
-    address_of,
-    badge,
-    folded,
-    number,
-    table,
-    where_cell,
+    TableBudget,
+    build_locations_cell,
+    build_number_cell,
+    render_address,
+    render_badge,
+    render_collapsed,
+    render_html_table,
 )
 from lockwarden.core.organisation.reports.rows import (
     SEVERITY_SIGNS,
     OrganisationTables,
-    RepositoryAnswer,
     RepositoryRow,
+    RepositoryStatus,
 )
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding
 from lockwarden.core.reports.html_text import (
-    NOTHING,
+    EMPTY_HTML,
     Html,
-    element,
-    foreign,
-    foreign_code,
-    foreign_path,
-    together,
-    words,
+    build_element,
+    escape_html,
+    join_html,
+    render_untrusted,
+    render_untrusted_code,
+    render_untrusted_path,
 )
-from lockwarden.core.reports.model.limits import first_of
+from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.values.severity import Severity
 
-_REASONS: Final = 40
-_DIGITS: Final = 12
-_ANSWER_TONES: Final = {
-    RepositoryAnswer.UNREADABLE: "bad",
-    RepositoryAnswer.PARTLY: "bad",
-    RepositoryAnswer.FINDINGS: "bad",
-    RepositoryAnswer.INCOMPLETE: "open",
-    RepositoryAnswer.GOOD: "good",
-    RepositoryAnswer.EMPTY: "quiet",
-    RepositoryAnswer.NOT_LOOKED_AT: "quiet",
+_MAX_REASONS: Final = 40
+_COMMIT_DIGITS: Final = 12
+_STATUS_TONES: Final = {
+    RepositoryStatus.UNREADABLE: "bad",
+    RepositoryStatus.PARTLY: "bad",
+    RepositoryStatus.FINDINGS: "bad",
+    RepositoryStatus.INCOMPLETE: "open",
+    RepositoryStatus.GOOD: "good",
+    RepositoryStatus.EMPTY: "quiet",
+    RepositoryStatus.NOT_LOOKED_AT: "quiet",
 }
 _SEVERITY_TONES: Final = {Severity.ERROR: "bad", Severity.WARNING: "warn", Severity.NOTE: "quiet"}
 
@@ -61,7 +61,7 @@ _FINDING_CHOICES: Final = {
 }
 
 
-def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
+def render_findings_table(tables: OrganisationTables, anchors: Anchors, budget: TableBudget) -> Html:
     columns = (
         HtmlColumn("Severity"),
         HtmlColumn("Finding"),
@@ -71,42 +71,48 @@ def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRo
         HtmlColumn("Repositories", number=True),
     )
     caption = "Errors, warnings and incomplete checks. Each is listed once, with the repositories it affects."
-    rows = (_finding(finding, anchors) for finding in tables.grouped_findings)
-    return table(
+    rows = (_build_finding_row(finding, anchors) for finding in tables.grouped_findings)
+    return render_html_table(
         "findings",
         "Findings",
         caption,
         columns,
         rows,
-        room,
+        budget,
         choices=_FINDING_CHOICES,
         empty="No findings.",
     )
 
 
-def _finding(shared: SharedFinding, anchors: Anchors) -> Row:
+def _build_finding_row(shared: SharedFinding, anchors: Anchors) -> Row:
     finding = shared.finding
     severity = finding.severity
-    releases = folded(f"{len(shared.releases):,} releases", shared.releases)
-    severity_badge = badge(SEVERITY_SIGNS[severity], severity.value, _SEVERITY_TONES[severity])
+    releases = render_collapsed(f"{len(shared.releases):,} releases", shared.releases)
+    severity_badge = render_badge(SEVERITY_SIGNS[severity], severity.value, _SEVERITY_TONES[severity])
     if shared.subject and finding.reasons:
-        message = element("p", foreign_code(shared.subject), foreign(f": {finding.reasons[0].text}"))
+        message = build_element(
+            "p", render_untrusted_code(shared.subject), render_untrusted(f": {finding.reasons[0].text}")
+        )
     else:
-        message = element("p", foreign(shared.message))
+        message = build_element("p", render_untrusted(shared.message))
     return Row(
         cells=(
             Cell(content=severity_badge, sort=str(list(Severity).index(severity))),
-            Cell(content=words(finding.name), head=True),
-            Cell(content=releases if shared.address is None else address_of(shared.address)),
-            Cell(content=NOTHING if shared.version is None else foreign_code(str(shared.version))),
-            Cell(content=together(message, folded("Cause and fix", first_of(finding.lines, _REASONS)))),
-            where_cell(shared.where, anchors),
+            Cell(content=escape_html(finding.name), head=True),
+            Cell(content=releases if shared.address is None else render_address(shared.address)),
+            Cell(content=EMPTY_HTML if shared.version is None else render_untrusted_code(str(shared.version))),
+            Cell(
+                content=join_html(
+                    message, render_collapsed("Cause and fix", truncate_lines(finding.lines, _MAX_REASONS))
+                )
+            ),
+            build_locations_cell(shared.locations, anchors),
         ),
         tags=(shared.kind,),
     )
 
 
-def repositories_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
+def render_repositories_table(tables: OrganisationTables, anchors: Anchors, budget: TableBudget) -> Html:
     columns = (
         HtmlColumn("Repository"),
         HtmlColumn("Result"),
@@ -128,37 +134,45 @@ def repositories_section(tables: OrganisationTables, anchors: Anchors, room: Tab
         "Disowned, Unexplained, Unchecked and Approved count hashes. Unsigned and Drifting count provider "
         "entries. Errors counts all other errors."
     )
-    choices = {status.name.lower(): status.label for status in RepositoryAnswer if status in tables.counts}
-    rows = (_repository(repository, anchors) for repository in tables.repositories)
-    return table(
-        "repositories", "Repositories", caption, columns, rows, room, choices=choices, empty="No repositories."
+    choices = {status.name.lower(): status.label for status in RepositoryStatus if status in tables.counts}
+    rows = (_build_repository_row(repository, anchors) for repository in tables.repositories)
+    return render_html_table(
+        "repositories", "Repositories", caption, columns, rows, budget, choices=choices, empty="No repositories."
     )
 
 
-def _repository(row: RepositoryRow, anchors: Anchors) -> Row:
+def _build_repository_row(row: RepositoryRow, anchors: Anchors) -> Row:
     repository = row.repository
-    order = list(RepositoryAnswer).index(row.answer)
+    order = list(RepositoryStatus).index(row.status)
     problems = [
         line
         for problem in repository.problems
         for line in (problem.message, *((f"→ {problem.hint}",) if problem.hint else ()))
     ]
-    notes = element("ul", *(element("li", foreign(problem)) for problem in problems)) if problems else NOTHING
-    status = badge(row.answer.sign, row.answer.label, _ANSWER_TONES[row.answer])
-    commit = element("p", foreign_code(repository.commit[:_DIGITS]), class_="commit") if repository.commit else NOTHING
+    notes = (
+        build_element("ul", *(build_element("li", render_untrusted(problem)) for problem in problems))
+        if problems
+        else EMPTY_HTML
+    )
+    status = render_badge(row.status.glyph, row.status.label, _STATUS_TONES[row.status])
+    commit = (
+        build_element("p", render_untrusted_code(repository.commit[:_COMMIT_DIGITS]), class_="commit")
+        if repository.commit
+        else EMPTY_HTML
+    )
     return Row(
         cells=(
-            Cell(content=together(foreign_path(repository.label), commit), head=True, sort=repository.label),
-            Cell(content=together(status, notes, folded("Policy", row.standards)), sort=str(order)),
-            number(row.files),
-            number(row.disowned),
-            number(row.unexplained),
-            number(row.errors),
-            number(row.unchecked),
-            number(row.unsigned),
-            number(row.drifting),
-            number(row.approved),
+            Cell(content=join_html(render_untrusted_path(repository.label), commit), head=True, sort=repository.label),
+            Cell(content=join_html(status, notes, render_collapsed("Policy", row.policies)), sort=str(order)),
+            build_number_cell(row.files),
+            build_number_cell(row.disowned),
+            build_number_cell(row.unexplained),
+            build_number_cell(row.errors),
+            build_number_cell(row.unchecked),
+            build_number_cell(row.unsigned),
+            build_number_cell(row.drifting),
+            build_number_cell(row.approved),
         ),
-        tags=(row.answer.name.lower(),),
+        tags=(row.status.name.lower(),),
         id=anchors.id(repository.label),
     )

@@ -9,19 +9,19 @@ from lockwarden.core.organisation.reports.html_tables import (
     Cell,
     HtmlColumn,
     Row,
-    TableRoom,
-    address_of,
-    badge,
-    folded,
-    names_cell,
-    number,
-    table,
+    TableBudget,
+    build_number_cell,
+    build_repositories_cell,
+    render_address,
+    render_badge,
+    render_collapsed,
+    render_html_table,
 )
-from lockwarden.core.organisation.reports.inventory import KeyReliance, ProviderUse, ReleaseUse
+from lockwarden.core.organisation.reports.inventory import InventoryKey, ProviderUse, ReleaseUse
 from lockwarden.core.organisation.reports.messages import (
-    amount,
-    drift_words,
-    trust_words,
+    describe_drift_variant,
+    describe_key_policy,
+    format_quantity,
 )
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import (
@@ -30,17 +30,17 @@ from lockwarden.core.organisation.reports.rows import (
 )
 from lockwarden.core.reports.html_text import (
     Html,
-    element,
-    foreign,
-    foreign_code,
-    together,
-    words,
+    build_element,
+    escape_html,
+    join_html,
+    render_untrusted,
+    render_untrusted_code,
 )
 from lockwarden.core.review.signers.signing import Signing
-from lockwarden.core.review.verdicts.reasons import fingerprint_groups
+from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values.signing_keys import KeyState
 
-_USER_IDS: Final = 5
+_MAX_USER_IDS: Final = 5
 _SIGNING: Final = {Signing.SIGNED: ("✓", "good"), Signing.UNSIGNED: ("▲", "warn"), Signing.UNKNOWN: ("?", "open")}
 
 
@@ -52,7 +52,7 @@ _PROVIDER_CHOICES: Final = {
 }
 
 
-def providers_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
+def render_providers_table(tables: OrganisationTables, anchors: Anchors, budget: TableBudget) -> Html:
     columns = (
         HtmlColumn("Provider"),
         HtmlColumn("Versions", number=True),
@@ -62,38 +62,38 @@ def providers_section(tables: OrganisationTables, anchors: Anchors, room: TableR
         HtmlColumn("Usage by version"),
     )
     caption = "Every provider that is locked, who signs it, and which repositories use it."
-    names = {key.key.fingerprint: key.key.key_id for key in tables.result.reliance.keys}
-    rows = (_provider(provider, anchors, names) for provider in tables.result.reliance.providers)
-    return table(
+    names = {key.key.fingerprint: key.key.key_id for key in tables.result.inventory.keys}
+    rows = (_build_provider_row(provider, anchors, names) for provider in tables.result.inventory.providers)
+    return render_html_table(
         "providers",
         "Providers",
         caption,
         columns,
         rows,
-        room,
+        budget,
         choices=_PROVIDER_CHOICES,
         empty="No provider is locked.",
     )
 
 
-def _provider(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Row:
+def _build_provider_row(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Row:
     glyph, tone = _SIGNING[use.signing]
     tags = {
-        "lone": use.lone,
+        "lone": use.has_single_user,
         "versions": len(use.releases) > 1,
         "unsigned": use.signing is Signing.UNSIGNED,
         "unknown": use.signing is Signing.UNKNOWN,
     }
     return Row(
         cells=(
-            Cell(content=address_of(use.address), head=True),
-            number(len(use.releases)),
-            Cell(content=badge(glyph, use.signing.label, tone)),
-            number(len(use.repositories)),
-            number(use.files),
+            Cell(content=render_address(use.address), head=True),
+            build_number_cell(len(use.releases)),
+            Cell(content=render_badge(glyph, use.signing.label, tone)),
+            build_number_cell(len(use.repositories)),
+            build_number_cell(use.files),
             Cell(
-                content=element(
-                    "ul", *(_release(release, anchors, key_ids) for release in use.releases), class_="releases"
+                content=build_element(
+                    "ul", *(_render_release(release, anchors, key_ids) for release in use.releases), class_="releases"
                 )
             ),
         ),
@@ -101,19 +101,19 @@ def _provider(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Ro
     )
 
 
-def _release(release: ReleaseUse, anchors: Anchors, key_ids: dict[str, str]) -> Html:
+def _render_release(release: ReleaseUse, anchors: Anchors, key_ids: dict[str, str]) -> Html:
     signers = ", ".join(key_ids[signer] for signer in release.signers if signer in key_ids)
     signing = f" signed by {signers}" if signers else f" {release.signing.label}"
-    return element(
+    return build_element(
         "li",
-        foreign_code(str(release.version)),
-        words(signing),
-        words(" "),
-        names_cell(release.labels, anchors).content,
+        render_untrusted_code(str(release.version)),
+        escape_html(signing),
+        escape_html(" "),
+        build_repositories_cell(release.labels, anchors).content,
     )
 
 
-def keys_section(result: OrganisationResult, room: TableRoom) -> Html:
+def render_keys_table(result: OrganisationResult, budget: TableBudget) -> Html:
     columns = (
         HtmlColumn("Key ID"),
         HtmlColumn("User ID (unverified)"),
@@ -128,42 +128,44 @@ def keys_section(result: OrganisationResult, room: TableRoom) -> Html:
         "The GPG keys that signed the locked releases. User IDs are chosen by the key's creator and are not verified."
     )
     choices = {"untrusted": "Not pinned by a policy", "stale": "Expired or revoked"}
-    rows = (_key(key) for key in result.reliance.keys)
-    return table("keys", "Signing keys", caption, columns, rows, room, choices=choices, empty="No signing keys found.")
+    rows = (_build_key_row(key) for key in result.inventory.keys)
+    return render_html_table(
+        "keys", "Signing keys", caption, columns, rows, budget, choices=choices, empty="No signing keys found."
+    )
 
 
-def _key(reliance: KeyReliance) -> Row:
-    key = reliance.key
+def _build_key_row(usage: InventoryKey) -> Row:
+    key = usage.key
     valid = key.state is KeyState.VALID
-    providers = folded(amount(len(reliance.providers), "provider"), map(str, reliance.providers))
-    tags = {"untrusted": not reliance.trusted, "stale": not valid}
-    names = [element("li", foreign(user_id)) for user_id in key.user_ids[:_USER_IDS]]
-    if len(key.user_ids) > _USER_IDS:
-        names.append(element("li", words(f"and {len(key.user_ids) - _USER_IDS} more")))
+    providers = render_collapsed(format_quantity(len(usage.providers), "provider"), map(str, usage.providers))
+    tags = {"untrusted": not usage.trusted, "stale": not valid}
+    names = [build_element("li", render_untrusted(user_id)) for user_id in key.user_ids[:_MAX_USER_IDS]]
+    if len(key.user_ids) > _MAX_USER_IDS:
+        names.append(build_element("li", escape_html(f"and {len(key.user_ids) - _MAX_USER_IDS} more")))
     return Row(
         cells=(
             Cell(
-                content=together(
-                    element("code", words(key.key_id)),
-                    element("p", words(fingerprint_groups(key.fingerprint)), class_="fingerprint"),
+                content=join_html(
+                    build_element("code", escape_html(key.key_id)),
+                    build_element("p", escape_html(format_fingerprint(key.fingerprint)), class_="fingerprint"),
                 ),
                 head=True,
                 sort=key.key_id,
             ),
-            Cell(content=element("ul", *names) if names else words("none")),
-            Cell(content=badge("✓" if valid else "▲", key.state, "good" if valid else "warn")),
-            Cell(content=foreign(trust_words(reliance))),
-            number(len(reliance.repositories)),
-            number(reliance.files),
-            Cell(content=providers, sort=str(len(reliance.providers)), number=True),
-            number(reliance.releases),
-            number(reliance.hashes),
+            Cell(content=build_element("ul", *names) if names else escape_html("none")),
+            Cell(content=render_badge("✓" if valid else "▲", key.state, "good" if valid else "warn")),
+            Cell(content=render_untrusted(describe_key_policy(usage))),
+            build_number_cell(len(usage.repositories)),
+            build_number_cell(usage.files),
+            Cell(content=providers, sort=str(len(usage.providers)), number=True),
+            build_number_cell(usage.releases),
+            build_number_cell(usage.hashes),
         ),
         tags=tuple(tag for tag, applies in tags.items() if applies),
     )
 
 
-def drift_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
+def render_drift_table(tables: OrganisationTables, anchors: Anchors, budget: TableBudget) -> Html:
     columns = (
         HtmlColumn("Provider"),
         HtmlColumn("Version"),
@@ -173,22 +175,28 @@ def drift_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom)
         HtmlColumn("Repositories", number=True),
     )
     caption = "Providers whose entries differ between lock files, ignoring h1 hashes. Drift does not fail the audit."
-    rows = (_way(row, anchors) for row in tables.drift)
+    rows = (_build_drift_row(row, anchors) for row in tables.drift)
     choices = {"odd": "Outliers"}
-    return table("drift", "Drift", caption, columns, rows, room, choices=choices, empty="No drift between lock files.")
+    return render_html_table(
+        "drift", "Drift", caption, columns, rows, budget, choices=choices, empty="No drift between lock files."
+    )
 
 
-def _way(row: DriftRow, anchors: Anchors) -> Row:
+def _build_drift_row(row: DriftRow, anchors: Anchors) -> Row:
     variant = row.form
-    is_outlier = variant.stands_out
+    is_outlier = variant.is_notable
     return Row(
         cells=(
-            Cell(content=address_of(row.drift.address), head=True),
-            Cell(content=foreign_code(str(variant.version))),
-            Cell(content=badge("▲" if is_outlier else "·", drift_words(variant), "warn" if is_outlier else "quiet")),
-            number(len(variant.hashes)),
-            number(len(row.drift.lacking(variant))),
-            names_cell(row.labels, anchors),
+            Cell(content=render_address(row.drift.address), head=True),
+            Cell(content=render_untrusted_code(str(variant.version))),
+            Cell(
+                content=render_badge(
+                    "▲" if is_outlier else "·", describe_drift_variant(variant), "warn" if is_outlier else "quiet"
+                )
+            ),
+            build_number_cell(len(variant.hashes)),
+            build_number_cell(len(row.drift.find_missing_hashes(variant))),
+            build_repositories_cell(row.labels, anchors),
         ),
         tags=("odd",) if is_outlier else (),
     )

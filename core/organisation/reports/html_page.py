@@ -11,145 +11,160 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import Final
 
-from lockwarden.core.organisation.reports.html_findings import findings_section, repositories_section
-from lockwarden.core.organisation.reports.html_inventory import drift_section, keys_section, providers_section
+from lockwarden.core.organisation.reports.html_findings import render_findings_table, render_repositories_table
+from lockwarden.core.organisation.reports.html_inventory import (
+    render_drift_table,
+    render_keys_table,
+    render_providers_table,
+)
 from lockwarden.core.organisation.reports.html_tables import (
     Anchors,
-    TableRoom,
+    TableBudget,
 )
 from lockwarden.core.organisation.reports.messages import (
-    answer_in_words,
-    counts_in_words,
-    standards_words,
+    describe_policies,
+    format_overall_status,
+    format_totals,
 )
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import (
     OrganisationTables,
-    RepositoryAnswer,
+    RepositoryStatus,
 )
 from lockwarden.core.reports.html_text import (
-    NOTHING,
+    EMPTY_HTML,
     Html,
-    element,
-    foreign,
-    source_of,
-    together,
-    verbatim,
-    words,
+    build_element,
+    build_raw_element,
+    compute_csp_hash,
+    escape_html,
+    join_html,
+    render_untrusted,
 )
-from lockwarden.core.reports.model.configuration_lines import file_words, replaced_words
-from lockwarden.core.reports.model.json_values import time_json
+from lockwarden.core.reports.model.configuration_lines import describe_host_overrides, describe_used_file
+from lockwarden.core.reports.model.json_values import encode_time
 from lockwarden.core.review.exit_codes import ExitCode
 
 MAX_SIZE: Final = 45_000_000
-_SIGNS: Final = {
+_GLYPHS: Final = {
     ExitCode.UNUSABLE_INPUT: "✗",
     ExitCode.FINDINGS: "✗",
     ExitCode.INCOMPLETE: "?",
-    ExitCode.NOTHING_TO_OBJECT: "✓",
+    ExitCode.OK: "✓",
 }
 _TONES: Final = {
     ExitCode.UNUSABLE_INPUT: "bad",
     ExitCode.FINDINGS: "bad",
     ExitCode.INCOMPLETE: "open",
-    ExitCode.NOTHING_TO_OBJECT: "good",
+    ExitCode.OK: "good",
 }
 _TITLE: Final = "Lockwarden organisation report"
 
 
-def html_organisation(
-    tables: OrganisationTables, *, style: str, script: str, version: str = "", made: datetime | None = None
+def render_organisation_html(
+    tables: OrganisationTables, *, style: str, script: str, version: str = "", generated_at: datetime | None = None
 ) -> str:
     """Render the page. `style` and `script` are embedded verbatim and must be trusted."""
     result = tables.result
     anchors = Anchors(row.repository.label for row in tables.repositories)
-    budget = TableRoom(MAX_SIZE)
+    budget = TableBudget(MAX_SIZE)
     sections = (
-        findings_section(tables, anchors, budget),
-        repositories_section(tables, anchors, budget),
-        providers_section(tables, anchors, budget),
-        keys_section(result, budget),
-        drift_section(tables, anchors, budget),
-        _about(result, version),
+        render_findings_table(tables, anchors, budget),
+        render_repositories_table(tables, anchors, budget),
+        render_providers_table(tables, anchors, budget),
+        render_keys_table(result, budget),
+        render_drift_table(tables, anchors, budget),
+        _render_about(result, version),
     )
     policy = (
         "default-src 'none'; base-uri 'none'; form-action 'none'; "
         "require-trusted-types-for 'script'; trusted-types 'none'; "
-        f"style-src {source_of(style)}; script-src {source_of(script)}"
+        f"style-src {compute_csp_hash(style)}; script-src {compute_csp_hash(script)}"
     )
-    head = element(
+    head = build_element(
         "head",
-        element("meta", charset="utf-8"),
-        element("meta", http_equiv="Content-Security-Policy", content=policy),
-        element("meta", name="viewport", content="width=device-width, initial-scale=1"),
-        element("meta", name="referrer", content="no-referrer"),
-        element("meta", name="color-scheme", content="light dark"),
-        element("title", words(_TITLE)),
-        verbatim("style", style),
+        build_element("meta", charset="utf-8"),
+        build_element("meta", http_equiv="Content-Security-Policy", content=policy),
+        build_element("meta", name="viewport", content="width=device-width, initial-scale=1"),
+        build_element("meta", name="referrer", content="no-referrer"),
+        build_element("meta", name="color-scheme", content="light dark"),
+        build_element("title", escape_html(_TITLE)),
+        build_raw_element("style", style),
     )
-    body = element(
+    body = build_element(
         "body",
-        element("a", words("Skip to findings"), href="#findings", class_="skip"),
-        _header(tables, made),
-        element("main", *sections),
-        verbatim("script", script),
+        build_element("a", escape_html("Skip to findings"), href="#findings", class_="skip"),
+        _render_header(tables, generated_at),
+        build_element("main", *sections),
+        build_raw_element("script", script),
     )
-    return f"<!doctype html>\n{element('html', head, body, lang='en')}\n"
+    return f"<!doctype html>\n{build_element('html', head, body, lang='en')}\n"
 
 
-def _header(tables: OrganisationTables, made: datetime | None) -> Html:
+def _render_header(tables: OrganisationTables, generated_at: datetime | None) -> Html:
     result = tables.result
     code = result.exit_code
-    timestamp = time_json(made)
+    timestamp = encode_time(generated_at)
     stamp = (
-        NOTHING if timestamp is None else together(words(" · "), element("time", words(timestamp), datetime=timestamp))
+        EMPTY_HTML
+        if timestamp is None
+        else join_html(escape_html(" · "), build_element("time", escape_html(timestamp), datetime=timestamp))
     )
-    title = element(
+    title = build_element(
         "h1",
-        element("span", words(_SIGNS[code]), class_=f"sign {_TONES[code]}", aria_hidden="true"),
-        words(" "),
-        words(answer_in_words(result)),
+        build_element("span", escape_html(_GLYPHS[code]), class_=f"sign {_TONES[code]}", aria_hidden="true"),
+        escape_html(" "),
+        escape_html(format_overall_status(result)),
     )
-    summary = element("p", words(counts_in_words(tables)), stamp, class_="counts")
-    links = element("nav", element("ul", *_tiles(tables)), aria_label="Sections")
-    return element("header", element("p", words("Lockwarden · organisation"), class_="kicker"), title, summary, links)
+    summary = build_element("p", escape_html(format_totals(tables)), stamp, class_="counts")
+    links = build_element("nav", build_element("ul", *_render_tiles(tables)), aria_label="Sections")
+    return build_element(
+        "header", build_element("p", escape_html("Lockwarden · organisation"), class_="kicker"), title, summary, links
+    )
 
 
-def _tiles(tables: OrganisationTables) -> Iterator[Html]:
+def _render_tiles(tables: OrganisationTables) -> Iterator[Html]:
     result = tables.result
     classes = Counter(finding.kind for finding in tables.findings)
-    unreadable = sum(tables.counts.get(status, 0) for status in (RepositoryAnswer.UNREADABLE, RepositoryAnswer.PARTLY))
-    with_findings = tables.counts.get(RepositoryAnswer.FINDINGS, 0)
+    unreadable = sum(tables.counts.get(status, 0) for status in (RepositoryStatus.UNREADABLE, RepositoryStatus.PARTLY))
+    with_findings = tables.counts.get(RepositoryStatus.FINDINGS, 0)
     drifting = len({row.drift.address for row in tables.drift})
-    yield _tile("findings", classes["disowned"], "disowned", tone="bad")
-    yield _tile("findings", classes["unexplained"], "unexplained", tone="bad")
-    yield _tile("findings", classes["error"], "other errors", tone="bad")
-    yield _tile("repositories", with_findings, "repositories with findings", tone="bad")
-    yield _tile("repositories", unreadable, "could not be read", tone="bad")
-    yield _tile("repositories", tables.counts.get(RepositoryAnswer.INCOMPLETE, 0), "not fully checked", tone="open")
-    yield _tile("providers", len(tables.unsigned), "unsigned providers", tone="warn")
-    yield _tile("providers", len(result.reliance.lone), "used by one repository", tone="")
-    yield _tile("keys", len(result.reliance.keys), "signing keys", tone="")
-    yield _tile("drift", drifting, "drifting providers", tone="warn")
+    yield _render_tile("findings", classes["disowned"], "disowned", tone="bad")
+    yield _render_tile("findings", classes["unexplained"], "unexplained", tone="bad")
+    yield _render_tile("findings", classes["error"], "other errors", tone="bad")
+    yield _render_tile("repositories", with_findings, "repositories with findings", tone="bad")
+    yield _render_tile("repositories", unreadable, "could not be read", tone="bad")
+    yield _render_tile(
+        "repositories", tables.counts.get(RepositoryStatus.INCOMPLETE, 0), "not fully checked", tone="open"
+    )
+    yield _render_tile("providers", len(tables.unsigned), "unsigned providers", tone="warn")
+    yield _render_tile("providers", len(result.inventory.single_user_providers), "used by one repository", tone="")
+    yield _render_tile("keys", len(result.inventory.keys), "signing keys", tone="")
+    yield _render_tile("drift", drifting, "drifting providers", tone="warn")
 
 
-def _tile(target: str, count: int, text: str, *, tone: str) -> Html:
-    figure = element("strong", words(f"{count:,}"))
-    link = element("a", figure, words(" "), element("span", words(text)), href=f"#{target}")
-    return element("li", link, class_=tone if count and tone else "nothing" if not count else None)
+def _render_tile(target: str, count: int, text: str, *, tone: str) -> Html:
+    figure = build_element("strong", escape_html(f"{count:,}"))
+    link = build_element("a", figure, escape_html(" "), build_element("span", escape_html(text)), href=f"#{target}")
+    return build_element("li", link, class_=tone if count and tone else "nothing" if not count else None)
 
 
-def _about(result: OrganisationResult, version: str) -> Html:
+def _render_about(result: OrganisationResult, version: str) -> Html:
     configuration = result.run.configuration
-    lines = [f"Policy: {standards_words(result)}"]
+    lines = [f"Policy: {describe_policies(result)}"]
     lines += [f"Source: {source.id} ({source.kind.label}, {source.location})" for source in result.run.sources]
     if configuration is not None:
-        files = [file_words(file) for file in configuration.files] or ["no CLI configuration file"]
+        files = [describe_used_file(file) for file in configuration.files] or ["no CLI configuration file"]
         lines += [f"Configuration: {file}" for file in files]
-        lines += [replaced_words(configuration)] if configuration.replaced_hosts else []
+        lines += [describe_host_overrides(configuration)] if configuration.replaced_hosts else []
     lines.append(f"Generated by Lockwarden {version}".rstrip())
-    return element("section", element("h2", words("About this report"), id="about"), _list(lines), class_="about")
+    return build_element(
+        "section",
+        build_element("h2", escape_html("About this report"), id="about"),
+        _render_list(lines),
+        class_="about",
+    )
 
 
-def _list(lines: Sequence[str]) -> Html:
-    return element("ul", *(element("li", foreign(line)) for line in lines))
+def _render_list(lines: Sequence[str]) -> Html:
+    return build_element("ul", *(build_element("li", render_untrusted(line)) for line in lines))

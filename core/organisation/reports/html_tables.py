@@ -7,15 +7,22 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.organisation.reports.messages import amount
-from lockwarden.core.organisation.reports.shared_findings import Where
-from lockwarden.core.reports.html_text import NOTHING, Html, element, foreign_path, together, words
+from lockwarden.core.organisation.reports.messages import format_quantity
+from lockwarden.core.organisation.reports.shared_findings import RepositoryLocation
+from lockwarden.core.reports.html_text import (
+    EMPTY_HTML,
+    Html,
+    build_element,
+    escape_html,
+    join_html,
+    render_untrusted_path,
+)
 from lockwarden.core.values.addresses import ProviderAddress
 
-MOST_NAMES: Final = 2_000
-_MOST_PATHS: Final = 20
-_SHORT: Final = 28
-_FEW: Final = 1
+MAX_CELL_REPOSITORIES: Final = 2_000
+_MAX_PATHS: Final = 20
+_MAX_UNWRAPPED_BADGE: Final = 28
+_MAX_UNCOLLAPSED: Final = 1
 
 
 class HtmlColumn(Struct, frozen=True):
@@ -43,7 +50,7 @@ class Row(Struct, frozen=True, kw_only=True):
     id: str | None = None
 
 
-class TableRoom:
+class TableBudget:
     """The bytes remaining for all tables on the page."""
 
     def __init__(self, left: int) -> None:
@@ -55,91 +62,100 @@ class TableRoom:
         return self.left >= 0
 
 
-def address_of(address: ProviderAddress) -> Html:
+def render_address(address: ProviderAddress) -> Html:
     """Render a provider address that can wrap after each slash."""
     host, namespace = f"{address.hostname.display}/", f"{address.namespace}/"
-    parts = (element("span", words(host), class_="host"), element("wbr"), words(namespace), element("wbr"))
-    return element("code", element("bdi", *parts, words(address.type)), class_="address")
+    parts = (
+        build_element("span", escape_html(host), class_="host"),
+        build_element("wbr"),
+        escape_html(namespace),
+        build_element("wbr"),
+    )
+    return build_element("code", build_element("bdi", *parts, escape_html(address.type)), class_="address")
 
 
-def number(value: int) -> Cell:
+def build_number_cell(value: int) -> Cell:
     """Build a numeric cell. Zero is dimmed."""
     return Cell(
-        content=words(f"{value:,}") if value else element("span", words("0"), class_="nil"),
+        content=escape_html(f"{value:,}") if value else build_element("span", escape_html("0"), class_="nil"),
         sort=str(value),
         number=True,
     )
 
 
-def table(
+def render_html_table(
     name: str,
     title: str,
-    about: str,
+    caption: str,
     columns: Sequence[HtmlColumn],
     rows: Iterable[Row],
-    room: TableRoom,
+    budget: TableBudget,
     *,
     choices: Mapping[str, str] | None = None,
     empty: str,
 ) -> Html:
     """Render a section with one table. Rows that exceed the budget are omitted and counted."""
-    heading = element("h2", words(title), id=name)
+    heading = build_element("h2", escape_html(title), id=name)
     body, omitted = [], 0
     for row in rows:
-        rendered = _row(row)
-        if omitted or not room.take(rendered):
+        rendered = _render_row(row)
+        if omitted or not budget.take(rendered):
             omitted += 1
         else:
             body.append(rendered)
     if not body and not omitted:
-        return element("section", heading, element("p", words(empty), class_="empty"))
-    head = element("tr", *(_head(column) for column in columns))
-    notice = NOTHING
+        return build_element("section", heading, build_element("p", escape_html(empty), class_="empty"))
+    head = build_element("tr", *(_render_heading(column) for column in columns))
+    notice = EMPTY_HTML
     if omitted:
-        notice = element(
-            "p", words(f"{amount(omitted, 'more row')} omitted to limit the page size. See the JSON report.")
+        notice = build_element(
+            "p",
+            escape_html(f"{format_quantity(omitted, 'more row')} omitted to limit the page size. See the JSON report."),
         )
     filters = None if not choices else "|".join(f"{tag}={text}" for tag, text in choices.items())
-    table_element = element(
+    table_element = build_element(
         "table",
-        element("caption", words(about)),
-        element("thead", head),
-        element("tbody", *body),
+        build_element("caption", escape_html(caption)),
+        build_element("thead", head),
+        build_element("tbody", *body),
         data_choices=filters,
         data_name=title.lower(),
     )
-    region = element("div", table_element, class_="scroll", role="region", aria_labelledby=name, tabindex="0")
-    return element("section", heading, region, notice)
+    region = build_element("div", table_element, class_="scroll", role="region", aria_labelledby=name, tabindex="0")
+    return build_element("section", heading, region, notice)
 
 
-def _head(column: HtmlColumn) -> Html:
-    return element(
+def _render_heading(column: HtmlColumn) -> Html:
+    return build_element(
         "th",
-        words(column.head),
+        escape_html(column.head),
         scope="col",
         data_kind="number" if column.number else "text",
-        class_=_number(column.number),
+        class_=_get_cell_class(column.number),
     )
 
 
-def _row(row: Row) -> Html:
+def _render_row(row: Row) -> Html:
     cells = (
-        element("th", cell.content, scope="row", data_sort=cell.sort)
+        build_element("th", cell.content, scope="row", data_sort=cell.sort)
         if cell.head
-        else element("td", cell.content, data_sort=cell.sort, class_=_number(cell.number))
+        else build_element("td", cell.content, data_sort=cell.sort, class_=_get_cell_class(cell.number))
         for cell in row.cells
     )
-    return element("tr", *cells, id=row.id, data_tags=" ".join(row.tags) or None)
+    return build_element("tr", *cells, id=row.id, data_tags=" ".join(row.tags) or None)
 
 
-def _number(is_number: bool) -> str | None:
+def _get_cell_class(is_number: bool) -> str | None:
     return "number" if is_number else None
 
 
-def badge(sign: str, text: str, tone: str) -> Html:
-    size = " short" if len(text) <= _SHORT else ""
-    return element(
-        "span", element("span", words(sign), aria_hidden="true"), words(f" {text}"), class_=f"badge {tone}{size}"
+def render_badge(glyph: str, text: str, tone: str) -> Html:
+    size = " short" if len(text) <= _MAX_UNWRAPPED_BADGE else ""
+    return build_element(
+        "span",
+        build_element("span", escape_html(glyph), aria_hidden="true"),
+        escape_html(f" {text}"),
+        class_=f"badge {tone}{size}",
     )
 
 
@@ -153,47 +169,54 @@ class Anchors:
         return self._ids[label]
 
     def link(self, label: str) -> Html:
-        return element("a", foreign_path(label), href=f"#{self._ids[label]}")
+        return build_element("a", render_untrusted_path(label), href=f"#{self._ids[label]}")
 
 
-def names_cell(labels: Sequence[str], anchors: Anchors) -> Cell:
+def build_repositories_cell(labels: Sequence[str], anchors: Anchors) -> Cell:
     """Link to one repository, or show a collapsed list of several."""
-    return _several(len(labels), [anchors.link(label) for label in labels[:MOST_NAMES]])
+    return _build_list_cell(len(labels), [anchors.link(label) for label in labels[:MAX_CELL_REPOSITORIES]])
 
 
-def where_cell(where: Sequence[Where], anchors: Anchors) -> Cell:
+def build_locations_cell(locations: Sequence[RepositoryLocation], anchors: Anchors) -> Cell:
     """List repositories with their affected lock files."""
-    by_label: dict[str, list[Where]] = {}
-    for location in where:
+    by_label: dict[str, list[RepositoryLocation]] = {}
+    for location in locations:
         by_label.setdefault(location.label, []).append(location)
-    return _several(len(by_label), [_places(label, by_label[label], anchors) for label in list(by_label)[:MOST_NAMES]])
+    return _build_list_cell(
+        len(by_label),
+        [_render_locations(label, by_label[label], anchors) for label in list(by_label)[:MAX_CELL_REPOSITORIES]],
+    )
 
 
-def _places(label: str, places: Sequence[Where], anchors: Anchors) -> Html:
+def _render_locations(label: str, locations: Sequence[RepositoryLocation], anchors: Anchors) -> Html:
     paths = [
-        element(
+        build_element(
             "code",
-            foreign_path(location.path if location.line is None else f"{location.path}:{location.line}"),
+            render_untrusted_path(location.path if location.line is None else f"{location.path}:{location.line}"),
             class_="path",
         )
-        for location in places[:_MOST_PATHS]
+        for location in locations[:_MAX_PATHS]
     ]
-    if len(places) > _MOST_PATHS:
-        paths.append(words(f"and {len(places) - _MOST_PATHS} more"))
-    return together(anchors.link(label), *(together(words(" "), html) for html in paths))
+    if len(locations) > _MAX_PATHS:
+        paths.append(escape_html(f"and {len(locations) - _MAX_PATHS} more"))
+    return join_html(anchors.link(label), *(join_html(escape_html(" "), html) for html in paths))
 
 
-def _several(count: int, names: Sequence[Html]) -> Cell:
-    if count <= _FEW:
-        return Cell(content=together(*names), sort=str(count), number=False)
-    items = [element("li", name) for name in names]
+def _build_list_cell(count: int, names: Sequence[Html]) -> Cell:
+    if count <= _MAX_UNCOLLAPSED:
+        return Cell(content=join_html(*names), sort=str(count), number=False)
+    items = [build_element("li", name) for name in names]
     if count > len(names):
-        items.append(element("li", words(f"and {count - len(names):,} more; see the JSON report")))
-    summary = element("summary", words(amount(count, "repository", "repositories")))
-    return Cell(content=element("details", summary, element("ul", *items)), sort=str(count))
+        items.append(build_element("li", escape_html(f"and {count - len(names):,} more; see the JSON report")))
+    summary = build_element("summary", escape_html(format_quantity(count, "repository", "repositories")))
+    return Cell(content=build_element("details", summary, build_element("ul", *items)), sort=str(count))
 
 
-def folded(summary: str, lines: Iterable[str]) -> Html:
+def render_collapsed(summary: str, lines: Iterable[str]) -> Html:
     """Render a collapsed list, or nothing if it is empty."""
-    items = [element("li", words(line)) for line in lines]
-    return element("details", element("summary", words(summary)), element("ul", *items)) if items else NOTHING
+    items = [build_element("li", escape_html(line)) for line in lines]
+    return (
+        build_element("details", build_element("summary", escape_html(summary)), build_element("ul", *items))
+        if items
+        else EMPTY_HTML
+    )

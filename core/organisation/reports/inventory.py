@@ -12,16 +12,16 @@ from lockwarden.core.policy.model import Policy
 from lockwarden.core.policy.pins import signers_by_document
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.key_use import key_uses
-from lockwarden.core.review.signers.signing import Signing, signing_of
-from lockwarden.core.review.signers.trusted_keys import Trust, key_trust
+from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.review.signers.signing import Signing, get_signing_status
+from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_key_trust
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.core.values.versions import Version
 
 
-class HeldFile(Struct, frozen=True, kw_only=True):
+class RepositoryReview(Struct, frozen=True, kw_only=True):
     """A lock file review and its repository."""
 
     repository: str
@@ -52,7 +52,7 @@ class ProviderUse(Struct, frozen=True, kw_only=True):
     files: int
 
     @property
-    def lone(self) -> bool:
+    def has_single_user(self) -> bool:
         """Whether only one repository uses it."""
         return len(self.repositories) == 1
 
@@ -63,11 +63,11 @@ class ProviderUse(Struct, frozen=True, kw_only=True):
         return next(state for state in (Signing.UNSIGNED, Signing.UNKNOWN, Signing.SIGNED) if state in states)
 
 
-class KeyReliance(Struct, frozen=True, kw_only=True):
+class InventoryKey(Struct, frozen=True, kw_only=True):
     """A key that signed at least one locked release."""
 
     key: KeySeen
-    trusted: Trust
+    trusted: KeyTrust
     """The policy rule that pins the key, False if policies pin only other keys, or None if no rule applies."""
     providers: tuple[ProviderAddress, ...]
     releases: int
@@ -77,24 +77,24 @@ class KeyReliance(Struct, frozen=True, kw_only=True):
     files: int
 
 
-class Reliance(Struct, frozen=True, kw_only=True):
+class Inventory(Struct, frozen=True, kw_only=True):
     providers: tuple[ProviderUse, ...]
     """Sorted by address."""
-    keys: tuple[KeyReliance, ...]
+    keys: tuple[InventoryKey, ...]
     """Most widely used first."""
 
     @property
-    def lone(self) -> tuple[ProviderUse, ...]:
+    def single_user_providers(self) -> tuple[ProviderUse, ...]:
         """The providers that only one repository uses."""
-        return tuple(provider for provider in self.providers if provider.lone)
+        return tuple(provider for provider in self.providers if provider.has_single_user)
 
 
-def reliance_of(held: Iterable[HeldFile]) -> Reliance:
+def build_inventory(files: Iterable[RepositoryReview]) -> Inventory:
     """Build the inventory, skipping entries that have not been audited."""
-    builder = _Collected()
-    for file in held:
+    builder = _InventoryBuilder()
+    for file in files:
         builder.add(file)
-    return Reliance(providers=builder.providers(), keys=builder.keys())
+    return Inventory(providers=builder.list_providers(), keys=builder.list_keys())
 
 
 class _Release:
@@ -102,7 +102,7 @@ class _Release:
 
     def __init__(self, audit: Audit) -> None:
         self.audit = audit
-        self.signing = signing_of(audit)
+        self.signing = get_signing_status(audit)
         by_document = {} if audit.origin is None else signers_by_document(audit.origin)
         self.signers = frozenset[str]().union(*by_document.values())
         self.labels: dict[str, None] = {}
@@ -113,52 +113,55 @@ class _Release:
         """Keyed by `id()`, which is stable because the reviews keep the policies alive."""
 
 
-class _Collected:
+class _InventoryBuilder:
     """Groups lock files by the releases that they lock."""
 
     def __init__(self) -> None:
         self._releases: dict[tuple[ProviderAddress, Version], _Release] = {}
         self._files = 0
 
-    def add(self, held: HeldFile) -> None:
+    def add(self, file: RepositoryReview) -> None:
         self._files += 1
-        policy = held.review.standards.policy
-        for provider in held.review.providers:
-            self._take(provider, held, policy)
+        policy = file.review.context.policy
+        for provider in file.review.providers:
+            self._add_provider(provider, file, policy)
 
-    def _take(self, provider: ProviderReview, held: HeldFile, policy: Policy) -> None:
+    def _add_provider(self, provider: ProviderReview, file: RepositoryReview, policy: Policy) -> None:
         if provider.audit is None:
             return
         key = (provider.address, provider.entry.version)
         release = self._releases.get(key)
         if release is None:
             release = self._releases[key] = _Release(provider.audit)
-        release.labels.setdefault(held.label)
-        release.repositories.setdefault(held.repository)
+        release.labels.setdefault(file.label)
+        release.repositories.setdefault(file.repository)
         release.files.add(self._files)
         release.locked |= provider.entry.hash_set
         release.policies[id(policy)] = policy
 
-    def providers(self) -> tuple[ProviderUse, ...]:
+    def list_providers(self) -> tuple[ProviderUse, ...]:
         by_address: defaultdict[ProviderAddress, list[tuple[Version, _Release]]] = defaultdict(list)
         for (address, version), release in self._releases.items():
             by_address[address].append((version, release))
         return tuple(
-            _use(address, sorted(by_address[address], key=lambda pair: pair[0], reverse=True))
+            _summarize_provider(address, sorted(by_address[address], key=lambda pair: pair[0], reverse=True))
             for address in sorted(by_address, key=lambda address: address.sort_key)
         )
 
-    def keys(self) -> tuple[KeyReliance, ...]:
-        seen = {use.key.fingerprint: use.key for use in key_uses(release.audit for release in self._releases.values())}
+    def list_keys(self) -> tuple[InventoryKey, ...]:
+        seen = {
+            use.key.fingerprint: use.key
+            for use in collect_key_uses(release.audit for release in self._releases.values())
+        }
         by_signer: defaultdict[str, list[tuple[ProviderAddress, _Release]]] = defaultdict(list)
         for (address, _), release in self._releases.items():
             for fingerprint in release.signers & seen.keys():
                 by_signer[fingerprint].append((address, release))
-        usages = [_reliance(seen[fingerprint], releases) for fingerprint, releases in by_signer.items()]
+        usages = [_summarize_key(seen[fingerprint], releases) for fingerprint, releases in by_signer.items()]
         return tuple(sorted(usages, key=lambda use: (-len(use.repositories), -use.files, use.key.fingerprint)))
 
 
-def _use(address: ProviderAddress, releases: list[tuple[Version, _Release]]) -> ProviderUse:
+def _summarize_provider(address: ProviderAddress, releases: list[tuple[Version, _Release]]) -> ProviderUse:
     return ProviderUse(
         address=address,
         releases=tuple(
@@ -176,9 +179,9 @@ def _use(address: ProviderAddress, releases: list[tuple[Version, _Release]]) -> 
     )
 
 
-def _reliance(key: KeySeen, releases: list[tuple[ProviderAddress, _Release]]) -> KeyReliance:
+def _summarize_key(key: KeySeen, releases: list[tuple[ProviderAddress, _Release]]) -> InventoryKey:
     trust_results = [
-        key_trust(policy, address, key.fingerprint)
+        get_key_trust(policy, address, key.fingerprint)
         for address, release in releases
         for policy in release.policies.values()
     ]
@@ -189,7 +192,7 @@ def _reliance(key: KeySeen, releases: list[tuple[ProviderAddress, _Release]]) ->
         if (disposition := release.audit.dispositions.get(hash_)) is not None
         and key.fingerprint in disposition.signed_by_fingerprints
     }
-    return KeyReliance(
+    return InventoryKey(
         key=key,
         trusted=next((trust for trust in trust_results if trust), False if False in trust_results else None),
         providers=tuple(sorted({address for address, _ in releases}, key=lambda address: address.sort_key)),

@@ -6,9 +6,9 @@ from typing import Self
 
 from msgspec import Struct
 
-from lockwarden.core.organisation.reports.inventory import KeyReliance, ProviderUse, ReleaseUse
+from lockwarden.core.organisation.reports.inventory import InventoryKey, ProviderUse, ReleaseUse
 from lockwarden.core.organisation.reports.rows import DriftRow
-from lockwarden.core.reports.model.json_values import HexDigits, Time, time_json
+from lockwarden.core.reports.model.json_values import HexDigits, Time, encode_time
 from lockwarden.core.review.drift import DriftKind
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.values.signing_keys import KeyState
@@ -26,7 +26,7 @@ class ReleaseUseJson(Struct, frozen=True, kw_only=True):
     lock_files: int
 
     @classmethod
-    def of(cls, release: ReleaseUse) -> Self:
+    def from_release(cls, release: ReleaseUse) -> Self:
         return cls(
             version=str(release.version),
             signing=release.signing,
@@ -47,12 +47,12 @@ class ProviderUseJson(Struct, frozen=True, kw_only=True):
     """Newest first."""
 
     @classmethod
-    def of(cls, use: ProviderUse) -> Self:
+    def from_provider(cls, use: ProviderUse) -> Self:
         return cls(
             address=str(use.address),
             repositories=len(use.repositories),
             lock_files=use.files,
-            versions=[ReleaseUseJson.of(release) for release in use.releases],
+            versions=[ReleaseUseJson.from_release(release) for release in use.releases],
         )
 
 
@@ -80,22 +80,22 @@ class KeyRelianceJson(Struct, frozen=True, kw_only=True):
     lock_files: int
 
     @classmethod
-    def of(cls, reliance: KeyReliance) -> Self:
-        key = reliance.key
+    def from_key(cls, usage: InventoryKey) -> Self:
+        key = usage.key
         return cls(
             fingerprint=key.fingerprint,
             key_id=key.key_id,
             user_ids=list(key.user_ids),
             algorithm=key.algorithm,
-            created=time_json(key.created),
-            expires=time_json(key.expires),
+            created=encode_time(key.created),
+            expires=encode_time(key.expires),
             state=key.state,
-            trusted=reliance.trusted,
-            providers=[str(provider) for provider in reliance.providers],
-            versions=reliance.releases,
-            hashes=reliance.hashes,
-            repositories=list(reliance.repositories),
-            lock_files=reliance.files,
+            trusted=usage.trusted,
+            providers=[str(provider) for provider in usage.providers],
+            versions=usage.releases,
+            hashes=usage.hashes,
+            repositories=list(usage.repositories),
+            lock_files=usage.files,
         )
 
 
@@ -113,12 +113,12 @@ class DriftingJson(Struct, frozen=True, kw_only=True):
     """Repository labels (name and revision)."""
 
     @classmethod
-    def of(cls, row: DriftRow) -> Self:
+    def from_row(cls, row: DriftRow) -> Self:
         return cls(
             address=str(row.drift.address),
             version=str(row.form.version),
             kinds=list(row.form.kinds),
             hashes=[str(hash_) for hash_ in sorted(row.form.hashes)],
-            lacking=[str(hash_) for hash_ in sorted(row.drift.lacking(row.form))],
+            lacking=[str(hash_) for hash_ in sorted(row.drift.find_missing_hashes(row.form))],
             repositories=list(row.labels),
         )

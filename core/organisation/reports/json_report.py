@@ -10,13 +10,13 @@ from msgspec import UNSET, Struct, UnsetType
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.organisation.reports.json_inventory import DriftingJson, KeyRelianceJson, ProviderUseJson
 from lockwarden.core.organisation.reports.result import RepositoryFile, RepositoryProblem
-from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryAnswer, RepositoryRow
-from lockwarden.core.organisation.reports.shared_findings import SharedFinding, Where
+from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow, RepositoryStatus
+from lockwarden.core.organisation.reports.shared_findings import RepositoryLocation, SharedFinding
 from lockwarden.core.reports.json.context import ApprovalJson, StandardFileJson
 from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
-from lockwarden.core.reports.model.json_text import json_text
+from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, ToolJson
-from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, Room, fit_json
+from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, SizeBudget, fit_json
 from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.severity import Severity
@@ -26,7 +26,7 @@ _ANSWERS = {
     ExitCode.UNUSABLE_INPUT: "Not every repository could be read",
     ExitCode.FINDINGS: "Something speaks against what is locked",
     ExitCode.INCOMPLETE: "Not everything was checked",
-    ExitCode.NOTHING_TO_OBJECT: "Nothing to object to",
+    ExitCode.OK: "Nothing to object to",
 }
 
 
@@ -41,7 +41,7 @@ class RepositoryProblemJson(Struct, frozen=True, kw_only=True):
     """How to fix the problem. May be empty."""
 
     @classmethod
-    def of(cls, problem: RepositoryProblem) -> Self:
+    def from_problem(cls, problem: RepositoryProblem) -> Self:
         return cls(code=problem.code, severity=problem.severity, message=problem.message, hint=problem.hint)
 
 
@@ -59,19 +59,19 @@ class RepositoryFileJson(Struct, frozen=True, kw_only=True):
     approvals: list[StandardFileJson]
 
     @classmethod
-    def of(cls, file: RepositoryFile) -> Self:
+    def from_file(cls, file: RepositoryFile) -> Self:
         review = file.result.review
         problems: list[Problem | FileProblem] = [*file.result.problems, *(() if review is None else review.problems)]
         return cls(
             path=file.path,
             exit_code=file.result.exit_code,
-            problems=[ProblemJson.of(problem) for problem in problems],
+            problems=[ProblemJson.from_problem(problem) for problem in problems],
             policies=[]
             if review is None
-            else [StandardFileJson.of(standard_file) for standard_file in review.standards.policy_files],
+            else [StandardFileJson.from_model(standard_file) for standard_file in review.context.policy_files],
             approvals=[]
             if review is None
-            else [StandardFileJson.of(standard_file) for standard_file in review.standards.approval_files],
+            else [StandardFileJson.from_model(standard_file) for standard_file in review.context.approval_files],
         )
 
 
@@ -85,7 +85,7 @@ class RepositoryJson(Struct, frozen=True, kw_only=True):
     """Name and revision. Identifies the repository elsewhere in the report."""
     commit: str
     """Full commit ID. Empty if the revision could not be resolved."""
-    answer: RepositoryAnswer
+    answer: RepositoryStatus
     exit_code: ExitCode
     disowned: int
     """Number of disowned hashes."""
@@ -105,14 +105,14 @@ class RepositoryJson(Struct, frozen=True, kw_only=True):
     lock_files: list[RepositoryFileJson]
 
     @classmethod
-    def of(cls, row: RepositoryRow) -> Self:
+    def from_row(cls, row: RepositoryRow) -> Self:
         repository = row.repository
         return cls(
             name=repository.name,
             revision=repository.revision,
             label=repository.label,
             commit=repository.commit,
-            answer=row.answer,
+            answer=row.status,
             exit_code=repository.exit_code,
             disowned=row.disowned,
             unexplained=row.unexplained,
@@ -121,8 +121,8 @@ class RepositoryJson(Struct, frozen=True, kw_only=True):
             unsigned=row.unsigned,
             drifting=row.drifting,
             errors=row.errors,
-            problems=[RepositoryProblemJson.of(problem) for problem in repository.problems],
-            lock_files=[RepositoryFileJson.of(file) for file in repository.files],
+            problems=[RepositoryProblemJson.from_problem(problem) for problem in repository.problems],
+            lock_files=[RepositoryFileJson.from_file(file) for file in repository.files],
         )
 
 
@@ -136,8 +136,8 @@ class WhereJson(Struct, frozen=True, kw_only=True):
     """Line number, starting at 1. Null if the finding has no single line."""
 
     @classmethod
-    def of(cls, where: Where) -> Self:
-        return cls(repository=where.label, path=where.path, line=where.line)
+    def from_location(cls, location: RepositoryLocation) -> Self:
+        return cls(repository=location.label, path=location.path, line=location.line)
 
 
 class SharedFindingJson(Struct, frozen=True, kw_only=True):
@@ -162,7 +162,7 @@ class SharedFindingJson(Struct, frozen=True, kw_only=True):
     where: list[WhereJson]
 
     @classmethod
-    def of(cls, shared: SharedFinding) -> Self:
+    def from_finding(cls, shared: SharedFinding) -> Self:
         finding = shared.finding
         return cls(
             code=finding.code,
@@ -173,8 +173,8 @@ class SharedFindingJson(Struct, frozen=True, kw_only=True):
             hash=shared.subject,
             message=shared.message,
             lines=list(finding.lines),
-            approval=None if finding.approval is None else ApprovalJson.of(finding.approval),
-            where=[WhereJson.of(location) for location in shared.where],
+            approval=None if finding.approval is None else ApprovalJson.from_model(finding.approval),
+            where=[WhereJson.from_location(location) for location in shared.locations],
         )
 
 
@@ -211,7 +211,7 @@ class OrganisationJson(Struct, frozen=True, kw_only=True):
     """Number of items omitted to fit the size limit. Absent if the report is complete."""
 
 
-def json_organisation(
+def render_organisation_json(
     tables: OrganisationTables,
     *,
     version: str = "",
@@ -227,19 +227,19 @@ def json_organisation(
 
 def _render(tables: OrganisationTables, version: str, budget: int) -> tuple[str, int]:
     result = tables.result
-    limiter = Room(budget, depth=2)
-    findings = limiter.taken("findings", map(SharedFindingJson.of, tables.findings))
-    repositories = limiter.taken("repositories", map(RepositoryJson.of, tables.repositories))
-    keys = limiter.taken("keys", map(KeyRelianceJson.of, result.reliance.keys))
-    providers = limiter.taken("providers", map(ProviderUseJson.of, result.reliance.providers))
-    drift = limiter.taken("drift", map(DriftingJson.of, tables.drift))
+    limiter = SizeBudget(budget, depth=2)
+    findings = limiter.take("findings", map(SharedFindingJson.from_finding, tables.findings))
+    repositories = limiter.take("repositories", map(RepositoryJson.from_row, tables.repositories))
+    keys = limiter.take("keys", map(KeyRelianceJson.from_key, result.inventory.keys))
+    providers = limiter.take("providers", map(ProviderUseJson.from_provider, result.inventory.providers))
+    drift = limiter.take("drift", map(DriftingJson.from_row, tables.drift))
     document = OrganisationJson(
         answer=_ANSWERS[result.exit_code] if any(result.files) else "No lock file was found",
         exit_code=result.exit_code,
-        policies=[StandardFileJson.of(file) for file in result.policy_files],
+        policies=[StandardFileJson.from_model(file) for file in result.policy_files],
         standards_at=result.standards_at,
-        sources=[SourceJson.of(source) for source in result.run.sources],
-        configuration=ConfigurationJson.of(result.run.configuration),
+        sources=[SourceJson.from_source(source) for source in result.run.sources],
+        configuration=ConfigurationJson.from_configuration(result.run.configuration),
         repositories=repositories,
         findings=findings,
         providers=providers,
@@ -248,4 +248,4 @@ def _render(tables: OrganisationTables, version: str, budget: int) -> tuple[str,
         tool=ToolJson(version=version),
         omitted=sum(limiter.omitted.values()) or UNSET,
     )
-    return json_text(document), sum(limiter.omitted.values())
+    return format_json(document), sum(limiter.omitted.values())

@@ -4,55 +4,55 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from lockwarden.core.organisation.reports.inventory import KeyReliance
+from lockwarden.core.organisation.reports.inventory import InventoryKey
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow
-from lockwarden.core.reports.model.policy_lines import files_line
-from lockwarden.core.reports.text.drift import DRIFT_WORDS
-from lockwarden.core.review.drift import DriftForm
+from lockwarden.core.reports.model.policy_lines import describe_policy_files
+from lockwarden.core.reports.text.drift import DRIFT_LABELS
+from lockwarden.core.review.drift import DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.signers.trusted_keys import trust_in_words
+from lockwarden.core.review.signers.trusted_keys import describe_key_trust
 
 _STATUS_LABELS = {
     ExitCode.UNUSABLE_INPUT: "Not every repository could be read",
     ExitCode.FINDINGS: "Failed",
     ExitCode.INCOMPLETE: "Incomplete",
-    ExitCode.NOTHING_TO_OBJECT: "Passed",
+    ExitCode.OK: "Passed",
 }
 NOTHING_READ = "No lock file was found"
 
 
-def amount(number: int, one: str, many: str = "") -> str:
-    return f"{number:,} {one if number == 1 else many or f'{one}s'}"
+def format_quantity(number: int, singular: str, plural: str = "") -> str:
+    return f"{number:,} {singular if number == 1 else plural or f'{singular}s'}"
 
 
-def answer_in_words(result: OrganisationResult) -> str:
+def format_overall_status(result: OrganisationResult) -> str:
     if not any(repository.files for repository in result.repositories):
         return NOTHING_READ
     return _STATUS_LABELS[result.exit_code]
 
 
-def counts_in_words(tables: OrganisationTables) -> str:
+def format_totals(tables: OrganisationTables) -> str:
     result = tables.result
-    inventory = result.reliance
+    inventory = result.inventory
     releases = sum(len(provider.releases) for provider in inventory.providers)
     parts = (
-        amount(len(result.repositories), "repository", "repositories"),
-        amount(len(result.run.files), "lock file"),
-        amount(len(inventory.providers), "provider"),
-        amount(releases, "version"),
-        amount(len(inventory.keys), "signing key"),
+        format_quantity(len(result.repositories), "repository", "repositories"),
+        format_quantity(len(result.run.files), "lock file"),
+        format_quantity(len(inventory.providers), "provider"),
+        format_quantity(releases, "version"),
+        format_quantity(len(inventory.keys), "signing key"),
     )
     return ", ".join(parts)
 
 
-def answers_line(tables: OrganisationTables) -> str:
+def format_status_counts(tables: OrganisationTables) -> str:
     """Count repositories by status, for example "Failed: 3; Passed: 40"."""
-    order = {row.answer: None for row in tables.repositories}
+    order = {row.status: None for row in tables.repositories}
     return "; ".join(f"{status.label}: {tables.counts[status]}" for status in order)
 
 
-def numbers_of(row: RepositoryRow) -> Iterator[str]:
+def format_repository_counts(row: RepositoryRow) -> Iterator[str]:
     """Yield the nonzero counts of a repository."""
     for number, singular, plural in (
         (row.disowned, "disowned hash", "disowned hashes"),
@@ -64,26 +64,26 @@ def numbers_of(row: RepositoryRow) -> Iterator[str]:
         (row.approved, "approved hash", "approved hashes"),
     ):
         if number:
-            yield amount(number, singular, plural)
+            yield format_quantity(number, singular, plural)
 
 
-def some_of(names: Sequence[str], limit: int) -> str:
+def join_truncated(names: Sequence[str], limit: int) -> str:
     """Join the first `limit` names and count the rest."""
     more = f" and {len(names) - limit} more" if len(names) > limit else ""
     return f"{', '.join(names[:limit])}{more}"
 
 
-def drift_words(form: DriftForm) -> str:
+def describe_drift_variant(variant: DriftVariant) -> str:
     """Describe how a variant differs from the most common one."""
-    return " and ".join(DRIFT_WORDS[kind] for kind in form.kinds) or "most common"
+    return " and ".join(DRIFT_LABELS[kind] for kind in variant.kinds) or "most common"
 
 
-def trust_words(reliance: KeyReliance) -> str:
-    if reliance.trusted is False:
+def describe_key_policy(usage: InventoryKey) -> str:
+    if usage.trusted is False:
         return "the policies pin other keys for these providers"
-    return trust_in_words(reliance.trusted) or "not pinned by any policy"
+    return describe_key_trust(usage.trusted) or "not pinned by any policy"
 
 
-def standards_words(result: OrganisationResult) -> str:
-    policy = files_line("organisation policy", result.policy_files) or "no organisation policy"
+def describe_policies(result: OrganisationResult) -> str:
+    policy = describe_policy_files("organisation policy", result.policy_files) or "no organisation policy"
     return f"{policy}; repository policies and approvals from {result.standards_at}"

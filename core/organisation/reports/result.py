@@ -7,11 +7,11 @@ from functools import cached_property
 
 from msgspec import Struct
 
-from lockwarden.core.organisation.reports.inventory import HeldFile, Reliance, reliance_of
+from lockwarden.core.organisation.reports.inventory import Inventory, RepositoryReview, build_inventory
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.context import StandardFile
+from lockwarden.core.review.context import ContextFile
 from lockwarden.core.review.drift import Drift
-from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -50,8 +50,8 @@ class RepositoryResult(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def exit_code(self) -> ExitCode:
         """The worst exit code of the repository and its lock files."""
-        own = code_for(unusable=any(problem.severity is Severity.ERROR for problem in self.problems))
-        return worst((own, *(file.result.exit_code for file in self.files)))
+        own = select_exit_code(unusable=any(problem.severity is Severity.ERROR for problem in self.problems))
+        return combine_exit_codes((own, *(file.result.exit_code for file in self.files)))
 
 
 class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):
@@ -60,7 +60,7 @@ class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):
     repositories: tuple[RepositoryResult, ...]
     run: RunResult
     """The same lock files as a flat list, with the queried sources."""
-    policy_files: tuple[StandardFile, ...] = ()
+    policy_files: tuple[ContextFile, ...] = ()
     """The organisation-wide policy, if any."""
     standards_at: str = ""
     """The revision from which each repository's policy and approvals were read."""
@@ -75,13 +75,13 @@ class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def exit_code(self) -> ExitCode:
         """The worst exit code of any repository. Finding no lock file at all is an error."""
-        empty_code = code_for(unusable=not any(repository.files for repository in self.repositories))
-        return worst((empty_code, *(repository.exit_code for repository in self.repositories)))
+        empty_code = select_exit_code(unusable=not any(repository.files for repository in self.repositories))
+        return combine_exit_codes((empty_code, *(repository.exit_code for repository in self.repositories)))
 
     @cached_property
-    def reliance(self) -> Reliance:
-        return reliance_of(
-            HeldFile(repository=repository.name, label=repository.label, review=file.result.review)
+    def inventory(self) -> Inventory:
+        return build_inventory(
+            RepositoryReview(repository=repository.name, label=repository.label, review=file.result.review)
             for repository, file in self.files
             if file.result.review is not None
         )

@@ -11,19 +11,19 @@ from msgspec import Struct
 
 from lockwarden.core.organisation.reports.inventory import ProviderUse
 from lockwarden.core.organisation.reports.result import OrganisationResult, RepositoryResult
-from lockwarden.core.organisation.reports.shared_findings import SharedFinding, group_by_cause, shared_findings
-from lockwarden.core.reports.model.policy_lines import standards_line
-from lockwarden.core.review.drift import Drift, DriftForm
+from lockwarden.core.organisation.reports.shared_findings import SharedFinding, group_by_cause, merge_findings
+from lockwarden.core.reports.model.policy_lines import describe_context
+from lockwarden.core.review.drift import Drift, DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.signers.signing import Signing, signing_of
+from lockwarden.core.review.signers.signing import Signing, get_signing_status
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.severity import Severity
 
 
-class RepositoryAnswer(LabelledEnum):
+class RepositoryStatus(LabelledEnum):
     """The result for one repository, ordered from worst to best."""
 
     UNREADABLE = "Cannot be read", "Cannot be read"
@@ -35,37 +35,37 @@ class RepositoryAnswer(LabelledEnum):
     NOT_LOOKED_AT = "Not looked at", "Skipped"
 
     @property
-    def sign(self) -> str:
-        return _SIGNS[self]
+    def glyph(self) -> str:
+        return _GLYPHS[self]
 
 
-_SIGNS: Final = {
-    RepositoryAnswer.UNREADABLE: "✗",
-    RepositoryAnswer.PARTLY: "✗",
-    RepositoryAnswer.FINDINGS: "✗",
-    RepositoryAnswer.INCOMPLETE: "?",
-    RepositoryAnswer.GOOD: "✓",
-    RepositoryAnswer.EMPTY: "·",
-    RepositoryAnswer.NOT_LOOKED_AT: "·",
+_GLYPHS: Final = {
+    RepositoryStatus.UNREADABLE: "✗",
+    RepositoryStatus.PARTLY: "✗",
+    RepositoryStatus.FINDINGS: "✗",
+    RepositoryStatus.INCOMPLETE: "?",
+    RepositoryStatus.GOOD: "✓",
+    RepositoryStatus.EMPTY: "·",
+    RepositoryStatus.NOT_LOOKED_AT: "·",
 }
-_NOTHING: Final = (0, 0, 0, 0, 0, 0)
+_ZERO_COUNTS: Final = (0, 0, 0, 0, 0, 0)
 SEVERITY_SIGNS: Final = {Severity.ERROR: "✗", Severity.WARNING: "▲", Severity.NOTE: "·"}
 
 
-def answer_of_repository(repository: RepositoryResult) -> RepositoryAnswer:
+def get_repository_status(repository: RepositoryResult) -> RepositoryStatus:
     """Return the repository's status. It can only pass if a lock file was checked."""
     has_review = any(file.result.review is not None for file in repository.files)
     match repository.exit_code:
         case ExitCode.UNUSABLE_INPUT:
-            return RepositoryAnswer.PARTLY if has_review else RepositoryAnswer.UNREADABLE
+            return RepositoryStatus.PARTLY if has_review else RepositoryStatus.UNREADABLE
         case ExitCode.FINDINGS:
-            return RepositoryAnswer.FINDINGS
+            return RepositoryStatus.FINDINGS
         case ExitCode.INCOMPLETE:
-            return RepositoryAnswer.INCOMPLETE
+            return RepositoryStatus.INCOMPLETE
         case _:
             if has_review:
-                return RepositoryAnswer.GOOD
-            return RepositoryAnswer.EMPTY if repository.commit else RepositoryAnswer.NOT_LOOKED_AT
+                return RepositoryStatus.GOOD
+            return RepositoryStatus.EMPTY if repository.commit else RepositoryStatus.NOT_LOOKED_AT
 
 
 class RepositoryRow(Struct, frozen=True, kw_only=True):
@@ -75,7 +75,7 @@ class RepositoryRow(Struct, frozen=True, kw_only=True):
     """
 
     repository: RepositoryResult
-    answer: RepositoryAnswer
+    status: RepositoryStatus
     files: int
     disowned: int
     unexplained: int
@@ -85,7 +85,7 @@ class RepositoryRow(Struct, frozen=True, kw_only=True):
     drifting: int
     errors: int
     """Errors other than disowned and unexplained hashes."""
-    standards: tuple[str, ...]
+    policies: tuple[str, ...]
     """Descriptions of the distinct policies and approvals that applied."""
 
 
@@ -93,7 +93,7 @@ class DriftRow(Struct, frozen=True, kw_only=True):
     """One variant of a provider entry and the repositories that use it."""
 
     drift: Drift
-    form: DriftForm
+    form: DriftVariant
     labels: tuple[str, ...]
 
 
@@ -105,16 +105,16 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def repositories(self) -> tuple[RepositoryRow, ...]:
         """Rows ordered by worst result, then input order."""
-        entries = _Entries()
+        entries = _EntryCounter()
         drifting = self._drifting
-        rows = [_row(repository, entries, drifting) for repository in self.result.repositories]
-        order = list(RepositoryAnswer)
-        return tuple(sorted(rows, key=lambda row: (order.index(row.answer), -row.disowned, -row.unexplained)))
+        rows = [_build_row(repository, entries, drifting) for repository in self.result.repositories]
+        order = list(RepositoryStatus)
+        return tuple(sorted(rows, key=lambda row: (order.index(row.status), -row.disowned, -row.unexplained)))
 
     @cached_property
     def findings(self) -> tuple[SharedFinding, ...]:
         """Errors, then warnings and incomplete checks, then approved findings."""
-        return shared_findings(self.result)
+        return merge_findings(self.result)
 
     @cached_property
     def grouped_findings(self) -> tuple[SharedFinding, ...]:
@@ -128,64 +128,64 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
         return tuple(
             DriftRow(drift=drift, form=form, labels=tuple(dict.fromkeys(labels[path].label for path in form.paths)))
             for drift in self.result.drift
-            if any(form.stands_out for form in drift.forms)
-            for form in drift.forms
+            if any(form.is_notable for form in drift.variants)
+            for form in drift.variants
         )
 
     @cached_property
     def unsigned(self) -> tuple[ProviderUse, ...]:
         """Providers with at least one unsigned locked version."""
-        return tuple(provider for provider in self.result.reliance.providers if provider.signing is Signing.UNSIGNED)
+        return tuple(provider for provider in self.result.inventory.providers if provider.signing is Signing.UNSIGNED)
 
     @cached_property
-    def counts(self) -> Mapping[RepositoryAnswer, int]:
+    def counts(self) -> Mapping[RepositoryStatus, int]:
         """The number of repositories with each status."""
-        counts: dict[RepositoryAnswer, int] = {}
+        counts: dict[RepositoryStatus, int] = {}
         for row in self.repositories:
-            counts[row.answer] = counts.get(row.answer, 0) + 1
+            counts[row.status] = counts.get(row.status, 0) + 1
         return counts
 
     @cached_property
     def _drifting(self) -> Mapping[str, frozenset[ProviderAddress]]:
         by_path: defaultdict[str, set[ProviderAddress]] = defaultdict(set)
         for row in self.drift:
-            if row.form.stands_out:
+            if row.form.is_notable:
                 for path in row.form.paths:
                     by_path[path].add(row.drift.address)
         return {path: frozenset(addresses) for path, addresses in by_path.items()}
 
 
-class _Entries:
+class _EntryCounter:
     """Counts findings once per distinct provider entry."""
 
     def __init__(self) -> None:
-        self._known: dict[int, tuple[int, ...]] = {}
+        self._cache: dict[int, tuple[int, ...]] = {}
 
-    def of(self, provider: ProviderReview) -> tuple[int, ...]:
+    def count(self, provider: ProviderReview) -> tuple[int, ...]:
         # Identical entries share one `counts` object. The result keeps it alive, so its id is a safe key.
         key = id(provider.counts)
-        if key not in self._known:
-            self._known[key] = (
+        if key not in self._cache:
+            self._cache[key] = (
                 provider.counts.get(Verdict.DISOWNED, 0),
-                sum(row.objects for row in provider.rows if row.verdict is Verdict.UNEXPLAINED),
-                provider.approved,
+                sum(row.is_blocking for row in provider.rows if row.verdict is Verdict.UNEXPLAINED),
+                provider.approved_count,
                 provider.counts.get(Verdict.UNCHECKED, 0),
-                int(provider.audit is not None and signing_of(provider.audit) is Signing.UNSIGNED),
+                int(provider.audit is not None and get_signing_status(provider.audit) is Signing.UNSIGNED),
                 sum(problem.severity is Severity.ERROR for problem in provider.problems),
             )
-        return self._known[key]
+        return self._cache[key]
 
 
-def _row(
-    repository: RepositoryResult, entries: _Entries, drifting: Mapping[str, frozenset[ProviderAddress]]
+def _build_row(
+    repository: RepositoryResult, entries: _EntryCounter, drifting: Mapping[str, frozenset[ProviderAddress]]
 ) -> RepositoryRow:
     reviews = [file.result.review for file in repository.files if file.result.review is not None]
-    numbers = [entries.of(provider) for review in reviews for provider in review.providers]
-    disowned, unexplained, approved, unchecked, unsigned, errors = map(sum, zip(_NOTHING, *numbers, strict=True))
+    numbers = [entries.count(provider) for review in reviews for provider in review.providers]
+    disowned, unexplained, approved, unchecked, unsigned, errors = map(sum, zip(_ZERO_COUNTS, *numbers, strict=True))
     file_errors = sum(problem.severity is Severity.ERROR for review in reviews for problem in review.problems)
     return RepositoryRow(
         repository=repository,
-        answer=answer_of_repository(repository),
+        status=get_repository_status(repository),
         files=len(repository.files),
         disowned=disowned,
         unexplained=unexplained,
@@ -194,5 +194,5 @@ def _row(
         unsigned=unsigned,
         drifting=sum(len(drifting.get(file.result.path, ())) for file in repository.files),
         errors=errors + file_errors,
-        standards=tuple(dict.fromkeys(standards_line(review.standards) for review in reviews)),
+        policies=tuple(dict.fromkeys(describe_context(review.context) for review in reviews)),
     )

@@ -9,10 +9,15 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.organisation.reports.result import OrganisationResult
-from lockwarden.core.reports.model.findings import Finding, file_findings, provider_findings, rank_of
+from lockwarden.core.reports.model.findings import (
+    Finding,
+    collect_provider_findings,
+    iter_file_level_findings,
+    rank_finding,
+)
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
 from lockwarden.core.values.addresses import ProviderAddress
@@ -21,7 +26,7 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
 
-class Where(Struct, frozen=True):
+class RepositoryLocation(Struct, frozen=True):
     """The location of a finding."""
 
     label: str
@@ -40,7 +45,7 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
     """None if the finding applies to a whole lock file."""
     version: Version | None
     message: str
-    where: tuple[Where, ...]
+    locations: tuple[RepositoryLocation, ...]
     subject: str
     """The subject of the finding, or empty if `message` summarizes unchecked hashes."""
     causes: frozenset[Cause | None] = frozenset()
@@ -51,7 +56,7 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
     @property
     def labels(self) -> tuple[str, ...]:
         """The distinct repository labels."""
-        return tuple(dict.fromkeys(location.label for location in self.where))
+        return tuple(dict.fromkeys(location.label for location in self.locations))
 
     @property
     def kind(self) -> str:
@@ -60,7 +65,7 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
             return "approved"
         if self.finding.code in {ProblemCode.DISOWNED, ProblemCode.UNEXPLAINED}:
             return self.finding.code.value
-        return "open" if self.finding.is_open else self.finding.severity.value
+        return "open" if self.finding.is_incomplete else self.finding.severity.value
 
     @property
     def release(self) -> str:
@@ -68,22 +73,22 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
         return "" if self.address is None else f"{self.address} {self.version}"
 
 
-def shared_findings(result: OrganisationResult) -> tuple[SharedFinding, ...]:
+def merge_findings(result: OrganisationResult) -> tuple[SharedFinding, ...]:
     """Merge errors, warnings and approvals, ordered by severity and then by number of repositories."""
-    groups: dict[Hashable, _Collected] = {}
-    cache = _Known()
+    groups: dict[Hashable, _FindingGroup] = {}
+    cache = _FindingCache()
     for repository, file in result.files:
-        for finding in file_findings(file.result):
-            if _counts(finding):
-                occurrence = _Told(key=_key(None, finding), finding=finding, entry=None)
-                groups.setdefault(occurrence.key, _Collected(occurrence)).add(
-                    occurrence, Where(repository.label, file.path, finding.line)
+        for finding in iter_file_level_findings(file.result):
+            if _is_reportable(finding):
+                occurrence = _KeyedFinding(key=_build_key(None, finding), finding=finding, entry=None)
+                groups.setdefault(occurrence.key, _FindingGroup(occurrence)).add(
+                    occurrence, RepositoryLocation(repository.label, file.path, finding.line)
                 )
         for provider in () if file.result.review is None else file.result.review.providers:
-            for occurrence in cache.of(provider):
-                location = Where(repository.label, file.path, _line(occurrence, provider))
-                groups.setdefault(occurrence.key, _Collected(occurrence)).add(occurrence, location)
-    return tuple(sorted((group.shared() for group in groups.values()), key=_order))
+            for occurrence in cache.get(provider):
+                location = RepositoryLocation(repository.label, file.path, _find_line(occurrence, provider))
+                groups.setdefault(occurrence.key, _FindingGroup(occurrence)).add(occurrence, location)
+    return tuple(sorted((group.merge() for group in groups.values()), key=_get_sort_key))
 
 
 def group_by_cause(findings: Iterable[SharedFinding]) -> Iterator[SharedFinding]:
@@ -102,20 +107,20 @@ def _combine(group: Sequence[SharedFinding]) -> SharedFinding:
     # The failure itself describes the cause best, followed by the reason of an unchecked hash.
     lead = max(group, key=lambda shared: (shared.finding.cause is not None, bool(shared.finding.reasons)))
     releases = tuple(dict.fromkeys(shared.release for shared in group))
-    locations = tuple(dict.fromkeys(replace(location, line=None) for shared in group for location in shared.where))
+    locations = tuple(dict.fromkeys(replace(location, line=None) for shared in group for location in shared.locations))
     if len(releases) == 1:
-        return replace(lead, where=locations)
+        return replace(lead, locations=locations)
     return replace(
         lead,
         address=None,
         version=None,
         message=lead.finding.reasons[0].text if lead.finding.reasons else lead.message,
-        where=locations,
+        locations=locations,
         releases=releases,
     )
 
 
-class _Told(Struct, frozen=True, kw_only=True):
+class _KeyedFinding(Struct, frozen=True, kw_only=True):
     """A finding with the key that identifies its duplicates."""
 
     key: Hashable
@@ -126,31 +131,33 @@ class _Told(Struct, frozen=True, kw_only=True):
     causes: frozenset[Cause | None] = frozenset()
 
 
-class _Known:
+class _FindingCache:
     """Computes findings once per distinct provider entry."""
 
     def __init__(self) -> None:
-        self._told: dict[int, tuple[_Told, ...]] = {}
+        self._cache: dict[int, tuple[_KeyedFinding, ...]] = {}
 
-    def of(self, provider: ProviderReview) -> tuple[_Told, ...]:
+    def get(self, provider: ProviderReview) -> tuple[_KeyedFinding, ...]:
         # Identical entries share one `counts` object. The result keeps it alive, so its id is a safe key.
         key = id(provider.counts)
-        if key not in self._told:
-            self._told[key] = tuple(_of_entry(provider))
-        return self._told[key]
+        if key not in self._cache:
+            self._cache[key] = tuple(_collect_findings(provider))
+        return self._cache[key]
 
 
-def _of_entry(provider: ProviderReview) -> Iterator[_Told]:
+def _collect_findings(provider: ProviderReview) -> Iterator[_KeyedFinding]:
     """Yield an entry's findings, with all of its unchecked hashes combined into one."""
     entry, unchecked = provider.entry, list[Finding]()
-    for finding in filter(_counts, provider_findings(provider)):
+    for finding in filter(_is_reportable, collect_provider_findings(provider)):
         if finding.code is ProblemCode.UNCHECKED:
             unchecked.append(finding)
         else:
-            yield _Told(key=_key(entry, finding), finding=finding, entry=entry, causes=_find_causes(provider, finding))
+            yield _KeyedFinding(
+                key=_build_key(entry, finding), finding=finding, entry=entry, causes=_find_causes(provider, finding)
+            )
     if unchecked:
         reasons = tuple((finding.subject, finding.reasons[0]) for finding in unchecked)
-        yield _Told(
+        yield _KeyedFinding(
             key=(entry.address, entry.version, ProblemCode.UNCHECKED),
             finding=unchecked[0],
             entry=entry,
@@ -162,25 +169,25 @@ def _of_entry(provider: ProviderReview) -> Iterator[_Told]:
 def _find_causes(provider: ProviderReview, finding: Finding) -> frozenset[Cause | None]:
     if finding.code is not ProblemCode.INCOMPLETE or provider.audit is None:
         return frozenset({finding.cause})
-    results: list[SourceAnswer | PackageFacts] = [*provider.audit.source_answers]
+    results: list[SourceResult | PackageFacts] = [*provider.audit.source_answers]
     results += [package for source in provider.audit.source_answers for package in source.packages]
     return frozenset(result.cause for result in results if result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 
 
-class _Collected:
-    def __init__(self, told: _Told) -> None:
-        self._first = told
-        self._taken: set[int] = set()
-        self._where: dict[Where, None] = {}
+class _FindingGroup:
+    def __init__(self, occurrence: _KeyedFinding) -> None:
+        self._first = occurrence
+        self._seen: set[int] = set()
+        self._locations: dict[RepositoryLocation, None] = {}
         self._reasons: dict[str, Reason] = {}
 
-    def add(self, told: _Told, where: Where) -> None:
-        self._where.setdefault(where)
-        if told.reasons and id(told) not in self._taken:
-            self._taken.add(id(told))
-            self._reasons |= told.reasons
+    def add(self, occurrence: _KeyedFinding, location: RepositoryLocation) -> None:
+        self._locations.setdefault(location)
+        if occurrence.reasons and id(occurrence) not in self._seen:
+            self._seen.add(id(occurrence))
+            self._reasons |= occurrence.reasons
 
-    def shared(self) -> SharedFinding:
+    def merge(self) -> SharedFinding:
         entry, message = self._first.entry, self._first.finding.message
         if self._reasons:
             count = len(self._reasons)
@@ -193,28 +200,28 @@ class _Collected:
             version=None if entry is None else entry.version,
             message=message,
             subject="" if self._reasons else self._first.finding.subject,
-            where=tuple(self._where),
+            locations=tuple(self._locations),
             causes=self._first.causes | {reason.cause for reason in self._reasons.values()},
         )
 
 
-def _counts(finding: Finding) -> bool:
+def _is_reportable(finding: Finding) -> bool:
     return finding.severity is not Severity.NOTE or finding.approval is not None
 
 
-def _key(entry: LockedProvider | None, finding: Finding) -> Hashable:
+def _build_key(entry: LockedProvider | None, finding: Finding) -> Hashable:
     release = None if entry is None else (entry.address, entry.version)
     return release, finding.key
 
 
-def _line(told: _Told, provider: ProviderReview) -> int | None:
+def _find_line(occurrence: _KeyedFinding, provider: ProviderReview) -> int | None:
     """Return the line of the hash, or the first line of the provider block."""
-    if told.reasons:
+    if occurrence.reasons:
         return None
-    subject = told.finding.subject
+    subject = occurrence.finding.subject
     return next((row.line for row in provider.rows if row.hash.text == subject), provider.entry.line)
 
 
-def _order(shared: SharedFinding) -> tuple[object, ...]:
+def _get_sort_key(shared: SharedFinding) -> tuple[object, ...]:
     address = () if shared.address is None else shared.address.sort_key
-    return (rank_of(shared.finding), -len(shared.labels), address, shared.finding.code, shared.subject)
+    return (rank_finding(shared.finding), -len(shared.labels), address, shared.finding.code, shared.subject)

@@ -7,16 +7,16 @@ from msgspec import Struct
 from lockwarden.core.values.severity import Severity
 
 
-class Meaning(Struct, frozen=True):
-    name: str
+class ProblemDescription(Struct, frozen=True):
+    title: str
     """A short lower-case phrase that reads well before "in acme/widget 1.2.3"."""
-    sense: str
-    advice: str
+    description: str
+    action: str
     severity: Severity = Severity.WARNING
     """The usual severity."""
-    otherwise: str = ""
+    severity_note: str = ""
     """A sentence on when the severity differs, if it ever does."""
 
     @property
     def help(self) -> str:
-        return f"{self.sense} {self.advice}"
+        return f"{self.description} {self.action}"

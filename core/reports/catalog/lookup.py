@@ -7,7 +7,7 @@ from typing import Final
 
 from lockwarden.core.reports.catalog.archives import ARCHIVES
 from lockwarden.core.reports.catalog.credentials import CREDENTIALS
-from lockwarden.core.reports.catalog.description import Meaning
+from lockwarden.core.reports.catalog.description import ProblemDescription
 from lockwarden.core.reports.catalog.lock_files import LOCK_FILES
 from lockwarden.core.reports.catalog.mirrors import MIRRORS
 from lockwarden.core.reports.catalog.modules import MODULES
@@ -16,16 +16,16 @@ from lockwarden.core.reports.catalog.oci import OCI
 from lockwarden.core.reports.catalog.organisations import ORGANISATIONS
 from lockwarden.core.reports.catalog.other_signatures import OTHER_SIGNATURES
 from lockwarden.core.reports.catalog.packages import PACKAGES
-from lockwarden.core.reports.catalog.policy import STANDARDS
+from lockwarden.core.reports.catalog.policy import POLICY
 from lockwarden.core.reports.catalog.registry import REGISTRY
 from lockwarden.core.reports.catalog.registry_metadata import REGISTRY_METADATA
 from lockwarden.core.reports.catalog.signatures import SIGNATURES
-from lockwarden.core.reports.catalog.verdicts import JUDGEMENT
+from lockwarden.core.reports.catalog.verdicts import VERDICTS
 from lockwarden.core.values.problem_codes import ProblemCode
 
-SUBJECTS: Final[Mapping[str, Mapping[ProblemCode, Meaning]]] = {
-    "Verdicts, changes and source comparisons": JUDGEMENT,
-    "Policy, approvals and file access": STANDARDS,
+PROBLEM_CATEGORIES: Final[Mapping[str, Mapping[ProblemCode, ProblemDescription]]] = {
+    "Verdicts, changes and source comparisons": VERDICTS,
+    "Policy, approvals and file access": POLICY,
     "Lock file syntax": LOCK_FILES,
     "Origin registries": REGISTRY,
     "Signatures": SIGNATURES,
@@ -41,10 +41,10 @@ SUBJECTS: Final[Mapping[str, Mapping[ProblemCode, Meaning]]] = {
     "Organisation audits": ORGANISATIONS,
 }
 """Descriptions by category, in documentation order. Every code appears once."""
-_ALL: Final[Mapping[ProblemCode, Meaning]] = {
-    code: description for table in SUBJECTS.values() for code, description in table.items()
+_DESCRIPTIONS: Final[Mapping[ProblemCode, ProblemDescription]] = {
+    code: description for table in PROBLEM_CATEGORIES.values() for code, description in table.items()
 }
 
 
-def meaning_of(code: ProblemCode) -> Meaning:
-    return _ALL[code]
+def describe_problem_code(code: ProblemCode) -> ProblemDescription:
+    return _DESCRIPTIONS[code]

@@ -5,105 +5,105 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from lockwarden.core.reports.catalog.description import Meaning
+from lockwarden.core.reports.catalog.description import ProblemDescription
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-MIRRORS: Final[Mapping[ProblemCode, Meaning]] = {
+MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Network mirrors
-    ProblemCode.MIRROR_HASH_MALFORMED: Meaning(
+    ProblemCode.MIRROR_HASH_MALFORMED: ProblemDescription(
         "malformed mirror hash",
         "The mirror lists hashes without a scheme prefix, so Terraform and OpenTofu reject the package.",
         "Ask the mirror operator to list `h1:` or `zh:` hashes.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.MIRROR_HASH_MISMATCH: Meaning(
+    ProblemCode.MIRROR_HASH_MISMATCH: ProblemDescription(
         "mirror hash mismatch",
         "A hash listed by the mirror does not match the package that it serves.",
         "Do not approve the hash. Ask the mirror operator where it came from.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.MIRROR_HASH_OF_FOLDER: Meaning(
+    ProblemCode.MIRROR_HASH_OF_FOLDER: ProblemDescription(
         "mirror lists the directory h1",
         "The mirror lists the h1 of the extracted directory, but Terraform and OpenTofu check the h1 of the archive.",
         "Ask the mirror operator to list the archive's h1.",
     ),
-    ProblemCode.MIRROR_HASH_SCHEME: Meaning(
+    ProblemCode.MIRROR_HASH_SCHEME: ProblemDescription(
         "unknown mirror hash scheme",
         "The mirror lists a hash with a scheme that Terraform and OpenTofu ignore.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.MIRROR_HASH_UNCHECKED: Meaning(
+    ProblemCode.MIRROR_HASH_UNCHECKED: ProblemDescription(
         "mirror hash not checked",
         "A hash listed by the mirror could not be compared with its package.",
         "Fix the cause given in the message and run the check again.",
     ),
-    ProblemCode.MIRROR_HASHES_UNSUPPORTED: Meaning(
+    ProblemCode.MIRROR_HASHES_UNSUPPORTED: ProblemDescription(
         "no supported mirror hash",
         "The mirror lists only unsupported hash schemes, so Terraform and OpenTofu reject the package.",
         "Ask the mirror operator to list `h1:` or `zh:` hashes.",
     ),
-    ProblemCode.MIRROR_OFFERS_NO_HASH: Meaning(
+    ProblemCode.MIRROR_OFFERS_NO_HASH: ProblemDescription(
         "mirror lists no hashes",
         "The mirror lists packages without hashes, so its downloads cannot be checked against its index.",
         "Check the lock file against the origin registry with `--source direct`.",
     ),
-    ProblemCode.MIRROR_PLATFORM_MALFORMED: Meaning(
+    ProblemCode.MIRROR_PLATFORM_MALFORMED: ProblemDescription(
         "invalid mirror platform",
         "The mirror lists archives under invalid platform names, which are never requested.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.MIRROR_VERSION_MALFORMED: Meaning(
+    ProblemCode.MIRROR_VERSION_MALFORMED: ProblemDescription(
         "invalid mirror version",
         "The mirror lists invalid versions, which Terraform and OpenTofu ignore.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.MIRROR_HOST_UNUSABLE: Meaning(
+    ProblemCode.MIRROR_HOST_UNUSABLE: ProblemDescription(
         "invalid mirror hostname",
         "Terraform and OpenTofu cannot use the mirror's hostname, so the mirror was not queried.",
         "Use a hostname that contains only letters, digits, hyphens and dots.",
     ),
-    ProblemCode.MIRROR_CONTRADICTS_ITSELF: Meaning(
+    ProblemCode.MIRROR_CONTRADICTS_ITSELF: ProblemDescription(
         "incomplete mirror",
         "The mirror's index lists the version, but its archive list is missing, so `init` fails.",
         "Ask the mirror operator to sync this version again.",
     ),
-    ProblemCode.REGISTRY_INSTEAD_OF_MIRROR: Meaning(
+    ProblemCode.REGISTRY_INSTEAD_OF_MIRROR: ProblemDescription(
         "registry configured as a mirror",
         "The network mirror URL points to a provider registry.",
         "Use `--source direct`, or a `host` block in the CLI configuration.",
     ),
-    ProblemCode.HTML: Meaning(
+    ProblemCode.HTML: ProblemDescription(
         "web page instead of JSON",
         "The server returned HTML instead of JSON.",
         "Check the URL, and whether a proxy or login page is intercepting the request.",
     ),
     # Filesystem mirrors
-    ProblemCode.TWIN_FOLDERS: Meaning(
+    ProblemCode.TWIN_FOLDERS: ProblemDescription(
         "duplicate provider directories",
         "Several directories match one provider because their names differ only in case or Unicode form.",
         "Remove all but one, so that the same directory is always used.",
     ),
-    ProblemCode.SEVERAL_COPIES: Meaning(
+    ProblemCode.SEVERAL_COPIES: ProblemDescription(
         "duplicate packages",
         "The directory has several packages for one platform. Terraform and OpenTofu use only the first.",
         "Remove all but one, since their contents may differ.",
     ),
-    ProblemCode.ENTRIES_PASSED_OVER: Meaning(
+    ProblemCode.ENTRIES_PASSED_OVER: ProblemDescription(
         "ignored entries",
         "Terraform and OpenTofu ignore some entries in the mirror directory.",
         "If they should be used, rename them to match the filesystem mirror layout.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.FOLDER_UNREADABLE: Meaning(
+    ProblemCode.FOLDER_UNREADABLE: ProblemDescription(
         "unreadable directory",
         "The mirror directory cannot be read.",
         "Check that it exists and that you have read permission.",
     ),
-    ProblemCode.FOLDER_TOO_LARGE: Meaning(
+    ProblemCode.FOLDER_TOO_LARGE: ProblemDescription(
         "directory too large",
         "The search for the provider stopped because the directory has too many entries.",
         "Use the mirror's root, which contains host directories such as `registry.terraform.io`.",

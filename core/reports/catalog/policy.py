@@ -5,184 +5,184 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from lockwarden.core.reports.catalog.description import Meaning
+from lockwarden.core.reports.catalog.description import ProblemDescription
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-STANDARDS: Final[Mapping[ProblemCode, Meaning]] = {
+POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # The policy
-    ProblemCode.KEY_CHANGED: Meaning(
+    ProblemCode.KEY_CHANGED: ProblemDescription(
         "signing key changed",
         "The release is signed by a key that the policy does not pin for this provider.",
         "Before approving it, confirm the new key with the maintainers through a channel other than the registry.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.PINNED_KEY_MISSING: Meaning(
+    ProblemCode.PINNED_KEY_MISSING: ProblemDescription(
         "pinned key missing",
         "The policy pins a key for this provider, but no signature by that key was found. If a registry "
         "drops its keys, `init` may skip signature verification.",
         "Ask the source's operator why the signature is missing.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.HASHES_WITHHELD: Meaning(
+    ProblemCode.HASHES_WITHHELD: ProblemDescription(
         "hashes not added",
         "A package's hashes are not added automatically. They would violate the policy, or the package matches no"
         " locked hash and only an untrusted mirror serves it.",
         "Compare the package with the origin registry's. If you trust it, add its hashes one by one in the TUI.",
     ),
-    ProblemCode.PATTERN_MISSES_HOST: Meaning(
+    ProblemCode.PATTERN_MISSES_HOST: ProblemDescription(
         "rule does not apply",
         "A policy pattern without a host means registry.opentofu.org, so the rule does not apply to this provider.",
         "Write the host in the pattern, for example registry.terraform.io/acme/widget.",
     ),
-    ProblemCode.NOT_SIGNED: Meaning(
+    ProblemCode.NOT_SIGNED: ProblemDescription(
         "no signature",
         "The policy requires signatures, but some locked hashes have no accepted signature.",
         "Ask the maintainers to publish their signing key, or approve the hashes.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.SIGNATURE_REQUIRED: Meaning(
+    ProblemCode.SIGNATURE_REQUIRED: ProblemDescription(
         "required signature missing",
         "The policy requires a signature scheme, but some locked hashes have no accepted signature of that scheme.",
         "Run `lockwarden keys` to list the signatures. Only keys and identities in the policy are accepted.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.SCHEME_REQUIRED: Meaning(
+    ProblemCode.SCHEME_REQUIRED: ProblemDescription(
         "missing hash scheme",
         "The provider has no locked hash of a scheme that the policy requires.",
         "Run `lockwarden lock` to add verified hashes.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.PLATFORM_REQUIRED: Meaning(
+    ProblemCode.PLATFORM_REQUIRED: ProblemDescription(
         "missing platform",
         "A platform that the policy requires has no locked hash, or is not in the release.",
         "Add it with `lockwarden lock --platform OS_ARCH`, or choose a version that supports it.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.PLATFORM_UNCHECKED: Meaning(
+    ProblemCode.PLATFORM_UNCHECKED: ProblemDescription(
         "platform not checked",
         "Lockwarden could not determine whether a platform that the policy requires has a locked hash.",
         "Include that platform in the check with `--platform`.",
     ),
-    ProblemCode.HOST_NOT_ALLOWED: Meaning(
+    ProblemCode.HOST_NOT_ALLOWED: ProblemDescription(
         "host not allowed",
         "The policy does not allow providers from this registry.",
         "Use an allowed registry, or add this host to the policy.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.NAMESPACE_NOT_ALLOWED: Meaning(
+    ProblemCode.NAMESPACE_NOT_ALLOWED: ProblemDescription(
         "namespace not allowed",
         "The policy does not allow providers from this namespace.",
         "Use an allowed namespace, or add this one to the policy.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.POLICY_OF_ANOTHER_USER: Meaning(
+    ProblemCode.POLICY_OF_ANOTHER_USER: ProblemDescription(
         "policy owned by another user",
         "A policy file in a parent directory was ignored because another user owns it.",
         "Change the file's owner, or pass it with `--policy`.",
     ),
-    ProblemCode.BASE_STANDARDS_UNREADABLE: Meaning(
+    ProblemCode.BASE_STANDARDS_UNREADABLE: ProblemDescription(
         "unreadable base policy or approvals",
         "The policy or approvals at the base revision cannot be read, so the check is incomplete.",
         "Fix the file on the base branch in a separate change.",
     ),
     # Proposed changes
-    ProblemCode.POLICY_PROPOSED: Meaning(
+    ProblemCode.POLICY_PROPOSED: ProblemDescription(
         "policy proposed",
         "The change modifies the policy. This code supersedes policy-changed, which is no longer reported.",
         "Review the new policy. The base revision's policy applies until the change is merged.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.APPROVALS_PROPOSED: Meaning(
+    ProblemCode.APPROVALS_PROPOSED: ProblemDescription(
         "approvals proposed",
         "The change modifies the approvals file.",
         "Review the new approvals. The base revision's approvals apply until the change is merged.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.PROPOSED_STANDARDS: Meaning(
+    ProblemCode.PROPOSED_STANDARDS: ProblemDescription(
         "result with proposed policy",
         "This previews the result under the policy and approvals that the change proposes.",
         "No action is needed. They apply once the change is merged.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.APPROVALS_CHANGED: Meaning(
+    ProblemCode.APPROVALS_CHANGED: ProblemDescription(
         "approvals changed",
         "The approvals change together with the lock file, and the base policy allows them to apply immediately.",
         "Review the author and reason of each new approval.",
     ),
     # Signatures over approvals
-    ProblemCode.APPROVALS_SIGNED: Meaning(
+    ProblemCode.APPROVALS_SIGNED: ProblemDescription(
         "approvals signed",
         "The new approvals apply because they are signed by a key in the base policy.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.APPROVALS_SIGNATURE_BAD: Meaning(
+    ProblemCode.APPROVALS_SIGNATURE_BAD: ProblemDescription(
         "bad approvals signature",
         "The approvals file does not match its signature.",
         "Find out who changed it, then sign it again with `lockwarden approve-sign`.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.APPROVALS_SIGNATURE_UNUSABLE: Meaning(
+    ProblemCode.APPROVALS_SIGNATURE_UNUSABLE: ProblemDescription(
         "invalid approvals signature",
         "The signature is malformed, or was made for another purpose such as a Git commit.",
         "Sign the approvals again with `lockwarden approve-sign`.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED: Meaning(
+    ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED: ProblemDescription(
         "unsupported approvals signature",
         "Lockwarden cannot verify this type of signature, for example one made with an SSH certificate.",
         "Run `lockwarden approve-sign` with a supported key.",
     ),
-    ProblemCode.APPROVALS_SIGNER_UNKNOWN: Meaning(
+    ProblemCode.APPROVALS_SIGNER_UNKNOWN: ProblemDescription(
         "unknown approvals signer",
         "The signature on the approvals was ignored because its key is not in the policy.",
         "If you trust the key, add it to the policy in a separate change.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.APPROVALS_SIGNER_NOT_VALID: Meaning(
+    ProblemCode.APPROVALS_SIGNER_NOT_VALID: ProblemDescription(
         "approvals signer not valid",
         "The approvals are signed by a key that is expired, revoked or not yet valid.",
         "Run `lockwarden approve-sign` with a current key.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.APPROVALS_REPLAYED: Meaning(
+    ProblemCode.APPROVALS_REPLAYED: ProblemDescription(
         "outdated approvals",
         "The signed approvals do not have a higher serial number than the base's, so they may be a replay "
         "of an old file.",
         "Merge the base branch, then run `lockwarden approve-sign`.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.APPROVALS_AGE_UNKNOWN: Meaning(
+    ProblemCode.APPROVALS_AGE_UNKNOWN: ProblemDescription(
         "approvals of unknown age",
         "The signed approvals were ignored because the clone is too shallow to rule out a replay of an old file.",
         "Run `git fetch --unshallow`.",
     ),
-    ProblemCode.APPROVALS_NOT_SIGNED: Meaning(
+    ProblemCode.APPROVALS_NOT_SIGNED: ProblemDescription(
         "approvals not signed",
         "The policy requires signed approvals, so unsigned ones were ignored.",
         "Sign them with `lockwarden approve-sign`.",
     ),
-    ProblemCode.ALLOWED_SIGNERS_VOID: Meaning(
+    ProblemCode.ALLOWED_SIGNERS_VOID: ProblemDescription(
         "invalid allowed signers line",
         "A line in the allowed signers file is invalid or unsupported and was ignored.",
         "Fix or remove the line.",
         severity=Severity.NOTE,
     ),
     # The lock file on disk
-    ProblemCode.LOCK_FILE_NAME_ALIKE: Meaning(
+    ProblemCode.LOCK_FILE_NAME_ALIKE: ProblemDescription(
         "lock file name collision",
         "Filesystems on macOS or Windows may treat this file's name as `.terraform.lock.hcl`.",
         "Rename or remove the file.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.LOCK_FILE_UNREADABLE: Meaning(
+    ProblemCode.LOCK_FILE_UNREADABLE: ProblemDescription(
         "unreadable lock file",
         "The lock file could not be read, so it was not checked.",
         "Check that it exists and that you have read permission.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.NOT_WRITTEN: Meaning(
+    ProblemCode.NOT_WRITTEN: ProblemDescription(
         "lock file not written",
         "The lock file could not be saved. The existing file is unchanged.",
         "Fix the cause given in the message and run the command again.",

@@ -5,290 +5,292 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from lockwarden.core.reports.catalog.description import Meaning
+from lockwarden.core.reports.catalog.description import ProblemDescription
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-JUDGEMENT: Final[Mapping[ProblemCode, Meaning]] = {
+VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Verdicts
-    ProblemCode.DISOWNED: Meaning(
+    ProblemCode.DISOWNED: ProblemDescription(
         "disowned hash",
         "The locked hash is not in the origin registry's complete, signed checksum list. Terraform and "
         "OpenTofu will accept a package that matches it.",
         "Remove the hash unless you know where it came from.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.UNEXPLAINED: Meaning(
+    ProblemCode.UNEXPLAINED: ProblemDescription(
         "unexplained hash",
         "Every relevant source responded and none confirmed the locked hash, or the hash can never match a "
         "package (for example, an upper-case zh hash).",
         "Remove the hash, or approve it once you know where it came from.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.UNCHECKED: Meaning(
+    ProblemCode.UNCHECKED: ProblemDescription(
         "unchecked hash",
         "The locked hash was not verified because a source that could confirm it was skipped or did not respond.",
         "Run `lockwarden check --explain PROVIDER` to see which check is missing.",
     ),
-    ProblemCode.INCOMPLETE: Meaning(
+    ProblemCode.INCOMPLETE: ProblemDescription(
         "incomplete check",
         "A source or package was skipped or unavailable, so verification is incomplete.",
         "Run the check again when it is available.",
     ),
-    ProblemCode.APPROVED: Meaning(
+    ProblemCode.APPROVED: ProblemDescription(
         "approved hash",
         "The hash is accepted by a recorded approval until that approval expires.",
         "See the approvals file for the approver, date and reason.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.MORE_RESULTS: Meaning(
+    ProblemCode.MORE_RESULTS: ProblemDescription(
         "results omitted",
         "Some results were omitted because the report reached its size limit.",
         "Use `--format json` to see them.",
         severity=Severity.ERROR,
-        otherwise="Takes the highest severity among the omitted results.",
+        severity_note="Takes the highest severity among the omitted results.",
     ),
     # Changes against the base
-    ProblemCode.CHANGE_HASHES_SWAPPED: Meaning(
+    ProblemCode.CHANGE_HASHES_SWAPPED: ProblemDescription(
         "hashes swapped",
         "The h1 or zh hashes were replaced without a version change. A published release should never change.",
         "Find out who changed the hashes and why before merging.",
         severity=Severity.ERROR,
-        otherwise="A warning if the base's history shows that all the new hashes were locked for this version before.",
+        severity_note="A warning if the base's history shows that all the new hashes "
+        "were locked for this version before.",
     ),
-    ProblemCode.CHANGE_PROTECTION_REMOVED: Meaning(
+    ProblemCode.CHANGE_PROTECTION_REMOVED: ProblemDescription(
         "protection removed",
         "The change removes all usable hashes, the last hash of a scheme or a platform's coverage, or moves "
         "to an unsigned release.",
         "Restore the removed hashes or version unless the change is intended.",
         severity=Severity.ERROR,
-        otherwise="A warning if only platforms are lost, or if a new version is locked with only one hash scheme.",
+        severity_note="A warning if only platforms are lost, or if a new version is locked with only one hash scheme.",
     ),
-    ProblemCode.CHANGE_VERSION_DOWN: Meaning(
+    ProblemCode.CHANGE_VERSION_DOWN: ProblemDescription(
         "downgrade",
         "The provider was downgraded, which may bring back fixed bugs or vulnerabilities.",
         "Confirm that the downgrade is intended.",
     ),
-    ProblemCode.CHANGE_NEW_SIGNER: Meaning(
+    ProblemCode.CHANGE_NEW_SIGNER: ProblemDescription(
         "new signer",
         "The new version is signed by a different key than the previous version.",
         "Compare the fingerprint with the one that the maintainers publish.",
-        otherwise="A note if the policy pins keys for the provider.",
+        severity_note="A note if the policy pins keys for the provider.",
     ),
-    ProblemCode.CHANGE_NEW_PROVIDER: Meaning(
+    ProblemCode.CHANGE_NEW_PROVIDER: ProblemDescription(
         "new provider",
         "The change adds a provider to the lock file.",
         "Check that the configuration needs it and that its address is correct.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.CHANGE_NEAR_NAME: Meaning(
+    ProblemCode.CHANGE_NEAR_NAME: ProblemDescription(
         "look-alike name",
         "A new provider's address closely resembles a known one, which may indicate typosquatting.",
         "Check the spelling of the host, namespace and type.",
     ),
-    ProblemCode.CHANGE_REGISTRY_MOVED: Meaning(
+    ProblemCode.CHANGE_REGISTRY_MOVED: ProblemDescription(
         "registry changed",
         "The provider moved between registry.terraform.io and registry.opentofu.org.",
         "Review it as a new provider. The old hashes do not confirm the new ones.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.CHANGE_VERSION_UP: Meaning(
+    ProblemCode.CHANGE_VERSION_UP: ProblemDescription(
         "upgrade",
         "The provider was upgraded.",
         "Read the provider's changelog before merging.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.CHANGE_PLATFORMS_ADDED: Meaning(
+    ProblemCode.CHANGE_PLATFORMS_ADDED: ProblemDescription(
         "platforms added",
         "Confirmed hashes were added for more platforms.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.CHANGE_HASHES_ADDED: Meaning(
+    ProblemCode.CHANGE_HASHES_ADDED: ProblemDescription(
         "hashes added",
         "Hashes were added without a version change.",
         "Check the verdict of each new hash.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.CHANGE_HASHES_REMOVED: Meaning(
+    ProblemCode.CHANGE_HASHES_REMOVED: ProblemDescription(
         "hashes removed",
         "Hashes were removed without a version change.",
         "Check that the platforms you use are still covered.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.CHANGE_CONSTRAINTS_CHANGED: Meaning(
+    ProblemCode.CHANGE_CONSTRAINTS_CHANGED: ProblemDescription(
         "constraints changed",
         "The provider's version constraints changed.",
         "Confirm that the change to `required_providers` is intended.",
         severity=Severity.NOTE,
     ),
     # Removed entries and lock files
-    ProblemCode.PROVIDER_REMOVED: Meaning(
+    ProblemCode.PROVIDER_REMOVED: ProblemDescription(
         "provider removed",
         "The change removes a provider from the lock file.",
         "Check that the configuration no longer needs it.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.ENTRY_REMOVED: Meaning(
+    ProblemCode.ENTRY_REMOVED: ProblemDescription(
         "required provider unlocked",
         "A lock file or entry was removed, but the configuration still requires the provider. `init` will "
         "lock whatever it downloads.",
         "Restore the entry, or remove the provider from the configuration too.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.REQUIREMENT_OPEN: Meaning(
+    ProblemCode.REQUIREMENT_OPEN: ProblemDescription(
         "provider may still be required",
         "An entry or lock file was removed, and Lockwarden could not determine whether its providers are "
         "still required.",
         "Run `terraform providers` or `tofu providers` to list the requirements.",
     ),
-    ProblemCode.LOCK_FILE_NEW: Meaning(
+    ProblemCode.LOCK_FILE_NEW: ProblemDescription(
         "new lock file",
         "The lock file does not exist at the base revision.",
         "Review the whole file.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.LOCK_FILE_RENAMED: Meaning(
+    ProblemCode.LOCK_FILE_RENAMED: ProblemDescription(
         "renamed lock file",
         "The lock file has a different path at the base revision.",
         "Confirm that the move is intended.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.LOCK_FILE_CLIENT_CHANGED: Meaning(
+    ProblemCode.LOCK_FILE_CLIENT_CHANGED: ProblemDescription(
         "lock file header changed",
         "The header comment switched between Terraform and OpenTofu. The rules for the base revision's "
         "header apply unless you override them.",
         "If you are migrating, also run the check with `--client` set to the new tool.",
     ),
-    ProblemCode.LOCK_FILE_DISPLACED: Meaning(
+    ProblemCode.LOCK_FILE_DISPLACED: ProblemDescription(
         "lock file hidden",
         "A symlink or submodule replaces a lock file from the base revision. `init` would read a file "
         "outside this repository, which was not checked.",
         "Check out the submodule, or replace the symlink with regular files.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.LOCK_FILE_GONE: Meaning(
+    ProblemCode.LOCK_FILE_GONE: ProblemDescription(
         "lock file removed",
         "A lock file from the base revision is no longer tracked by Git.",
         "Check whether a configuration still requires its providers.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.LOCK_FILE_NOT_LOOKED_AT: Meaning(
+    ProblemCode.LOCK_FILE_NOT_LOOKED_AT: ProblemDescription(
         "lock file not checked",
         "A changed lock file could not be compared. It is not on disk (for example, in a sparse checkout), "
         "or was inside a submodule at the base revision.",
         "Check out the file and run the check again. Compare submodules manually.",
     ),
-    ProblemCode.BASE_UNREADABLE: Meaning(
+    ProblemCode.BASE_UNREADABLE: ProblemDescription(
         "unreadable base lock file",
         "The lock file cannot be read at the base revision, so no comparison was made.",
         "Review the whole file, or choose a `--base` where it is valid.",
-        otherwise="An error if the file is missing from both Git and the working tree.",
+        severity_note="An error if the file is missing from both Git and the working tree.",
     ),
-    ProblemCode.HASHES_OF_ANOTHER_VERSION: Meaning(
+    ProblemCode.HASHES_OF_ANOTHER_VERSION: ProblemDescription(
         "hashes from another version",
         "The locked hashes do not belong to the locked version.",
         "Delete the `hashes` list and run `lockwarden lock`, or revert `version`.",
         severity=Severity.ERROR,
     ),
     # Source comparisons
-    ProblemCode.OTHER_BYTES: Meaning(
+    ProblemCode.OTHER_BYTES: ProblemDescription(
         "package mismatch",
         "A mirror serves a different package than the origin registry for the same version and platform.",
         "Ask the mirror operator why it differs before approving its hash.",
         severity=Severity.ERROR,
-        otherwise="A warning if the mirror is configured as trusted.",
+        severity_note="A warning if the mirror is configured as trusted.",
     ),
-    ProblemCode.REGISTRY_H1_DIFFERS: Meaning(
+    ProblemCode.REGISTRY_H1_DIFFERS: ProblemDescription(
         "registry h1 mismatch",
         "The registry reports an h1 hash that does not match its own package.",
         "Do not lock this hash. Report it to the registry operator.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.MIRROR_LISTS_OTHER: Meaning(
+    ProblemCode.MIRROR_LISTS_OTHER: ProblemDescription(
         "trusted mirror lists different hashes",
         "A trusted mirror lists hashes that the origin registry does not have.",
         "Check that platform's package with `--platform`, and ask the mirror operator why it differs.",
     ),
-    ProblemCode.NOT_AT_ORIGIN: Meaning(
+    ProblemCode.NOT_AT_ORIGIN: ProblemDescription(
         "release not at the origin",
         "The origin registry does not have this release.",
         "Check the address and version. If they are correct, find out who published the release.",
     ),
-    ProblemCode.PLATFORM_MISSING: Meaning(
+    ProblemCode.PLATFORM_MISSING: ProblemDescription(
         "platform not in the release",
         "The origin registry has no package for a platform that you requested or that it lists.",
         "Omit the platform, or choose a version that supports it.",
     ),
-    ProblemCode.INTERNATIONAL_HOST: Meaning(
+    ProblemCode.INTERNATIONAL_HOST: ProblemDescription(
         "non-ASCII hostname",
         "The registry hostname contains non-ASCII characters, which can imitate familiar letters.",
         "Check that this is the host you intended.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.INTERNATIONAL_NAME: Meaning(
+    ProblemCode.INTERNATIONAL_NAME: ProblemDescription(
         "non-ASCII provider name",
         "The provider's namespace or type contains non-ASCII characters, which can imitate familiar letters.",
         "Check that this is the provider you intended.",
         severity=Severity.NOTE,
     ),
-    ProblemCode.H1_MISSING: Meaning(
+    ProblemCode.H1_MISSING: ProblemDescription(
         "missing h1 hash",
         "The package matches a locked zh hash, but its h1 hash is not locked. With `-lockfile=readonly`, `init` cannot"
         " add it and later commands fail. JSON reports show this under `coverage`.",
         "Run `lockwarden lock` with `--platform` for each platform that you use.",
         severity=Severity.WARNING,
     ),
-    ProblemCode.INSTALL_FAILS: Meaning(
+    ProblemCode.INSTALL_FAILS: ProblemDescription(
         "provider unusable on a platform",
         "With this lock file and source, `init` or the commands after it would fail on a requested platform. JSON"
         " reports show this under `coverage`.",
         "Check that the source serves the expected package, then add any missing hashes with `lockwarden lock`.",
         severity=Severity.WARNING,
     ),
-    ProblemCode.ACCEPTS_ANY_PACKAGE: Meaning(
+    ProblemCode.ACCEPTS_ANY_PACKAGE: ProblemDescription(
         "no protection",
         "The entry has no h1 or zh hash, so Terraform and OpenTofu accept any package.",
         "Run `lockwarden lock` to add hashes, or remove the entry if the provider is unused.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.ENTRY_READ_AS_OPENTOFUS: Meaning(
+    ProblemCode.ENTRY_READ_AS_OPENTOFUS: ProblemDescription(
         "entry migrated by OpenTofu",
         "A registry.terraform.io/hashicorp provider has no matching registry.opentofu.org entry. OpenTofu "
         "adds one with the same version and no hashes.",
         "Run `lockwarden lock` to add the hashes before `tofu init`, which then removes the unused entry.",
         severity=Severity.ERROR,
-        otherwise="A warning on the existing entry, because `init -lockfile=readonly` fails when the set of providers "
+        severity_note="A warning on the existing entry, because `init "
+        "-lockfile=readonly` fails when the set of providers "
         "changes.",
     ),
-    ProblemCode.REFUSES_EVERY_ARCHIVE: Meaning(
+    ProblemCode.REFUSES_EVERY_ARCHIVE: ProblemDescription(
         "no package can match",
         "None of the locked hashes can match a package, so `init` always fails.",
         "Remove the invalid hashes and run `lockwarden lock`.",
         severity=Severity.ERROR,
     ),
-    ProblemCode.AUDIT_OUT_OF_TIME: Meaning(
+    ProblemCode.AUDIT_OUT_OF_TIME: ProblemDescription(
         "audit timed out",
         "The audit of this release reached its time limit before all checks finished.",
         "Increase `--timeout`, or find out why the source is slow.",
     ),
-    ProblemCode.EVIDENCE_UNSIGNED: Meaning(
+    ProblemCode.EVIDENCE_UNSIGNED: ProblemDescription(
         "untrusted evidence bundle",
         "The bundle is not signed by an allowed signer. Only signatures by keys pinned in the policy are trusted.",
         "Have the bundle signed and pass `--evidence-signers`, or pin the providers' keys in the policy.",
     ),
-    ProblemCode.NOT_IN_EVIDENCE: Meaning(
+    ProblemCode.NOT_IN_EVIDENCE: ProblemDescription(
         "not in the evidence bundle",
         "The bundle has no response for a request. It was never recorded, or was omitted because it "
         "contained sensitive data.",
         "Run `lockwarden bundle` again with the same options as the check.",
     ),
-    ProblemCode.NO_SOURCE: Meaning(
+    ProblemCode.NO_SOURCE: ProblemDescription(
         "no source",
         "No installation method in the CLI configuration matches the provider, so it was not checked.",
         "Run `lockwarden config ADDRESS` to see the methods, or pass `--source direct`.",
     ),
-    ProblemCode.DEV_OVERRIDE: Meaning(
+    ProblemCode.DEV_OVERRIDE: ProblemDescription(
         "development override",
         "`dev_overrides` replaces the provider with a local build, so the lock file is not enforced for it "
         "on this machine.",

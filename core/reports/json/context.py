@@ -9,12 +9,12 @@ from msgspec import Meta, Struct
 from lockwarden.core.approvals.model import Approval, ApprovalSignature
 from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
 from lockwarden.core.reports.model.findings import LocatedFinding
-from lockwarden.core.reports.model.json_values import Time, hashes_json, time_json
+from lockwarden.core.reports.model.json_values import Time, encode_hashes, encode_time
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding
-from lockwarden.core.reports.model.policy_lines import where_read
+from lockwarden.core.reports.model.policy_lines import get_read_location
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.context import StandardFile, Standards
+from lockwarden.core.review.context import ContextFile, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
@@ -36,18 +36,18 @@ class LoudestJson(Struct, frozen=True, kw_only=True):
     message: str
 
     @classmethod
-    def of(cls, told: LocatedFinding | LocatedModuleFinding | None) -> Self | None:
-        if told is None:
+    def from_model(cls, located: LocatedFinding | LocatedModuleFinding | None) -> Self | None:
+        if located is None:
             return None
-        provider = told.provider if isinstance(told, LocatedFinding) else None
+        provider = located.provider if isinstance(located, LocatedFinding) else None
         return cls(
-            code=told.finding.code,
-            severity=told.finding.severity,
-            name=told.finding.name,
-            path=told.path,
+            code=located.finding.code,
+            severity=located.finding.severity,
+            name=located.finding.name,
+            path=located.path,
             address=None if provider is None else str(provider.address),
             version=None if provider is None else str(provider.entry.version),
-            message=told.finding.message,
+            message=located.finding.message,
         )
 
 
@@ -68,7 +68,7 @@ class BaseSideJson(Struct, frozen=True, kw_only=True):
     """The lock file's path at this revision. Empty if it was not renamed."""
 
     @classmethod
-    def of(cls, side: BaseSide) -> Self:
+    def from_model(cls, side: BaseSide) -> Self:
         return cls(
             name=side.name,
             ref=side.ref,
@@ -96,15 +96,17 @@ class BaseJson(Struct, frozen=True, kw_only=True):
     """Entries that exist on every side but not in the lock file."""
 
     @classmethod
-    def of(cls, review: Review) -> Self | None:
-        sides = review.standards.sides
+    def from_model(cls, review: Review) -> Self | None:
+        sides = review.context.sides
         if not sides:
             return None
         return cls(
-            sides=[BaseSideJson.of(side) for side in sides],
+            sides=[BaseSideJson.from_model(side) for side in sides],
             removed=[
                 RemovedJson(
-                    address=str(provider.address), version=str(provider.version), hashes=hashes_json(provider.hash_set)
+                    address=str(provider.address),
+                    version=str(provider.version),
+                    hashes=encode_hashes(provider.hash_set),
                 )
                 for provider in review.removed
             ],
@@ -129,7 +131,7 @@ class ApprovalsSignatureJson(Struct, frozen=True, kw_only=True):
     """Whether the signature is good, every applicable policy lists its key, and the file is not a replay."""
 
     @classmethod
-    def of(cls, verdict: DocumentVerdict | None) -> Self | None:
+    def from_model(cls, verdict: DocumentVerdict | None) -> Self | None:
         if verdict is None:
             return None
         return cls(
@@ -139,7 +141,7 @@ class ApprovalsSignatureJson(Struct, frozen=True, kw_only=True):
             state=verdict.state,
             detail=verdict.detail or verdict.replayed or verdict.age_unknown,
             serial=verdict.serial,
-            counts=verdict.counts,
+            counts=verdict.is_accepted,
         )
 
 
@@ -159,14 +161,14 @@ class StandardFileJson(Struct, frozen=True, kw_only=True):
     """Null for a policy and for unsigned approvals."""
 
     @classmethod
-    def of(cls, file: StandardFile) -> Self:
+    def from_model(cls, file: ContextFile) -> Self:
         return cls(
             path=file.path,
-            revision=where_read(file),
+            revision=get_read_location(file),
             name=file.revision,
             digest=file.digest,
             proposed=file.proposed,
-            signature=ApprovalsSignatureJson.of(file.signature),
+            signature=ApprovalsSignatureJson.from_model(file.signature),
         )
 
 
@@ -179,10 +181,10 @@ class StandardsJson(Struct, frozen=True, kw_only=True):
     """The applied approvals files, followed by proposed ones."""
 
     @classmethod
-    def of(cls, standards: Standards) -> Self:
+    def from_model(cls, context: ReviewContext) -> Self:
         return cls(
-            policies=[StandardFileJson.of(file) for file in standards.policy_files],
-            approvals=[StandardFileJson.of(file) for file in standards.approval_files],
+            policies=[StandardFileJson.from_model(file) for file in context.policy_files],
+            approvals=[StandardFileJson.from_model(file) for file in context.approval_files],
         )
 
 
@@ -196,7 +198,7 @@ class ChangeJson(Struct, frozen=True, kw_only=True):
     """The suggested action. May be empty."""
 
     @classmethod
-    def of(cls, change: Change) -> Self:
+    def from_model(cls, change: Change) -> Self:
         return cls(kind=change.kind, severity=change.severity, message=change.message, hint=change.hint)
 
 
@@ -214,7 +216,7 @@ class RecordSignatureJson(Struct, frozen=True, kw_only=True):
     """The locations in policies or allowed signers files that list the key."""
 
     @classmethod
-    def of(cls, signature: ApprovalSignature | None) -> Self | None:
+    def from_model(cls, signature: ApprovalSignature | None) -> Self | None:
         if signature is None:
             return None
         return cls(
@@ -243,13 +245,13 @@ class ApprovalJson(Struct, frozen=True, kw_only=True):
     """Null if there is no accepted signature, in which case `by` is unverified."""
 
     @classmethod
-    def of(cls, approval: Approval) -> Self:
+    def from_model(cls, approval: Approval) -> Self:
         return cls(
             by=approval.by,
-            at=time_json(approval.at),
-            until=approval.ends.isoformat(),
+            at=encode_time(approval.at),
+            until=approval.expires_on.isoformat(),
             reason=approval.reason,
             record=str(approval),
             platform=None if approval.platform is None else str(approval.platform),
-            signature=RecordSignatureJson.of(approval.signature),
+            signature=RecordSignatureJson.from_model(approval.signature),
         )

@@ -7,7 +7,7 @@ from typing import Literal
 
 from msgspec import Struct
 
-from lockwarden.core.reports.model.json_text import json_text
+from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import ToolJson
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.addresses import ProviderAddress
@@ -37,14 +37,14 @@ class ExplanationJson(Struct, frozen=True, kw_only=True):
     """The lock files that contain the provider, in argument order."""
 
 
-def json_explanation(
-    told: Mapping[str, Sequence[str]], address: ProviderAddress, exit_code: ExitCode, *, version: str
+def render_explanation_json(
+    lines_by_path: Mapping[str, Sequence[str]], address: ProviderAddress, exit_code: ExitCode, *, version: str
 ) -> str:
     """Render the explanation as ASCII-only JSON."""
     document = ExplanationJson(
         tool=ToolJson(version=version),
         address=str(address),
         exit_code=exit_code,
-        lock_files=[ExplainedFileJson(path=path, lines=list(lines)) for path, lines in told.items()],
+        lock_files=[ExplainedFileJson(path=path, lines=list(lines)) for path, lines in lines_by_path.items()],
     )
-    return json_text(document)
+    return format_json(document)

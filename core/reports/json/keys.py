@@ -10,13 +10,20 @@ from msgspec.structs import asdict
 
 from lockwarden.core.reports.json.context import StandardsJson
 from lockwarden.core.reports.json.signatures import FoundSignatureJson
-from lockwarden.core.reports.model.json_text import json_text
-from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, SourceJson, Time, hashes_json, time_json
+from lockwarden.core.reports.model.json_text import format_json
+from lockwarden.core.reports.model.json_values import (
+    HexDigits,
+    ProblemJson,
+    SourceJson,
+    Time,
+    encode_hashes,
+    encode_time,
+)
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer
-from lockwarden.core.review.signers.other_signatures import signings_in_run
-from lockwarden.core.review.signers.trusted_keys import Trust, trust_in_run
+from lockwarden.core.review.signers.other_signatures import collect_run_signings
+from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_run_key_trust
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
 
 
@@ -40,19 +47,19 @@ class KeyJson(Struct, frozen=True, kw_only=True):
     """The hashes covered by an accepted signature from this key."""
 
     @classmethod
-    def of(cls, use: KeyUse, trusted: Trust) -> KeyJson:
+    def from_model(cls, use: KeyUse, trusted: KeyTrust) -> KeyJson:
         key = use.key
         return KeyJson(
             fingerprint=key.fingerprint,
             key_id=key.key_id,
             user_ids=list(key.user_ids),
             algorithm=key.algorithm,
-            created=time_json(key.created),
-            expires=time_json(key.expires),
+            created=encode_time(key.created),
+            expires=encode_time(key.expires),
             state=key.state,
             trusted=trusted,
             signing_subkeys=list(key.signing_subkeys),
-            signed_hashes=hashes_json(use.signed_hashes),
+            signed_hashes=encode_hashes(use.signed_hashes),
         )
 
 
@@ -73,7 +80,7 @@ class SigningJson(Struct, frozen=True, kw_only=True):
     signed_hashes: list[str]
 
     @classmethod
-    def of(cls, signing: SignedByKey) -> Self:
+    def from_model(cls, signing: SignedByKey) -> Self:
         return cls(
             address=str(signing.address),
             version=str(signing.version),
@@ -81,10 +88,10 @@ class SigningJson(Struct, frozen=True, kw_only=True):
             document=signing.document,
             state=signing.state,
             signing_fingerprint=signing.signing_fingerprint,
-            signed_at=time_json(signing.signed_at),
+            signed_at=encode_time(signing.signed_at),
             valid_when_signed=signing.valid_when_signed,
             detail=signing.detail,
-            signed_hashes=hashes_json(signing.hashes),
+            signed_hashes=encode_hashes(signing.hashes),
         )
 
 
@@ -94,9 +101,9 @@ class OfferedKeyJson(KeyJson, frozen=True, kw_only=True):
     signings: list[SigningJson]
 
     @classmethod
-    def of(cls, use: KeyUse, trusted: Trust) -> OfferedKeyJson:
-        key = KeyJson.of(use, trusted)
-        return OfferedKeyJson(**asdict(key), signings=[SigningJson.of(signing) for signing in use.signings])
+    def from_model(cls, use: KeyUse, trusted: KeyTrust) -> OfferedKeyJson:
+        key = KeyJson.from_model(use, trusted)
+        return OfferedKeyJson(**asdict(key), signings=[SigningJson.from_model(signing) for signing in use.signings])
 
 
 class UnknownIssuerJson(Struct, frozen=True, kw_only=True):
@@ -112,7 +119,7 @@ class UnknownIssuerJson(Struct, frozen=True, kw_only=True):
     """Fingerprints of the keys that the source publishes."""
 
     @classmethod
-    def of(cls, unknown_issuer: UnknownIssuer) -> Self:
+    def from_model(cls, unknown_issuer: UnknownIssuer) -> Self:
         return cls(
             address=str(unknown_issuer.address),
             version=str(unknown_issuer.version),
@@ -132,11 +139,11 @@ class KeysLockFileJson(Struct, frozen=True, kw_only=True):
     problems: list[ProblemJson]
 
     @classmethod
-    def of(cls, result: FileResult) -> Self:
+    def from_model(cls, result: FileResult) -> Self:
         return cls(
             path=result.path,
-            standards=None if result.review is None else StandardsJson.of(result.review.standards),
-            problems=[ProblemJson.of(problem) for problem in result.problems],
+            standards=None if result.review is None else StandardsJson.from_model(result.review.context),
+            problems=[ProblemJson.from_problem(problem) for problem in result.problems],
         )
 
 
@@ -158,7 +165,7 @@ class KeysJson(Struct, frozen=True, kw_only=True):
     """Non-GPG signatures, including invalid and untrusted ones."""
 
 
-def json_keys(
+def render_keys_json(
     result: RunResult,
     uses: Iterable[KeyUse],
     exit_code: ExitCode,
@@ -167,10 +174,10 @@ def json_keys(
     """Render a run's signing keys and their signatures as JSON."""
     document = KeysJson(
         exit_code=exit_code,
-        sources=[SourceJson.of(source) for source in result.sources],
-        lock_files=[KeysLockFileJson.of(file) for file in result.files],
-        keys=[OfferedKeyJson.of(use, trust_in_run(result.reviews, use)) for use in uses],
-        unknown_issuers=[UnknownIssuerJson.of(issuer) for issuer in unknown],
-        other_signatures=[FoundSignatureJson.of_signing(signing) for signing in signings_in_run(result.reviews)],
+        sources=[SourceJson.from_source(source) for source in result.sources],
+        lock_files=[KeysLockFileJson.from_model(file) for file in result.files],
+        keys=[OfferedKeyJson.from_model(use, get_run_key_trust(result.reviews, use)) for use in uses],
+        unknown_issuers=[UnknownIssuerJson.from_model(issuer) for issuer in unknown],
+        other_signatures=[FoundSignatureJson.from_signing(signing) for signing in collect_run_signings(result.reviews)],
     )
-    return json_text(document)
+    return format_json(document)

@@ -24,9 +24,9 @@ from lockwarden.core.reports.model.json_values import (
     HexDigits,
     SourceId,
     Time,
-    hash_json,
-    platform_json,
-    time_json,
+    encode_hash,
+    encode_platform,
+    encode_time,
 )
 from lockwarden.core.values.signing_keys import SignatureState
 
@@ -54,21 +54,21 @@ class SignedByJson(Struct, frozen=True, kw_only=True, tag_field="kind", tag=Obse
     refused: Refused
 
     @classmethod
-    def of(cls, seen: SignedBy) -> Self:
+    def from_model(cls, observation: SignedBy) -> Self:
         return cls(
-            source=seen.source,
+            source=observation.source,
             scheme="gpg",
-            document=DocumentJson.of(seen.document),
-            line=seen.line,
-            file_name=seen.file_name,
-            fingerprint=seen.fingerprint,
-            signing_fingerprint=seen.signing_fingerprint,
-            state=seen.state,
-            valid_when_signed=seen.valid_when_signed,
-            signed_at=time_json(seen.signed_at),
-            platform=platform_json(seen.platform),
-            vouches=seen.vouches,
-            refused=seen.refused,
+            document=DocumentJson.from_document(observation.document),
+            line=observation.line,
+            file_name=observation.file_name,
+            fingerprint=observation.fingerprint,
+            signing_fingerprint=observation.signing_fingerprint,
+            state=observation.state,
+            valid_when_signed=observation.valid_when_signed,
+            signed_at=encode_time(observation.signed_at),
+            platform=encode_platform(observation.platform),
+            vouches=observation.vouches,
+            refused=observation.refused,
         )
 
 
@@ -87,16 +87,16 @@ class ReportedByRegistryJson(
     refused: Refused
 
     @classmethod
-    def of(cls, seen: ReportedByRegistry) -> Self:
+    def from_model(cls, observation: ReportedByRegistry) -> Self:
         return cls(
-            source=seen.source,
-            document=DocumentJson.of(seen.document),
-            shape=seen.shape,
-            line=seen.line,
-            file_name=seen.file_name,
-            platform=platform_json(seen.platform),
-            vouches=seen.vouches,
-            refused=seen.refused,
+            source=observation.source,
+            document=DocumentJson.from_document(observation.document),
+            shape=observation.shape,
+            line=observation.line,
+            file_name=observation.file_name,
+            platform=encode_platform(observation.platform),
+            vouches=observation.vouches,
+            refused=observation.refused,
         )
 
 
@@ -110,13 +110,13 @@ class _OnMirrorsListJson(Struct, frozen=True, kw_only=True):
     refused: Refused
 
     @classmethod
-    def of(cls, seen: ReportedByTrustedMirror | ListedByMirror) -> Self:
+    def from_model(cls, observation: ReportedByTrustedMirror | ListedByMirror) -> Self:
         return cls(
-            source=seen.source,
-            document=DocumentJson.of(seen.document),
-            platform=platform_json(seen.platform),
-            vouches=seen.vouches,
-            refused=seen.refused,
+            source=observation.source,
+            document=DocumentJson.from_document(observation.document),
+            platform=encode_platform(observation.platform),
+            vouches=observation.vouches,
+            refused=observation.refused,
         )
 
 
@@ -148,17 +148,17 @@ class ComputedLocallyJson(
     """True if the hash was computed by the creator of an evidence bundle. Otherwise absent."""
 
     @classmethod
-    def of(cls, seen: ComputedLocally) -> Self:
+    def from_model(cls, observation: ComputedLocally) -> Self:
         return cls(
-            source=seen.source,
-            basis=seen.basis,
-            location=seen.location,
-            package_zh=hash_json(seen.package_zh),
-            computed_on=time_json(seen.computed_on),
-            platform=platform_json(seen.platform),
-            vouches=seen.vouches,
-            refused=seen.refused,
-            recorded=True if seen.recorded else UNSET,
+            source=observation.source,
+            basis=observation.basis,
+            location=observation.location,
+            package_zh=encode_hash(observation.package_zh),
+            computed_on=encode_time(observation.computed_on),
+            platform=encode_platform(observation.platform),
+            vouches=observation.vouches,
+            refused=observation.refused,
+            recorded=True if observation.recorded else UNSET,
         )
 
 
@@ -173,19 +173,19 @@ ObservationJson = Annotated[
 ]
 
 
-def observation_json(seen: Observation) -> ObservationJson:
-    match seen:
+def convert_observation(observation: Observation) -> ObservationJson:
+    match observation:
         case SignedBy():
-            return SignedByJson.of(seen)
+            return SignedByJson.from_model(observation)
         case ReportedByRegistry():
-            return ReportedByRegistryJson.of(seen)
+            return ReportedByRegistryJson.from_model(observation)
         case ReportedByTrustedMirror():
-            return ReportedByTrustedMirrorJson.of(seen)
+            return ReportedByTrustedMirrorJson.from_model(observation)
         case ListedByMirror():
-            return ListedByMirrorJson.of(seen)
+            return ListedByMirrorJson.from_model(observation)
         case ComputedLocally():
-            return ComputedLocallyJson.of(seen)
+            return ComputedLocallyJson.from_model(observation)
         case OtherSignature():
-            return SignedOtherwiseJson.of(seen)
+            return SignedOtherwiseJson.from_model(observation)
         case _:
-            assert_never(seen)
+            assert_never(observation)

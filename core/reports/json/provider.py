@@ -7,26 +7,26 @@ from typing import Annotated, Self
 
 from msgspec import UNSET, Meta, Struct, UnsetType
 
-from lockwarden.core.coverage.cells import coverage_of
-from lockwarden.core.coverage.chain import ChainVerdict, chain_of
-from lockwarden.core.coverage.matrix import named_platforms
+from lockwarden.core.coverage.cells import compute_coverage
+from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
+from lockwarden.core.coverage.matrix import collect_release_platforms
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.reports.json.context import ApprovalJson, ChangeJson
 from lockwarden.core.reports.json.keys import KeyJson
-from lockwarden.core.reports.json.observations import ObservationJson, observation_json
+from lockwarden.core.reports.json.observations import ObservationJson, convert_observation
 from lockwarden.core.reports.json.signatures import FoundSignatureJson, SignerJson
 from lockwarden.core.reports.json.source_results import FindingJson
-from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, SourceId, hash_json, platforms_json
-from lockwarden.core.reports.model.limits import Room
+from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, SourceId, encode_hash, encode_platforms
+from lockwarden.core.reports.model.limits import SizeBudget
 from lockwarden.core.review.decisions import Decision
-from lockwarden.core.review.lock_hints import correct_remedies
+from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved
-from lockwarden.core.review.signers.key_use import key_uses
-from lockwarden.core.review.signers.other_signatures import signings_of
-from lockwarden.core.review.signers.trusted_keys import key_trust
+from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.review.signers.other_signatures import collect_other_signings
+from lockwarden.core.review.signers.trusted_keys import get_key_trust
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
@@ -51,16 +51,16 @@ class CoverageJson(Struct, frozen=True, kw_only=True):
     """The suggested action. May be empty."""
 
     @classmethod
-    def of(cls, coverage: Coverage) -> Self:
+    def from_model(cls, coverage: Coverage) -> Self:
         return cls(
             platform=str(coverage.platform),
             source=coverage.source,
             outcome=coverage.outcome,
             runtime=coverage.runtime,
             expected=coverage.expected,
-            completing_h1=hash_json(coverage.completing_h1),
+            completing_h1=encode_hash(coverage.completing_h1),
             reason=coverage.reason,
-            remedy=coverage.remedy,
+            remedy=coverage.hint,
         )
 
 
@@ -78,14 +78,14 @@ class ChainJson(Struct, frozen=True, kw_only=True):
     """The suggested action. May be empty."""
 
     @classmethod
-    def of(cls, verdict: ChainVerdict) -> Self:
+    def from_model(cls, verdict: ChainVerdict) -> Self:
         return cls(
             platform=str(verdict.platform),
             source=verdict.source or None,
-            standing=verdict.standing,
-            outcome=verdict.word,
+            standing=verdict.installability,
+            outcome=verdict.json_value,
             reason=verdict.reason,
-            remedy=verdict.remedy,
+            remedy=verdict.hint,
         )
 
 
@@ -116,18 +116,18 @@ class HashJson(Struct, frozen=True, kw_only=True):
     observations: list[ObservationJson]
 
     @classmethod
-    def of(cls, review: Review, provider: ProviderReview, row: HashRow) -> Self:
+    def from_model(cls, review: Review, provider: ProviderReview, row: HashRow) -> Self:
         disposition = row.disposition
         return cls(
             hash=row.hash.text,
             locked=row.locked,
             line=row.line,
             verdict=row.verdict,
-            decision=review.decision(provider, row),
+            decision=review.get_decision(provider, row),
             moved=row.moved,
-            approval=None if row.approval is None else ApprovalJson.of(row.approval),
+            approval=None if row.approval is None else ApprovalJson.from_model(row.approval),
             reasons=[reason.text for reason in row.reasons],
-            platforms=platforms_json(row.platforms),
+            platforms=encode_platforms(row.platforms),
             signed_by_gpg_key_ids=sorted(disposition.signed_by_gpg_key_ids),
             signed_by_fingerprints=sorted(disposition.signed_by_fingerprints),
             signed_by=[
@@ -135,12 +135,12 @@ class HashJson(Struct, frozen=True, kw_only=True):
                     SignerJson(scheme=SignatureScheme.GPG, signer=fingerprint)
                     for fingerprint in sorted(disposition.signed_by_fingerprints)
                 ),
-                *map(SignerJson.of, sorted(disposition.signed_otherwise_by)),
+                *map(SignerJson.from_model, sorted(disposition.signed_otherwise_by)),
             ],
             reported_by_registry=disposition.reported_by_registry,
             reported_by_trusted_mirror=disposition.reported_by_trusted_mirror,
             verified_locally=disposition.verified_locally,
-            observations=[observation_json(observation) for observation in row.observations],
+            observations=[convert_observation(observation) for observation in row.observations],
         )
 
 
@@ -188,18 +188,18 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
     """Absent if nothing was omitted."""
 
     @classmethod
-    def of(cls, review: Review, provider: ProviderReview, room: Room) -> Self:
+    def from_model(cls, review: Review, provider: ProviderReview, budget: SizeBudget) -> Self:
         """Convert a provider within the size budget, giving priority to the fields that determine the result."""
         audit = provider.audit
         results = () if audit is None else audit.source_answers
-        changes = room.taken("changes", map(ChangeJson.of, provider.changes))
-        problems = room.taken("problems", map(ProblemJson.of, provider.problems))
-        hashes = _hashes(review, provider, room)
-        keys = room.taken("keys", _keys(review, provider))
-        other_signatures = room.taken("other_signatures", _other_signatures(review, provider))
-        coverage = room.taken("coverage", map(CoverageJson.of, _coverage(review, provider)))
-        chain = room.taken("chain", map(ChainJson.of, _chain(review, provider)))
-        findings = room.taken("findings", map(FindingJson.of, results))
+        changes = budget.take("changes", map(ChangeJson.from_model, provider.changes))
+        problems = budget.take("problems", map(ProblemJson.from_problem, provider.problems))
+        hashes = _convert_hashes(review, provider, budget)
+        keys = budget.take("keys", _convert_keys(review, provider))
+        other_signatures = budget.take("other_signatures", _convert_other_signatures(review, provider))
+        coverage = budget.take("coverage", map(CoverageJson.from_model, _compute_coverage(review, provider)))
+        chain = budget.take("chain", map(ChainJson.from_model, _evaluate_chain(review, provider)))
+        findings = budget.take("findings", map(FindingJson.from_model, results))
         return cls(
             address=str(provider.address),
             version=str(provider.entry.version),
@@ -207,7 +207,7 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
             line=provider.entry.line,
             summary=None if audit is None else audit.summary,
             changes=changes,
-            alarmed=provider.alarmed,
+            alarmed=provider.key_changed,
             keys=keys,
             other_signatures=other_signatures,
             problems=problems,
@@ -216,44 +216,45 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
             findings=findings,
             hashes=hashes,
             moved_from=UNSET if provider.entry.moved_from is None else str(provider.entry.moved_from),
-            omitted=OmittedJson(**room.omitted) if room.omitted else UNSET,
+            omitted=OmittedJson(**budget.omitted) if budget.omitted else UNSET,
         )
 
 
-def _hashes(review: Review, provider: ProviderReview, room: Room) -> list[HashJson]:
+def _convert_hashes(review: Review, provider: ProviderReview, budget: SizeBudget) -> list[HashJson]:
     """Convert hashes in their original order, omitting the least important ones if they do not fit."""
-    order = sorted(range(len(provider.rows)), key=lambda index: _weight(provider.rows[index]))
-    included = room.taken("hashes", (HashJson.of(review, provider, provider.rows[index]) for index in order))
+    order = sorted(range(len(provider.rows)), key=lambda index: _rank_hash(provider.rows[index]))
+    included = budget.take("hashes", (HashJson.from_model(review, provider, provider.rows[index]) for index in order))
     return [item for _, item in sorted(zip(order, included, strict=False), key=lambda pair: pair[0])]
 
 
-def _weight(row: HashRow) -> tuple[bool, bool, bool]:
-    return (not row.objects, row.verdict is not Verdict.UNCHECKED, not row.locked)
+def _rank_hash(row: HashRow) -> tuple[bool, bool, bool]:
+    return (not row.is_blocking, row.verdict is not Verdict.UNCHECKED, not row.locked)
 
 
-def _keys(review: Review, provider: ProviderReview) -> Iterator[KeyJson]:
-    for use in () if provider.audit is None else key_uses([provider.audit]):
-        yield KeyJson.of(use, key_trust(review.standards.policy, provider.address, use.key.fingerprint))
+def _convert_keys(review: Review, provider: ProviderReview) -> Iterator[KeyJson]:
+    for use in () if provider.audit is None else collect_key_uses([provider.audit]):
+        yield KeyJson.from_model(use, get_key_trust(review.context.policy, provider.address, use.key.fingerprint))
 
 
-def _other_signatures(review: Review, provider: ProviderReview) -> Iterator[FoundSignatureJson]:
-    for signing in () if provider.audit is None else signings_of(review.standards, provider.audit):
-        yield FoundSignatureJson.of_signing(signing)
+def _convert_other_signatures(review: Review, provider: ProviderReview) -> Iterator[FoundSignatureJson]:
+    for signing in () if provider.audit is None else collect_other_signings(review.context, provider.audit):
+        yield FoundSignatureJson.from_signing(signing)
 
 
-def _coverage(review: Review, provider: ProviderReview) -> tuple[Coverage, ...]:
+def _compute_coverage(review: Review, provider: ProviderReview) -> tuple[Coverage, ...]:
     """Compute coverage for every platform that a source lists, including uninspected ones."""
     if provider.audit is None:
         return ()
-    platforms = named_platforms(provider.audit, review.platforms)
-    return correct_remedies(
-        coverage_of(provider.entry, provider.audit, settings=review.settings, platforms=platforms), provider.rows
+    platforms = collect_release_platforms(provider.audit, review.platforms)
+    return correct_cell_hints(
+        compute_coverage(provider.entry, provider.audit, settings=review.settings, platforms=platforms), provider.rows
     )
 
 
-def _chain(review: Review, provider: ProviderReview) -> tuple[ChainVerdict, ...]:
+def _evaluate_chain(review: Review, provider: ProviderReview) -> tuple[ChainVerdict, ...]:
     if provider.audit is None:
         return ()
-    return correct_remedies(
-        chain_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms), provider.rows
+    return correct_cell_hints(
+        evaluate_install_chain(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms),
+        provider.rows,
     )

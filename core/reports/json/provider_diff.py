@@ -6,8 +6,8 @@ from typing import Literal, Self
 
 from msgspec import Struct
 
-from lockwarden.core.reports.model.json_text import json_text
-from lockwarden.core.reports.model.json_values import ToolJson, hash_json
+from lockwarden.core.reports.model.json_text import format_json
+from lockwarden.core.reports.model.json_values import ToolJson, encode_hash
 from lockwarden.core.reports.modules.json_package_diff import FileDiffJson
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.package_diff import PackageDiff
@@ -27,8 +27,8 @@ class ComparedArchiveJson(Struct, frozen=True, kw_only=True):
     """The h1 that `init` records. Null if it cannot be computed."""
 
     @classmethod
-    def of(cls, name: str, zh: Hash, size: int, h1: Hash | None) -> Self:
-        return cls(name=name, zh=zh.text, size=size, h1=hash_json(h1))
+    def from_model(cls, name: str, zh: Hash, size: int, h1: Hash | None) -> Self:
+        return cls(name=name, zh=zh.text, size=size, h1=encode_hash(h1))
 
 
 class ProviderDiffJson(Struct, frozen=True, kw_only=True):
@@ -52,7 +52,7 @@ class ProviderDiffJson(Struct, frozen=True, kw_only=True):
     """The number of differing files omitted from `files`."""
 
 
-def json_provider_diff(
+def render_provider_diff_json(
     before: ComparedArchiveJson,
     after: ComparedArchiveJson,
     diff: PackageDiff,
@@ -61,15 +61,15 @@ def json_provider_diff(
     *,
     version: str,
 ) -> str:
-    return json_text(
+    return format_json(
         ProviderDiffJson(
             tool=ToolJson(version=version),
             exit_code=exit_code,
             relation=relation,
             before=before,
             after=after,
-            files=[FileDiffJson.of(file) for file in diff.files],
-            alike=diff.alike,
-            left_out=diff.left_out,
+            files=[FileDiffJson.from_model(file) for file in diff.files],
+            alike=diff.unchanged,
+            left_out=diff.omitted,
         )
     )

@@ -16,13 +16,18 @@ from lockwarden.core.reports.json.provider import ProviderJson
 from lockwarden.core.reports.json.rereleases import RereleaseJson
 from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.model.evidence_lines import EvidenceJson
-from lockwarden.core.reports.model.headline import answer_of, answer_of_run, loudest_of, loudest_of_all
-from lockwarden.core.reports.model.json_text import json_text
+from lockwarden.core.reports.model.headline import (
+    find_top_finding,
+    find_top_run_finding,
+    get_file_status,
+    get_run_status,
+)
+from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, ToolJson
-from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, Room, Shares, fit_json
-from lockwarden.core.reports.model.result import FileProblem, FileResult, LeftOut, RunResult
+from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, BudgetAllocator, SizeBudget, fit_json
+from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult, SkippedPaths
 from lockwarden.core.reports.modules.json_check import ModuleCheckJson
-from lockwarden.core.review.drift import BothRegistries, Drift, DriftForm, DriftKind
+from lockwarden.core.review.drift import BothRegistries, Drift, DriftKind, DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.review import Review
@@ -44,17 +49,17 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
     providers: list[ProviderJson]
 
     @classmethod
-    def of(cls, result: FileResult, shares: Shares) -> Self:
+    def from_model(cls, result: FileResult, shares: BudgetAllocator) -> Self:
         review = result.review
         problems: list[Problem | FileProblem] = [*result.problems, *(() if review is None else review.problems)]
         return cls(
             path=result.path,
-            answer=answer_of(result),
-            loudest=LoudestJson.of(loudest_of(result)),
-            base=None if review is None else BaseJson.of(review),
-            standards=None if review is None else StandardsJson.of(review.standards),
-            problems=[ProblemJson.of(problem) for problem in problems],
-            providers=[] if review is None else _providers(review, shares),
+            answer=get_file_status(result),
+            loudest=LoudestJson.from_model(find_top_finding(result)),
+            base=None if review is None else BaseJson.from_model(review),
+            standards=None if review is None else StandardsJson.from_model(review.context),
+            problems=[ProblemJson.from_problem(problem) for problem in problems],
+            providers=[] if review is None else _convert_providers(review, shares),
         )
 
 
@@ -70,13 +75,13 @@ class DriftFormJson(Struct, frozen=True, kw_only=True):
     paths: list[str]
 
     @classmethod
-    def of(cls, drift: Drift, form: DriftForm) -> Self:
+    def from_model(cls, drift: Drift, variant: DriftVariant) -> Self:
         return cls(
-            version=str(form.version),
-            kinds=list(form.kinds),
-            hashes=[str(hash_) for hash_ in sorted(form.hashes)],
-            lacking=[str(hash_) for hash_ in sorted(drift.lacking(form))],
-            paths=list(form.paths),
+            version=str(variant.version),
+            kinds=list(variant.kinds),
+            hashes=[str(hash_) for hash_ in sorted(variant.hashes)],
+            lacking=[str(hash_) for hash_ in sorted(drift.find_missing_hashes(variant))],
+            paths=list(variant.paths),
         )
 
 
@@ -94,8 +99,8 @@ class DriftJson(Struct, frozen=True, kw_only=True):
     """Sorted by newest version, then by number of files."""
 
     @classmethod
-    def of(cls, drift: Drift) -> Self:
-        forms = [DriftFormJson.of(drift, variant) for variant in drift.forms]
+    def from_model(cls, drift: Drift) -> Self:
+        forms = [DriftFormJson.from_model(drift, variant) for variant in drift.variants]
         return cls(address=str(drift.address), kinds=list(drift.kinds), forms=forms)
 
 
@@ -112,9 +117,9 @@ class BothRegistriesJson(Struct, frozen=True, kw_only=True):
     places: list[RegistryPlaceJson]
 
     @classmethod
-    def of(cls, both: BothRegistries) -> Self:
+    def from_model(cls, both: BothRegistries) -> Self:
         return cls(
-            places=[RegistryPlaceJson(address=str(address), paths=list(paths)) for address, paths in both.places]
+            places=[RegistryPlaceJson(address=str(address), paths=list(paths)) for address, paths in both.locations]
         )
 
 
@@ -126,7 +131,7 @@ class LeftOutJson(Struct, frozen=True, kw_only=True):
     message: str
 
     @classmethod
-    def of(cls, left_out: LeftOut) -> Self:
+    def from_model(cls, left_out: SkippedPaths) -> Self:
         return cls(count=left_out.count, message=left_out.message)
 
 
@@ -164,7 +169,7 @@ class ReportJson(Struct, frozen=True, kw_only=True):
     """The number of items omitted because of the size limit. Absent if zero."""
 
 
-def json_report(
+def render_json_report(
     result: RunResult,
     *,
     version: str = "",
@@ -184,40 +189,40 @@ def json_report(
 def _render(
     result: RunResult, version: str, rereleases: Sequence[Rerelease], budget: int, *, truncating: bool
 ) -> tuple[str, int]:
-    shares = Shares(
+    shares = BudgetAllocator(
         budget, sum(len(file.review.providers) for file in result.files if file.review is not None), equal=truncating
     )
-    files = [LockFileJson.of(file, shares) for file in result.files]
+    files = [LockFileJson.from_model(file, shares) for file in result.files]
     # The remaining items are 2 to 5 levels deep. Overestimate their size only if the report is too large anyway.
-    remaining = Room(shares.left, depth=5 if truncating else 2)
-    drift = remaining.taken("drift", map(DriftJson.of, result.drift))
-    both_registries = remaining.taken("both_registries", map(BothRegistriesJson.of, result.both_registries))
-    modules = UNSET if result.modules is None else ModuleCheckJson.of(result.modules, remaining)
-    included_rereleases = remaining.taken("rereleases", map(RereleaseJson.of, rereleases))
+    remaining = SizeBudget(shares.left, depth=5 if truncating else 2)
+    drift = remaining.take("drift", map(DriftJson.from_model, result.drift))
+    both_registries = remaining.take("both_registries", map(BothRegistriesJson.from_model, result.both_registries))
+    modules = UNSET if result.modules is None else ModuleCheckJson.from_model(result.modules, remaining)
+    included_rereleases = remaining.take("rereleases", map(RereleaseJson.from_model, rereleases))
     omitted = shares.omitted + sum(remaining.omitted.values())
     document = ReportJson(
-        answer=answer_of_run(result),
-        loudest=LoudestJson.of(loudest_of_all(result)),
+        answer=get_run_status(result),
+        loudest=LoudestJson.from_model(find_top_run_finding(result)),
         exit_code=result.exit_code,
-        sources=[SourceJson.of(source) for source in result.sources],
-        configuration=ConfigurationJson.of(result.configuration),
+        sources=[SourceJson.from_source(source) for source in result.sources],
+        configuration=ConfigurationJson.from_configuration(result.configuration),
         lock_files=files,
         drift=drift,
         both_registries=both_registries,
-        left_out=[LeftOutJson.of(skipped) for skipped in result.left_out],
+        left_out=[LeftOutJson.from_model(skipped) for skipped in result.left_out],
         tool=ToolJson(version=version),
-        evidence=UNSET if result.evidence is None else EvidenceJson.of(result.evidence),
+        evidence=UNSET if result.evidence is None else EvidenceJson.from_evidence(result.evidence),
         modules=modules,
         rereleases=included_rereleases or UNSET,
         omitted=omitted or UNSET,
     )
-    return json_text(document), omitted
+    return format_json(document), omitted
 
 
-def _providers(review: Review, shares: Shares) -> list[ProviderJson]:
+def _convert_providers(review: Review, shares: BudgetAllocator) -> list[ProviderJson]:
     providers = []
     for provider in review.providers:
-        budget = shares.give()
-        providers.append(ProviderJson.of(review, provider, budget))
+        budget = shares.allocate()
+        providers.append(ProviderJson.from_model(review, provider, budget))
         shares.settle(budget)
     return providers

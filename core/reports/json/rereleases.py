@@ -6,9 +6,9 @@ from typing import Self
 
 from msgspec import Struct
 
-from lockwarden.core.reports.model.json_values import hash_json
+from lockwarden.core.reports.model.json_values import encode_hash
 from lockwarden.core.reports.modules.json_package_diff import FileDiffJson
-from lockwarden.core.review.rereleases.download_records import Came, Sighting
+from lockwarden.core.review.rereleases.download_records import DownloadOutcome, DownloadRecord
 from lockwarden.core.review.rereleases.model import PackageRelation, Rerelease, SameKey
 
 
@@ -26,20 +26,20 @@ class SightingJson(Struct, frozen=True, kw_only=True):
     place: str
     on: str
     """The date, as YYYY-MM-DD."""
-    came: Came
+    came: DownloadOutcome
     instead: str | None
     """The zh of the package that was served instead, if known."""
     of_this_version: bool
     """Whether the registry's metadata listed the package for this version."""
 
     @classmethod
-    def of(cls, sighting: Sighting) -> Self:
+    def from_model(cls, sighting: DownloadRecord) -> Self:
         return cls(
-            place=sighting.place,
+            place=sighting.url,
             on=f"{sighting.on:%Y-%m-%d}",
-            came=sighting.came,
-            instead=hash_json(sighting.instead),
-            of_this_version=sighting.of_this_version,
+            came=sighting.outcome,
+            instead=encode_hash(sighting.actual_zh),
+            of_this_version=sighting.same_version,
         )
 
 
@@ -76,23 +76,25 @@ class RereleaseJson(Struct, frozen=True, kw_only=True):
     """The number of differing files omitted from `files`."""
 
     @classmethod
-    def of(cls, found: Rerelease) -> Self:
-        diff = found.diff
+    def from_model(cls, rerelease: Rerelease) -> Self:
+        diff = rerelease.diff
         return cls(
-            address=str(found.address),
-            version=str(found.version),
-            locked=[hash_.text for hash_ in found.locked],
-            old=found.old.text,
-            new=hash_json(found.new),
-            platform=None if found.platform is None else str(found.platform),
-            relation=found.relation,
-            unknown=None if diff is not None else found.why_not,
-            given_out=[GivenOutJson(place=location, last_on=f"{day:%Y-%m-%d}") for location, day in found.given_out],
-            had_until=None if found.had_until is None else f"{found.had_until:%Y-%m-%d}",
-            gone_since=None if found.gone_since is None else f"{found.gone_since:%Y-%m-%d}",
-            sightings=[SightingJson.of(record) for record in found.sightings],
-            key=found.same_key,
-            files=[] if diff is None else [FileDiffJson.of(file) for file in diff.files],
-            alike=0 if diff is None else diff.alike,
-            left_out=0 if diff is None else diff.left_out,
+            address=str(rerelease.address),
+            version=str(rerelease.version),
+            locked=[hash_.text for hash_ in rerelease.locked],
+            old=rerelease.old.text,
+            new=encode_hash(rerelease.new),
+            platform=None if rerelease.platform is None else str(rerelease.platform),
+            relation=rerelease.relation,
+            unknown=None if diff is not None else rerelease.no_diff_reason,
+            given_out=[
+                GivenOutJson(place=location, last_on=f"{day:%Y-%m-%d}") for location, day in rerelease.served_by
+            ],
+            had_until=None if rerelease.last_listed_at is None else f"{rerelease.last_listed_at:%Y-%m-%d}",
+            gone_since=None if rerelease.missing_since is None else f"{rerelease.missing_since:%Y-%m-%d}",
+            sightings=[SightingJson.from_model(record) for record in rerelease.downloads],
+            key=rerelease.same_key,
+            files=[] if diff is None else [FileDiffJson.from_model(file) for file in diff.files],
+            alike=0 if diff is None else diff.unchanged,
+            left_out=0 if diff is None else diff.omitted,
         )

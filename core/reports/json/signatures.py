@@ -8,7 +8,7 @@ from msgspec import Meta, Struct
 
 from lockwarden.core.evidence.observations import ObservationKind, OtherSignature
 from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.reports.model.json_values import SourceId, Time, hashes_json, platform_json, time_json
+from lockwarden.core.reports.model.json_values import SourceId, Time, encode_hashes, encode_platform, encode_time
 from lockwarden.core.review.signers.other_signatures import OtherSigning
 from lockwarden.core.values.signature_schemes import (
     EvidenceState,
@@ -27,7 +27,7 @@ class SignerJson(Struct, frozen=True, kw_only=True):
     """The fingerprint in the scheme's own format, or the identity and its issuer."""
 
     @classmethod
-    def of(cls, signer: Signer) -> Self:
+    def from_model(cls, signer: Signer) -> Self:
         return cls(scheme=signer.scheme, signer=signer.name)
 
 
@@ -70,8 +70,8 @@ class OtherSignatureJson(Struct, frozen=True, kw_only=True):
     """The policy rule that lists the signer for this provider. If empty, the signature is not trusted."""
 
     @classmethod
-    def of(cls, seen: SeenSignature) -> Self:
-        return cls(**_members(seen))
+    def from_model(cls, signature: SeenSignature) -> Self:
+        return cls(**_collect_fields(signature))
 
 
 class SignedOtherwiseJson(
@@ -86,13 +86,13 @@ class SignedOtherwiseJson(
     refused: Annotated[str, Meta(description="Why the observation was rejected, or an empty string.")]
 
     @classmethod
-    def of(cls, seen: OtherSignature) -> Self:
+    def from_model(cls, observation: OtherSignature) -> Self:
         return cls(
-            source=seen.source,
-            signature=OtherSignatureJson.of(seen.signature),
-            platform=platform_json(seen.platform),
-            vouches=seen.vouches,
-            refused=seen.refused,
+            source=observation.source,
+            signature=OtherSignatureJson.from_model(observation.signature),
+            platform=encode_platform(observation.platform),
+            vouches=observation.vouches,
+            refused=observation.refused,
         )
 
 
@@ -106,18 +106,18 @@ class FoundSignatureJson(OtherSignatureJson, frozen=True, kw_only=True):
     """The hashes that the signed document references, whether or not the signature is accepted."""
 
     @classmethod
-    def of_signing(cls, signing: OtherSigning) -> Self:
+    def from_signing(cls, signing: OtherSigning) -> Self:
         return cls(
-            **_members(signing.signature),
+            **_collect_fields(signing.signature),
             address=str(signing.address),
             version=str(signing.version),
             source=signing.source,
-            hashes=hashes_json(signing.hashes),
+            hashes=encode_hashes(signing.hashes),
         )
 
 
-def _members(seen: SeenSignature) -> dict[str, Any]:
-    signer = seen.signer
+def _collect_fields(signature: SeenSignature) -> dict[str, Any]:
+    signer = signature.signer
     identity = IdentityJson(
         issuer=signer.issuer,
         subject=signer.subject,
@@ -125,16 +125,16 @@ def _members(seen: SeenSignature) -> dict[str, Any]:
         source_ref=signer.source_ref,
     )
     return {
-        "scheme": seen.scheme,
+        "scheme": signature.scheme,
         "signer": signer.name,
         "identity": identity if signer.subject else None,
-        "document_kind": seen.document.kind,
-        "document_digest": seen.document.digest,
-        "state": seen.state,
-        "detail": seen.detail,
-        "signed_at": time_json(seen.signed_at),
-        "log": seen.log,
-        "claims": [ClaimJson(name=name, value=value) for name, value in seen.claims],
-        "found_at": seen.found_at,
-        "rule": seen.rule,
+        "document_kind": signature.document.kind,
+        "document_digest": signature.document.digest,
+        "state": signature.state,
+        "detail": signature.detail,
+        "signed_at": encode_time(signature.signed_at),
+        "log": signature.log,
+        "claims": [ClaimJson(name=name, value=value) for name, value in signature.claims],
+        "found_at": signature.found_at,
+        "rule": signature.rule,
     }

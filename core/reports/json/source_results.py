@@ -13,19 +13,19 @@ from lockwarden.core.evidence.source_answers import (
     OciChain,
     Outcome,
     PackageFacts,
-    SourceAnswer,
+    SourceResult,
 )
 from lockwarden.core.reports.model.json_values import (
     DocumentJson,
     HexDigits,
     Time,
-    hash_json,
-    platform_json,
-    platforms_json,
-    time_json,
+    encode_hash,
+    encode_platform,
+    encode_platforms,
+    encode_time,
 )
-from lockwarden.core.review.signers.oci_chains import layers_of
-from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind, KeyJudgement, SignatureState
+from lockwarden.core.review.signers.oci_chains import list_chain_layers
+from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind, KeyEvaluation, SignatureState
 
 
 class PackageJson(Struct, frozen=True, kw_only=True):
@@ -47,16 +47,16 @@ class PackageJson(Struct, frozen=True, kw_only=True):
     """Why the package is unavailable."""
 
     @classmethod
-    def of(cls, package: PackageFacts) -> Self:
+    def from_model(cls, package: PackageFacts) -> Self:
         return cls(
             platform=str(package.platform),
             outcome=package.outcome,
             location=package.location,
             basis=package.basis,
             size=package.size,
-            zh=hash_json(package.zh),
-            h1_archive=hash_json(package.h1_archive),
-            h1_directory=hash_json(package.h1_directory),
+            zh=encode_hash(package.zh),
+            h1_archive=encode_hash(package.h1_archive),
+            h1_directory=encode_hash(package.h1_directory),
             client_refusal=package.client_refusal,
             detail=package.detail,
         )
@@ -74,14 +74,14 @@ class ListJson(Struct, frozen=True, kw_only=True):
     documents: list[DocumentJson]
 
     @classmethod
-    def of(cls, hash_list: HashList) -> Self:
+    def from_model(cls, hash_list: HashList) -> Self:
         return cls(
             scheme=hash_list.scheme,
             hashes=len(hash_list.hashes),
             complete=hash_list.complete,
             authenticated=hash_list.authenticated,
             signed_by_fingerprints=sorted(hash_list.signers),
-            documents=[DocumentJson.of(document) for document in hash_list.documents],
+            documents=[DocumentJson.from_document(document) for document in hash_list.documents],
         )
 
 
@@ -97,15 +97,15 @@ class JudgementJson(Struct, frozen=True, kw_only=True):
     detail: str
 
     @classmethod
-    def of(cls, judgement: KeyJudgement) -> Self:
+    def from_model(cls, evaluation: KeyEvaluation) -> Self:
         return cls(
-            position=judgement.position,
-            state=judgement.state,
-            fingerprint=judgement.fingerprint,
-            signing_fingerprint=judgement.signing_fingerprint,
-            signed_at=time_json(judgement.signed_at),
-            valid_when_signed=judgement.valid_when_signed,
-            detail=judgement.detail,
+            position=evaluation.position,
+            state=evaluation.state,
+            fingerprint=evaluation.fingerprint,
+            signing_fingerprint=evaluation.signing_fingerprint,
+            signed_at=encode_time(evaluation.signed_at),
+            valid_when_signed=evaluation.valid_when_signed,
+            detail=evaluation.detail,
         )
 
 
@@ -118,7 +118,7 @@ class ConclusionJson(Struct, frozen=True, kw_only=True):
     reason: str
 
     @classmethod
-    def of(cls, conclusion: Conclusion) -> Self:
+    def from_model(cls, conclusion: Conclusion) -> Self:
         return cls(
             conclusion=conclusion.kind,
             key_id=conclusion.key_id,
@@ -136,12 +136,12 @@ class SignatureJson(Struct, frozen=True, kw_only=True):
     client: ConclusionJson
 
     @classmethod
-    def of(cls, signature: DocumentSignature) -> Self:
+    def from_model(cls, signature: DocumentSignature) -> Self:
         return cls(
-            document=DocumentJson.of(signature.document),
+            document=DocumentJson.from_document(signature.document),
             issuers=list(signature.issuers),
-            keys=[JudgementJson.of(evaluation) for evaluation in signature.judgements],
-            client=ConclusionJson.of(signature.conclusion),
+            keys=[JudgementJson.from_model(evaluation) for evaluation in signature.judgements],
+            client=ConclusionJson.from_model(signature.conclusion),
         )
 
 
@@ -171,14 +171,16 @@ class OciChainJson(Struct, frozen=True, kw_only=True):
     """The type and file of the credentials, or "anonymous". Never contains a secret."""
 
     @classmethod
-    def of(cls, answer: SourceAnswer, chain: OciChain) -> Self:
+    def from_model(cls, result: SourceResult, chain: OciChain) -> Self:
         return cls(
             repository=chain.repository,
             tag=chain.tag,
             index_digest=chain.index_digest,
-            platform=platform_json(chain.platform),
+            platform=encode_platform(chain.platform),
             manifest_digest=chain.manifest_digest,
-            layers=[LayerJson(digest=layer.digest, zh=hash_json(layer.zh)) for layer in layers_of(answer, chain)],
+            layers=[
+                LayerJson(digest=layer.digest, zh=encode_hash(layer.zh)) for layer in list_chain_layers(result, chain)
+            ],
             credentials=chain.credentials,
         )
 
@@ -200,15 +202,15 @@ class FindingJson(Struct, frozen=True, kw_only=True):
     """The hosts that received this source's token: its own, and those reached through service discovery."""
 
     @classmethod
-    def of(cls, answer: SourceAnswer) -> Self:
+    def from_model(cls, result: SourceResult) -> Self:
         return cls(
-            source=answer.source.id,
-            outcome=answer.outcome,
-            detail=answer.detail,
-            platforms=None if answer.platforms is None else platforms_json(answer.platforms),
-            packages=[PackageJson.of(package) for package in answer.packages],
-            lists=[ListJson.of(hash_list) for hash_list in answer.lists],
-            signatures=[SignatureJson.of(signature) for signature in answer.signatures],
-            chains=[OciChainJson.of(answer, chain) for chain in answer.chains],
-            token_hosts=list(answer.token_hosts),
+            source=result.source.id,
+            outcome=result.outcome,
+            detail=result.detail,
+            platforms=None if result.platforms is None else encode_platforms(result.platforms),
+            packages=[PackageJson.from_model(package) for package in result.packages],
+            lists=[ListJson.from_model(hash_list) for hash_list in result.lists],
+            signatures=[SignatureJson.from_model(signature) for signature in result.signatures],
+            chains=[OciChainJson.from_model(result, chain) for chain in result.chains],
+            token_hosts=list(result.token_hosts),
         )

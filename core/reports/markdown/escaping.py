@@ -13,41 +13,41 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.reports.model.limits import shortened
-from lockwarden.core.values.printable import inert, reveal
+from lockwarden.core.reports.model.limits import truncate_text
+from lockwarden.core.values.printable import escape_ci_commands, escape_controls
 
 _TOKEN: Final = re.compile(r"(?P<before>\(*)`(?P<quoted>[^`]+)`(?P<after>(?:'s)?[).,;:?]*)(?!\S)|\S+")
 _PARTS: Final = re.compile(r"(?P<before>[(“]*)(?P<core>.*?)(?P<after>[)”.,;:?]*)", re.DOTALL)
-_MAYBE_A_COMMIT: Final = re.compile(r"[0-9a-f]{7,}", re.IGNORECASE)
+_COMMIT_ID: Final = re.compile(r"[0-9a-f]{7,}", re.IGNORECASE)
 """GitHub turns commit IDs into links."""
 _SIGNS: Final = frozenset("✗✓▲→·…")
-_OPEN: Final = "?"
+_UNCHECKED_SIGN: Final = "?"
 _MAX_PROSE: Final = 1_000
 _MAX_CODE: Final = 300
 
 
-def prose(text: str) -> str:
+def escape_markdown(text: str) -> str:
     """Escape one line, showing text in backticks and anything but plain words as code. It cannot start a block."""
     pieces: list[_Piece] = []
-    for token in _TOKEN.finditer(shortened(reveal(text), _MAX_PROSE)):
+    for token in _TOKEN.finditer(truncate_text(escape_controls(text), _MAX_PROSE)):
         if token["quoted"]:
             piece = _Piece(
                 before=token["before"], core=token["quoted"], after=token["after"], is_code=True, quoted=True
             )
         else:
-            piece = _piece(token[0])
-        if pieces and pieces[-1].joins(piece):
+            piece = _parse_token(token[0])
+        if pieces and pieces[-1].can_merge(piece):
             pieces[-1] = replace(piece, before=pieces[-1].before, core=f"{pieces[-1].core} {piece.core}")
         else:
             pieces.append(piece)
     return " ".join(map(str, pieces))
 
 
-def code(text: str) -> str:
-    return _span(shortened(reveal(text), _MAX_CODE)) if text else "-"
+def format_code_span(text: str) -> str:
+    return _wrap_in_backticks(truncate_text(escape_controls(text), _MAX_CODE)) if text else "-"
 
 
-def table_row(values: Iterable[str]) -> str:
+def format_table_row(values: Iterable[str]) -> str:
     """Join cells that are already escaped and contain no pipe."""
     return f"| {' | '.join(values)} |"
 
@@ -61,7 +61,7 @@ class _Piece(Struct, frozen=True, kw_only=True):
     is_code: bool
     quoted: bool = False
 
-    def joins(self, following: _Piece) -> bool:
+    def can_merge(self, following: _Piece) -> bool:
         return (
             self.is_code
             and following.is_code
@@ -69,14 +69,14 @@ class _Piece(Struct, frozen=True, kw_only=True):
         )
 
     def __str__(self) -> str:
-        return f"{self.before}{_span(self.core) if self.is_code else self.core}{self.after}"
+        return f"{self.before}{_wrap_in_backticks(self.core) if self.is_code else self.core}{self.after}"
 
 
-def _piece(token: str) -> _Piece:
+def _parse_token(token: str) -> _Piece:
     match = _PARTS.fullmatch(token)
     assert match is not None  # noqa: S101 - every part may be empty
     before, core, after = match["before"], match["core"], match["after"]
-    if token == _OPEN:
+    if token == _UNCHECKED_SIGN:
         return _Piece(core=token, is_code=False)
     # Punctuation alone, or a number with a full stop, could begin a list or underline a heading.
     if not core or (core.isdigit() and after[:1] in {".", ")"}):
@@ -88,10 +88,10 @@ def _is_plain(core: str) -> bool:
     """Return whether the token is a word, a number or a status symbol."""
     if core in _SIGNS or (core.isascii() and core.isdigit()):
         return True
-    return not _MAYBE_A_COMMIT.fullmatch(core) and all(part.isalpha() for part in re.split("[-']", core))
+    return not _COMMIT_ID.fullmatch(core) and all(part.isalpha() for part in re.split("[-']", core))
 
 
-def _span(text: str) -> str:
+def _wrap_in_backticks(text: str) -> str:
     # Parsers disagree on backslash escapes here, so replace the characters that could end a span or table cell.
     safe = text.replace("`", "<U+0060>").replace("|", "<U+007C>")
-    return f"`{inert(safe)}`"
+    return f"`{escape_ci_commands(safe)}`"

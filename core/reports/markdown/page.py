@@ -9,18 +9,18 @@ from typing import Final
 
 _RESERVE: Final = 400
 """Bytes reserved for each truncation notice."""
-_REST: Final = "others"
+_DEFAULT_NAME: Final = "others"
 
 
 class Rank(IntEnum):
     """Section priority. Lower values get space first."""
 
-    ANSWER = 0
-    LOUD = 1
+    RESULT = 0
+    HIGH = 1
     """Changes and errors."""
-    OPEN = 2
+    MEDIUM = 2
     """Warnings and incomplete checks."""
-    QUIET = 3
+    LOW = 3
     UNCHANGED = 4
 
 
@@ -45,7 +45,7 @@ class MarkdownPage:
     """Final lines that are never omitted."""
     _sections: list[_Section] = field(default_factory=list)
 
-    def section(
+    def add_section(
         self,
         head: Sequence[str],
         items: Iterable[Sequence[str]] = (),
@@ -53,8 +53,8 @@ class MarkdownPage:
         *,
         count: int = 0,
         share: float = 1.0,
-        rank: Rank = Rank.QUIET,
-        name: str = _REST,
+        rank: Rank = Rank.LOW,
+        name: str = _DEFAULT_NAME,
     ) -> None:
         """Add as many of the `count` items as fit in `share` of the remaining space.
 
@@ -66,12 +66,12 @@ class MarkdownPage:
         )
 
     def __str__(self) -> str:
-        used = _size(self.footer)
+        used = _count_bytes(self.footer)
         omitted: dict[str, int] = {}
         # The sort is stable, so equal ranks keep their page order.
         for section in sorted(self._sections, key=lambda section: section.rank):
             more = _fill(section, self.limit - used - _RESERVE)
-            used += _size(section.lines)
+            used += _count_bytes(section.lines)
             if more and section.name:
                 omitted[section.name] = omitted.get(section.name, 0) + more
         lines = [line for section in self._sections for line in section.lines]
@@ -82,17 +82,17 @@ class MarkdownPage:
         return "".join(f"{line}\n" for line in (*lines, *self.footer))
 
 
-def _fill(section: _Section, left: int) -> int:
+def _fill(section: _Section, available: int) -> int:
     """Fill the section from the available bytes and return the number of omitted items."""
-    budget = int(left * section.share) - _size(section.head) - _size(section.tail) - _RESERVE
+    budget = int(available * section.share) - _count_bytes(section.head) - _count_bytes(section.tail) - _RESERVE
     if budget < 0:
         return max(section.count, 1)
     lines: list[str] = []
     shown = 0
     for item in section.items:
-        if _size(item) > budget:
+        if _count_bytes(item) > budget:
             break
-        budget -= _size(item)
+        budget -= _count_bytes(item)
         lines += item
         shown += 1
     omitted = section.count - shown
@@ -101,5 +101,5 @@ def _fill(section: _Section, left: int) -> int:
     return omitted
 
 
-def _size(lines: Iterable[str]) -> int:
+def _count_bytes(lines: Iterable[str]) -> int:
     return sum(len(line.encode("utf-8", "replace")) + 1 for line in lines)

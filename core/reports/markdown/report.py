@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from lockwarden.core.reports.markdown.escaping import code, prose, table_row
+from lockwarden.core.reports.markdown.escaping import escape_markdown, format_code_span, format_table_row
 from lockwarden.core.reports.markdown.page import MarkdownPage, Rank
-from lockwarden.core.reports.model.limits import first_of
+from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import SEVERITY_MARKS, Item, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
@@ -18,7 +18,7 @@ _MAX_DETAILS: Final = 14
 _MAX_LOCATIONS: Final = 40
 _OVERVIEW_SHARE: Final = 0.4
 """A long list of changes must leave space for the errors."""
-_RANKS: Final = {Severity.ERROR: Rank.LOUD, Severity.WARNING: Rank.OPEN, Severity.NOTE: Rank.QUIET}
+_RANKS: Final = {Severity.ERROR: Rank.HIGH, Severity.WARNING: Rank.MEDIUM, Severity.NOTE: Rank.LOW}
 
 
 def markdown_report(result: RunResult, *, verbose: bool = False, quiet: bool = False) -> str:
@@ -26,48 +26,54 @@ def markdown_report(result: RunResult, *, verbose: bool = False, quiet: bool = F
     report = build_report(result, verbose=verbose, quiet=quiet)
     page = MarkdownPage(limit=LIMIT)
     for section in report.overview:
-        _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.LOUD, _OVERVIEW_SHARE)
+        _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.HIGH, _OVERVIEW_SHARE)
     for severity, rank in _RANKS.items():
         if diagnostics := [diagnostic for diagnostic in report.diagnostics if diagnostic.severity is severity]:
             head = ["", f"#### {severity.capitalize()}s", ""]
             items = map(_render_diagnostic, diagnostics)
-            page.section(head, items, count=len(diagnostics), rank=rank, name=f"{severity}s")
+            page.add_section(head, items, count=len(diagnostics), rank=rank, name=f"{severity}s")
     for section in report.details:
-        _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.QUIET)
-    page.section([], (["", prose(line)] for line in report.context), count=len(report.context), rank=Rank.OPEN)
-    page.footer = ["", f"**{report.conclusion.label}**: {prose(report.conclusion.text)}"]
+        _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.LOW)
+    page.add_section(
+        [], (["", escape_markdown(line)] for line in report.context), count=len(report.context), rank=Rank.MEDIUM
+    )
+    page.footer = ["", f"**{report.conclusion.label}**: {escape_markdown(report.conclusion.text)}"]
     return str(page).lstrip("\n")
 
 
 def _add_section(page: MarkdownPage, section: Section, rank: Rank, share: float = 1.0) -> None:
-    head = ["", f"#### {prose(section.title)}", ""] if section.title else [""]
+    head = ["", f"#### {escape_markdown(section.title)}", ""] if section.title else [""]
     tail = []
     if section.collapsed:
         # Code spans do not escape anything inside <summary>, so the title stays outside.
         head += ["<details>", f"<summary>Show all ({len(section.items)})</summary>", ""]
         tail = ["", "</details>"]
-    page.section(head, map(_render_item, section.items), tail, count=len(section.items), rank=rank, share=share)
+    page.add_section(head, map(_render_item, section.items), tail, count=len(section.items), rank=rank, share=share)
 
 
 def _render_item(item: Item) -> list[str]:
-    name = prose(item.name) if item.mark is None else f"{item.mark} {code(item.name)}"
-    lines = [f"- {name} {', '.join(map(prose, item.columns))}".rstrip()]
-    lines += (f"  - {prose(detail)}" for detail in first_of(item.details, _MAX_DETAILS))
+    name = escape_markdown(item.name) if item.mark is None else f"{item.mark} {format_code_span(item.name)}"
+    lines = [f"- {name} {', '.join(map(escape_markdown, item.columns))}".rstrip()]
+    lines += (f"  - {escape_markdown(detail)}" for detail in truncate_lines(item.details, _MAX_DETAILS))
     if item.table:
-        header, *rows = (f"  {table_row(map(prose, row))}" for row in item.table)
-        lines += ["", header, f"  {table_row('---' for _ in item.table[0])}", *rows, ""]
+        header, *rows = (f"  {format_table_row(map(escape_markdown, row))}" for row in item.table)
+        lines += ["", header, f"  {format_table_row('---' for _ in item.table[0])}", *rows, ""]
     return lines
 
 
 def _render_diagnostic(diagnostic: ReportDiagnostic) -> list[str]:
     locations = [
-        code(str(location)) + (f": {code(location.source_line.strip())}" if location.source_line else "")
+        format_code_span(str(location))
+        + (f": {format_code_span(location.source_line.strip())}" if location.source_line else "")
         for location in diagnostic.locations
     ]
     details = (
-        *first_of(locations, _MAX_LOCATIONS),
-        *map(prose, first_of(diagnostic.notes, _MAX_DETAILS)),
-        *(f"**help**: {prose(hint)}" for hint in diagnostic.hints),
+        *truncate_lines(locations, _MAX_LOCATIONS),
+        *map(escape_markdown, truncate_lines(diagnostic.notes, _MAX_DETAILS)),
+        *(f"**help**: {escape_markdown(hint)}" for hint in diagnostic.hints),
     )
-    title = f"- {SEVERITY_MARKS[diagnostic.severity]} {code(diagnostic.label)}: {prose(diagnostic.message)}"
+    title = (
+        f"- {SEVERITY_MARKS[diagnostic.severity]} "
+        f"{format_code_span(diagnostic.label)}: {escape_markdown(diagnostic.message)}"
+    )
     return [title, *(f"  - {detail}" for detail in details)]

@@ -9,41 +9,41 @@ from msgspec import UNSET, Meta, Struct, UnsetType
 from lockwarden.core.reports.model.result import UsedConfiguration, UsedSettings
 from lockwarden.core.values.origins import UsedFile
 
-_DIGITS_OF_A_COMMIT = 12
+_COMMIT_DIGITS = 12
 _SHORT_DIGEST = len("sha256:") + 12
 
 
-def configuration_line(used: UsedConfiguration) -> str:
+def format_configuration_line(used: UsedConfiguration) -> str:
     """Format the configuration as a labelled line of a report."""
     return f"Configuration: {describe_configuration(used)}"
 
 
 def describe_configuration(used: UsedConfiguration, *, short: bool = False) -> str:
     """List the configuration files with their digests, and the hosts whose services they override."""
-    parts = [file_words(file, short=short) for file in used.files] or ["no CLI configuration file"]
+    parts = [describe_used_file(file, short=short) for file in used.files] or ["no CLI configuration file"]
     if used.replaced_hosts:
-        parts.append(replaced_words(used))
+        parts.append(describe_host_overrides(used))
     if used.settings is not None:
-        parts.append(settings_words(used.settings, short=short))
+        parts.append(describe_used_settings(used.settings, short=short))
     return "; ".join(parts)
 
 
-def file_words(file: UsedFile, *, short: bool = False) -> str:
+def describe_used_file(file: UsedFile, *, short: bool = False) -> str:
     """Format a file's path, commit and digest."""
-    at = f" at {file.revision[:_DIGITS_OF_A_COMMIT]}" if file.revision else ""
+    at = f" at {file.revision[:_COMMIT_DIGITS]}" if file.revision else ""
     return f"{file.path}{at} ({file.digest[:_SHORT_DIGEST] if short else file.digest})"
 
 
-def replaced_words(used: UsedConfiguration) -> str:
+def describe_host_overrides(used: UsedConfiguration) -> str:
     return f"`host` blocks override service discovery for {', '.join(used.replaced_hosts)}"
 
 
-def settings_words(settings: UsedSettings, *, short: bool = False) -> str:
+def describe_used_settings(settings: UsedSettings, *, short: bool = False) -> str:
     """Name the values taken from user settings, which the command line does not show and other users do not share."""
     names = " and ".join(
         name for name, applied in (("sources", settings.sources), ("platforms", settings.platforms)) if applied
     )
-    return f"{names} from user settings {file_words(settings.file, short=short)}"
+    return f"{names} from user settings {describe_used_file(settings.file, short=short)}"
 
 
 class ConfigurationFileJson(Struct, frozen=True, kw_only=True):
@@ -55,7 +55,7 @@ class ConfigurationFileJson(Struct, frozen=True, kw_only=True):
     """The full ID of the commit that the file was read from. Absent if it was read from disk."""
 
     @classmethod
-    def of(cls, file: UsedFile) -> Self:
+    def from_file(cls, file: UsedFile) -> Self:
         return cls(path=file.path, digest=file.digest, revision=file.revision or UNSET)
 
 
@@ -70,7 +70,7 @@ class SettingsJson(Struct, frozen=True, kw_only=True):
     """Whether the platforms came from this file."""
 
     @classmethod
-    def of(cls, used: UsedSettings | None) -> Self | UnsetType:
+    def from_settings(cls, used: UsedSettings | None) -> Self | UnsetType:
         if used is None:
             return UNSET
         return cls(path=used.file.path, digest=used.file.digest, sources=used.sources, platforms=used.platforms)
@@ -87,11 +87,11 @@ class ConfigurationJson(Struct, frozen=True, kw_only=True):
     """Absent if user settings selected neither sources nor platforms."""
 
     @classmethod
-    def of(cls, used: UsedConfiguration | None) -> Self | None:
+    def from_configuration(cls, used: UsedConfiguration | None) -> Self | None:
         if used is None:
             return None
         return cls(
-            files=[ConfigurationFileJson.of(file) for file in used.files],
+            files=[ConfigurationFileJson.from_file(file) for file in used.files],
             replaced_hosts=list(used.replaced_hosts),
-            settings=SettingsJson.of(used.settings),
+            settings=SettingsJson.from_settings(used.settings),
         )

@@ -9,7 +9,7 @@ from typing import Final
 
 from msgspec import Struct
 
-_MANY: Final = 4_000
+_LARGE_DIFF_LINES: Final = 4_000
 """Above this combined line count difflib takes seconds, because its cost is lines times changes."""
 _LINE_END = re.compile(rb"\r\n|\n|\r")
 
@@ -19,7 +19,7 @@ class Sign(StrEnum):
 
     FILE = "="
     """A file header."""
-    PLACE = "@"
+    HUNK = "@"
     SAME = " "
     ADDED = "+"
     REMOVED = "-"
@@ -32,52 +32,52 @@ class DiffLine(Struct, frozen=True):
     text: str
 
 
-def difference(before: bytes, after: bytes, *, around: int = 3) -> tuple[DiffLine, ...]:
+def compute_diff(before: bytes, after: bytes, *, context_lines: int = 3) -> tuple[DiffLine, ...]:
     """Return the unified diff, which is empty for equal inputs.
 
     Invalid UTF-8 becomes lone surrogates, which the TUI escapes. CR, CRLF and a missing final newline are shown,
     because they are part of what gets written.
     """
-    return tuple(_difference(before, after, around))
+    return tuple(_iter_diff(before, after, context_lines))
 
 
-def difference_of_files(files: Iterable[tuple[str, bytes, bytes]]) -> tuple[DiffLine, ...]:
+def compute_file_diffs(files: Iterable[tuple[str, bytes, bytes]]) -> tuple[DiffLine, ...]:
     """Return the diff of each changed file under a file header."""
     lines: list[DiffLine] = []
     for name, before, after in files:
-        if diff := difference(before, after):
+        if diff := compute_diff(before, after):
             lines += (DiffLine(Sign.FILE, name), *diff)
     return tuple(lines)
 
 
-def _difference(before: bytes, after: bytes, around: int) -> Iterator[DiffLine]:
+def _iter_diff(before: bytes, after: bytes, context_lines: int) -> Iterator[DiffLine]:
     import difflib  # few commands need it
 
-    old, new = _lines(before), _lines(after)
-    if len(old) + len(new) > _MANY:
-        from lockwarden.core.reports.model.large_diffs import unified
+    old, new = _split_lines(before), _split_lines(after)
+    if len(old) + len(new) > _LARGE_DIFF_LINES:
+        from lockwarden.core.reports.model.large_diffs import iter_unified_diff
 
-        yield from (DiffLine(Sign(sign), text) for sign, text in unified(old, new, around))
+        yield from (DiffLine(Sign(sign), text) for sign, text in iter_unified_diff(old, new, context_lines))
         return
-    for line in list(difflib.unified_diff(old, new, n=around, lineterm=""))[2:]:
+    for line in list(difflib.unified_diff(old, new, n=context_lines, lineterm=""))[2:]:
         sign, text = line[:1], line[1:]
         if sign == "@":
-            yield DiffLine(Sign.PLACE, f"@{text}")
+            yield DiffLine(Sign.HUNK, f"@{text}")
         else:
             yield DiffLine(Sign(sign), text)
 
 
-def _lines(data: bytes) -> list[str]:
+def _split_lines(data: bytes) -> list[str]:
     """Split into lines, marking every line ending other than LF."""
     lines = []
     start = 0
     for match in _LINE_END.finditer(data):
-        lines.append(_text(data[start : match.start()]) + {b"\n": "", b"\r\n": "␍␊", b"\r": "␍"}[match.group()])
+        lines.append(_decode(data[start : match.start()]) + {b"\n": "", b"\r\n": "␍␊", b"\r": "␍"}[match.group()])
         start = match.end()
     if start < len(data):
-        lines.append(_text(data[start:]) + " (no newline at end of file)")
+        lines.append(_decode(data[start:]) + " (no newline at end of file)")
     return lines
 
 
-def _text(line: bytes) -> str:
+def _decode(line: bytes) -> str:
     return line.decode("utf-8", errors="surrogateescape")

@@ -7,14 +7,14 @@ from typing import Self
 from msgspec import Struct
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.reports.model.json_values import Time, time_json
+from lockwarden.core.reports.model.json_values import Time, encode_time
 
 _DIGITS = 12
 _PROVEN = "GPG signatures were re-verified, and everything else is taken from the bundle as recorded"
 _UNPROVEN = "Only valid signatures by keys pinned in the policy are accepted"
 
 
-def evidence_words(recorded: RecordedEvidence) -> str:
+def describe_evidence(recorded: RecordedEvidence) -> str:
     """Describe the bundle. The result contains unescaped names and versions."""
     signer = f"signed by {recorded.signer}, {recorded.fingerprint}" if recorded.vouched else recorded.doubt
     return (
@@ -47,10 +47,10 @@ class EvidenceJson(Struct, frozen=True, kw_only=True):
     """Why the bundle is not trusted. Empty if it is."""
 
     @classmethod
-    def of(cls, recorded: RecordedEvidence) -> Self:
+    def from_evidence(cls, recorded: RecordedEvidence) -> Self:
         return cls(
             sha256=recorded.digest,
-            made=time_json(recorded.made),
+            made=encode_time(recorded.made),
             age_seconds=int(recorded.age.total_seconds()),
             tool=recorded.tool,
             vouched=recorded.vouched,

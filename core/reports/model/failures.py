@@ -8,58 +8,65 @@ from collections.abc import Iterable, Mapping, Sequence
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.model.findings import Finding, LocatedFinding, finding_message
-from lockwarden.core.reports.model.grouping import named
+from lockwarden.core.reports.model.findings import Finding, LocatedFinding, format_problem_message
+from lockwarden.core.reports.model.grouping import truncate_paths
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
-from lockwarden.core.reports.model.pending import failures_met, group_by_key, name_of, waiting
-from lockwarden.core.reports.model.reason_lines import ranges
+from lockwarden.core.reports.model.pending import (
+    collect_failures,
+    describe_affected_providers,
+    format_full_release,
+    group_by_key,
+)
+from lockwarden.core.reports.model.reason_lines import format_ranges
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.problem_codes import ProblemCode
 
-Waiting = tuple[FileResult, ProviderReview]
+AffectedProvider = tuple[FileResult, ProviderReview]
 
 
-class FindingsOnce(Struct, frozen=True, kw_only=True):
+class GroupedFindings(Struct, frozen=True, kw_only=True):
     """The findings of a run, with shared failures merged."""
 
-    told: tuple[LocatedFinding, ...]
+    findings: tuple[LocatedFinding, ...]
     """In the original order. A shared failure takes the position of its first occurrence."""
-    waiting: Mapping[tuple[str, str], tuple[Problem, ...]]
+    blocked_by: Mapping[tuple[str, str], tuple[Problem, ...]]
     """The shared failures that block each provider, by lock file path and provider address."""
 
 
-def failures_of(files: Iterable[FileResult]) -> Mapping[Problem, tuple[Waiting, ...]]:
+def find_shared_failures(files: Iterable[FileResult]) -> Mapping[Problem, tuple[AffectedProvider, ...]]:
     """Return the source failures that affect more than one lock file entry."""
     pairs = (
         (problem, (file, provider))
         for file in files
         if file.review is not None
         for provider in file.review.providers
-        for problem in failures_met(provider)
+        for problem in collect_failures(provider)
     )
     groups = group_by_key(pairs, lambda problem: problem.cause)
     return {problem: tuple(affected) for problem, affected in groups.items() if len(affected) > 1}
 
 
-def paths_of(waits: Iterable[Waiting]) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(file.path for file, _ in waits))
+def list_affected_paths(affected: Iterable[AffectedProvider]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(file.path for file, _ in affected))
 
 
-def who_waits(waits: Iterable[Waiting]) -> str:
-    return waiting(tuple({name_of(provider): provider for _, provider in waits}.values()))
+def describe_affected(affected: Iterable[AffectedProvider]) -> str:
+    return describe_affected_providers(
+        tuple({format_full_release(provider): provider for _, provider in affected}.values())
+    )
 
 
-def findings_once(told: Sequence[LocatedFinding], files: Sequence[FileResult]) -> FindingsOnce:
+def group_findings(findings: Sequence[LocatedFinding], files: Sequence[FileResult]) -> GroupedFindings:
     """Report each shared failure once, and drop findings that only follow from it."""
-    failures = failures_of(files)
+    failures = find_shared_failures(files)
     if not failures:
-        return FindingsOnce(told=tuple(told), waiting={})
+        return GroupedFindings(findings=tuple(findings), blocked_by={})
     by_cause = {problem.cause: problem for problem in failures}
     failures_by_entry = {
         (file.path, str(provider.address)): tuple(
-            by_cause[problem.cause] for problem in failures_met(provider) if problem.cause in by_cause
+            by_cause[problem.cause] for problem in collect_failures(provider) if problem.cause in by_cause
         )
         for pairs in failures.values()
         for file, provider in pairs
@@ -71,23 +78,23 @@ def findings_once(told: Sequence[LocatedFinding], files: Sequence[FileResult]) -
     }
     retained: list[LocatedFinding | Problem] = []
     unchecked_lines: defaultdict[tuple[str, str], list[int]] = defaultdict(list)
-    for located in told:
+    for located in findings:
         entry_key = (located.file.path, "" if located.provider is None else str(located.provider.address))
         problem = by_cause.get(located.finding.cause)
         if entry_key in failures_by_entry and problem in failures_by_entry[entry_key]:
             retained += [problem] if problem not in retained else []
-        elif blocking.get(entry_key) and _is_open_for(located.finding, blocking[entry_key]):
+        elif blocking.get(entry_key) and _is_caused_by(located.finding, blocking[entry_key]):
             unchecked_lines[entry_key].append(located.finding.line or 1)
         else:
             retained.append(located)
     merged = (
-        _of_failure(located, failures[located], unchecked_lines) if isinstance(located, Problem) else located
+        _build_failure_finding(located, failures[located], unchecked_lines) if isinstance(located, Problem) else located
         for located in retained
     )
-    return FindingsOnce(told=tuple(merged), waiting=blocking)
+    return GroupedFindings(findings=tuple(merged), blocked_by=blocking)
 
 
-def _is_open_for(finding: Finding, problems: Sequence[Problem]) -> bool:
+def _is_caused_by(finding: Finding, problems: Sequence[Problem]) -> bool:
     """Return whether the finding only reports a check that these failures prevented."""
     if finding.code == ProblemCode.INCOMPLETE:
         return not finding.lines
@@ -97,25 +104,28 @@ def _is_open_for(finding: Finding, problems: Sequence[Problem]) -> bool:
     return bool(causes) and causes <= collect_causes(problems)
 
 
-def _of_failure(
-    problem: Problem, waits: Sequence[Waiting], open_: Mapping[tuple[str, str], Sequence[int]]
+def _build_failure_finding(
+    problem: Problem, affected: Sequence[AffectedProvider], unchecked_lines: Mapping[tuple[str, str], Sequence[int]]
 ) -> LocatedFinding:
-    (file, provider), *_ = waits
-    paths = paths_of(waits)
+    (file, provider), *_ = affected
+    paths = list_affected_paths(affected)
     lines = [f"→ {problem.hint}"] if problem.hint else []
-    lines.append(who_waits(waits))
+    lines.append(describe_affected(affected))
     if len(paths) > 1:
-        lines.append(f"in {len(paths)} files: {', '.join(named(paths))}")
-    for affected_file, affected_provider in waits:
-        numbers = sorted(open_.get((affected_file.path, str(affected_provider.address)), ()))
+        lines.append(f"in {len(paths)} files: {', '.join(truncate_paths(paths))}")
+    for affected_file, affected_provider in affected:
+        numbers = sorted(unchecked_lines.get((affected_file.path, str(affected_provider.address)), ()))
         if numbers:
             prefix = f"{affected_file.path}: " if len(paths) > 1 else ""
-            hashes = counted(len(numbers), "hash", "hashes")
-            lines.append(f"? {prefix}{name_of(affected_provider)}: {hashes} unchecked, {_lines(numbers)}")
+            hashes = format_count(len(numbers), "hash", "hashes")
+            lines.append(
+                f"? {prefix}{format_full_release(affected_provider)}: {hashes} "
+                f"unchecked, {_format_line_numbers(numbers)}"
+            )
     finding = Finding(
         code=problem.code,
         severity=problem.severity,
-        message=finding_message(problem),
+        message=format_problem_message(problem),
         lines=tuple(lines),
         line=provider.entry.line,
         subject="" if problem.cause is None else problem.cause.id,
@@ -124,5 +134,5 @@ def _of_failure(
     return LocatedFinding(file=file, provider=None, finding=finding)
 
 
-def _lines(places: Sequence[int]) -> str:
-    return f"line{'s'[: len(places) != 1]} {ranges(places)}"
+def _format_line_numbers(numbers: Sequence[int]) -> str:
+    return f"line{'s'[: len(numbers) != 1]} {format_ranges(numbers)}"

@@ -12,14 +12,19 @@ from msgspec import Struct
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.model.incomplete_sources import unanswered
-from lockwarden.core.reports.model.reason_lines import reason_lines
+from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
+from lockwarden.core.reports.model.reason_lines import format_reasons
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved
-from lockwarden.core.review.verdicts.incomplete_codes import OPEN_CODES, OPEN_METADATA, OPEN_MODULES, OPEN_STANDARDS
+from lockwarden.core.review.verdicts.incomplete_codes import (
+    INCOMPLETE_CONTEXT_CODES,
+    INCOMPLETE_METADATA_CODES,
+    INCOMPLETE_MODULE_CODES,
+    INCOMPLETE_REMOVAL_CODES,
+)
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -84,24 +89,24 @@ class Finding(Struct, frozen=True, kw_only=True):
         return self.code in _CHANGE_CODES
 
     @property
-    def is_open(self) -> bool:
+    def is_incomplete(self) -> bool:
         """Whether the finding reports something that could not be checked."""
         return self.code in {
             ProblemCode.UNCHECKED,
             ProblemCode.INCOMPLETE,
             ProblemCode.PLATFORM_UNCHECKED,
-            *OPEN_CODES,
-            *OPEN_STANDARDS,
-            *OPEN_METADATA,
-            *OPEN_MODULES,
+            *INCOMPLETE_REMOVAL_CODES,
+            *INCOMPLETE_CONTEXT_CODES,
+            *INCOMPLETE_METADATA_CODES,
+            *INCOMPLETE_MODULE_CODES,
         }
 
     @property
     def name(self) -> str:
         """The short title of the problem code."""
-        from lockwarden.core.reports.catalog.lookup import meaning_of  # slow to import
+        from lockwarden.core.reports.catalog.lookup import describe_problem_code  # slow to import
 
-        return meaning_of(self.code).name
+        return describe_problem_code(self.code).title
 
 
 class LocatedFinding(Struct, frozen=True, kw_only=True):
@@ -117,47 +122,47 @@ class LocatedFinding(Struct, frozen=True, kw_only=True):
     @property
     def release(self) -> str:
         """The provider's short name and version, or an empty string."""
-        return "" if self.provider is None else release_of(self.provider)
+        return "" if self.provider is None else format_release(self.provider)
 
     @property
     def path(self) -> str:
         return self.finding.path or self.file.path
 
     @property
-    def about(self) -> str:
+    def identity(self) -> str:
         """An identifier that does not depend on the location."""
         return "" if self.provider is None else str(self.provider.address)
 
 
-def release_of(provider: ProviderReview) -> str:
+def format_release(provider: ProviderReview) -> str:
     """Return `namespace/type version`."""
     return f"{provider.address.namespace}/{provider.address.type} {provider.entry.version}"
 
 
-def loudest_first(review: Review) -> tuple[ProviderReview, ...]:
+def sort_providers(review: Review) -> tuple[ProviderReview, ...]:
     """Sort the providers by severity, then by address."""
-    return tuple(sorted(review.providers, key=lambda provider: (provider.weight, provider.address.sort_key)))
+    return tuple(sorted(review.providers, key=lambda provider: (provider.sort_key, provider.address.sort_key)))
 
 
-def findings_of_run(result: RunResult) -> tuple[LocatedFinding, ...]:
+def collect_run_findings(result: RunResult) -> tuple[LocatedFinding, ...]:
     """Return the findings of all lock files, most severe first."""
-    return _sorted(located for file in result.files for located in _of_file(file))
+    return _sort_findings(located for file in result.files for located in _iter_located_findings(file))
 
 
-def findings_of_file(file: FileResult) -> tuple[LocatedFinding, ...]:
-    return _sorted(_of_file(file))
+def collect_file_findings(file: FileResult) -> tuple[LocatedFinding, ...]:
+    return _sort_findings(_iter_located_findings(file))
 
 
-def provider_findings(provider: ProviderReview) -> tuple[Finding, ...]:
-    return tuple(sorted(_of_provider(provider), key=rank_of))
+def collect_provider_findings(provider: ProviderReview) -> tuple[Finding, ...]:
+    return tuple(sorted(_iter_provider_findings(provider), key=rank_finding))
 
 
-def file_findings(file: FileResult) -> Iterator[Finding]:
+def iter_file_level_findings(file: FileResult) -> Iterator[Finding]:
     """Yield the findings that belong to no locked provider, unsorted."""
-    yield from map(_of_problem, file.problems)
+    yield from map(_convert_problem, file.problems)
     if file.review is None:
         return
-    yield from map(_of_problem, file.review.problems)
+    yield from map(_convert_problem, file.review.problems)
     for entry in file.review.removed:
         message = f"{entry.address} {entry.version} was removed from the lock file"
         yield Finding(
@@ -165,44 +170,44 @@ def file_findings(file: FileResult) -> Iterator[Finding]:
         )
 
 
-def _of_file(file: FileResult) -> Iterator[LocatedFinding]:
-    for finding in file_findings(file):
+def _iter_located_findings(file: FileResult) -> Iterator[LocatedFinding]:
+    for finding in iter_file_level_findings(file):
         yield LocatedFinding(file=file, provider=None, finding=finding)
     if file.review is None:
         return
     for provider in file.review.providers:
-        weight = provider.weight
-        for finding in provider_findings(provider):
+        weight = provider.sort_key
+        for finding in collect_provider_findings(provider):
             yield LocatedFinding(file=file, provider=provider, finding=finding, weight=weight)
 
 
-def _sorted(all_told: Iterable[LocatedFinding]) -> tuple[LocatedFinding, ...]:
-    return tuple(sorted(all_told, key=_order))
+def _sort_findings(findings: Iterable[LocatedFinding]) -> tuple[LocatedFinding, ...]:
+    return tuple(sorted(findings, key=_get_sort_key))
 
 
-def _order(told: LocatedFinding) -> tuple[tuple[int, int], tuple[int, int], tuple[str, ...]]:
-    rank = _UNREADABLE if told.file.unreadable else rank_of(told.finding)
-    return (rank, told.weight, () if told.provider is None else told.provider.address.sort_key)
+def _get_sort_key(located: LocatedFinding) -> tuple[tuple[int, int], tuple[int, int], tuple[str, ...]]:
+    rank = _UNREADABLE if located.file.unreadable else rank_finding(located.finding)
+    return (rank, located.weight, () if located.provider is None else located.provider.address.sort_key)
 
 
-def rank_of(finding: Finding) -> tuple[int, int]:
+def rank_finding(finding: Finding) -> tuple[int, int]:
     """Rank by severity, then alarms and changes, disowned hashes, unexplained hashes and the rest."""
     is_urgent = finding.is_change or finding.code in _ALARMS
     return (_SEVERITIES[finding.severity], 1 if is_urgent else _RANKS.get(finding.code, 4))
 
 
-def finding_message(problem: Problem | FileProblem) -> str:
+def format_problem_message(problem: Problem | FileProblem) -> str:
     """Return the message, appending the source unless it is already named."""
     source = problem.source if isinstance(problem, Problem) else ""
     names_source = not source or re.search(rf"(?<![\w./-]){re.escape(source)}(?!\.?[\w/-])", problem.message)
     return problem.message if names_source else f"{problem.message} ({source})"
 
 
-def _of_problem(problem: Problem | FileProblem, line: int | None = None) -> Finding:
+def _convert_problem(problem: Problem | FileProblem, line: int | None = None) -> Finding:
     return Finding(
         code=problem.code,
         severity=problem.severity,
-        message=finding_message(problem),
+        message=format_problem_message(problem),
         lines=(f"→ {problem.hint}",) if problem.hint else (),
         hint=problem.hint,
         line=problem.line if isinstance(problem, FileProblem) else line,
@@ -210,27 +215,27 @@ def _of_problem(problem: Problem | FileProblem, line: int | None = None) -> Find
     )
 
 
-def _of_provider(provider: ProviderReview) -> Iterator[Finding]:
-    line, added_line = provider.entry.line, _first_that_came(provider)
+def _iter_provider_findings(provider: ProviderReview) -> Iterator[Finding]:
+    line, added_line = provider.entry.line, _find_first_added_line(provider)
     for problem in provider.problems:
         # Code review tools annotate only changed lines, and the block header rarely changes.
-        yield _of_problem(problem, added_line if problem.code in _CHANGE_CODES else line)
+        yield _convert_problem(problem, added_line if problem.code in _CHANGE_CODES else line)
     for row in provider.rows:
-        if row.objects:
-            yield _of_row(row, Severity.ERROR)
+        if row.is_blocking:
+            yield _convert_row(row, Severity.ERROR)
         elif row.verdict is Verdict.UNCHECKED:
-            yield _of_row(row, Severity.WARNING)
+            yield _convert_row(row, Severity.WARNING)
         elif row.approval is not None:
-            yield _of_row(row, Severity.NOTE)
-    yield from _incomplete(provider)
+            yield _convert_row(row, Severity.NOTE)
+    yield from _report_incomplete(provider)
 
 
-def _first_that_came(provider: ProviderReview) -> int:
+def _find_first_added_line(provider: ProviderReview) -> int:
     added_lines = (row.line for row in provider.rows if row.moved is Moved.ADDED and row.line is not None)
     return min(added_lines, default=provider.entry.line)
 
 
-def _of_row(row: HashRow, severity: Severity) -> Finding:
+def _convert_row(row: HashRow, severity: Severity) -> Finding:
     """Build a hash's finding. The main reason is repeated in `lines` only if it has evidence."""
     accepted = severity is Severity.NOTE
     deciding = {Tone.FOR} if accepted else {Tone.AGAINST, Tone.OPEN}
@@ -240,7 +245,7 @@ def _of_row(row: HashRow, severity: Severity) -> Finding:
         code=_VERDICTS[row.verdict],
         severity=severity,
         message=row.hash.text if main_reason is None else f"{row.hash}: {main_reason.text}",
-        lines=tuple(reason_lines(reason for reason in row.reasons if reason is not main_reason or reason.evidence)),
+        lines=tuple(format_reasons(reason for reason in row.reasons if reason is not main_reason or reason.evidence)),
         line=row.line,
         subject=row.hash.text,
         reasons=reasons,
@@ -249,15 +254,15 @@ def _of_row(row: HashRow, severity: Severity) -> Finding:
     )
 
 
-def _incomplete(provider: ProviderReview) -> Iterator[Finding]:
+def _report_incomplete(provider: ProviderReview) -> Iterator[Finding]:
     """Report failed or skipped requests, and an incomplete audit that no other finding mentions."""
-    requests = tuple(request.text for request in unanswered(provider))
+    requests = tuple(request.text for request in iter_open_requests(provider))
     already_reported = provider.counts.get(Verdict.UNCHECKED) or any(
         problem.code == ProblemCode.PLATFORM_UNCHECKED for problem in provider.problems
     )
     if not provider.incomplete or (already_reported and not requests):
         return
-    first = requests[0] if requests else "the audit has not finished" if provider.waiting else "a source failed"
+    first = requests[0] if requests else "the audit has not finished" if provider.is_pending else "a source failed"
     yield Finding(
         code=ProblemCode.INCOMPLETE,
         severity=Severity.WARNING,

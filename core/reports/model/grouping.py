@@ -12,15 +12,15 @@ from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 ProviderNames = Mapping[ProviderAddress, str]
 
-MOST_NAMED: Final = 40
+MAX_LISTED_PATHS: Final = 40
 """Paths listed per finding. The JSON report lists all."""
 
 
-def named(paths: Sequence[str]) -> tuple[str, ...]:
+def truncate_paths(paths: Sequence[str]) -> tuple[str, ...]:
     """Return the first paths, followed by the number omitted."""
-    if len(paths) <= MOST_NAMED:
+    if len(paths) <= MAX_LISTED_PATHS:
         return tuple(paths)
-    return (*paths[:MOST_NAMED], f"and {len(paths) - MOST_NAMED} more")
+    return (*paths[:MAX_LISTED_PATHS], f"and {len(paths) - MAX_LISTED_PATHS} more")
 
 
 def summarize_names(names: Sequence[str], limit: int | None) -> str:
@@ -32,7 +32,7 @@ def summarize_names(names: Sequence[str], limit: int | None) -> str:
 def abbreviate_providers(result: RunResult) -> ProviderNames:
     """Omit a default registry's host, unless the run or its base has the same provider on another host."""
     lock_files = [review.lock_file for review in result.reviews]
-    lock_files += [side.lock_file for review in result.reviews for side in review.standards.sides if side.lock_file]
+    lock_files += [side.lock_file for review in result.reviews for side in review.context.sides if side.lock_file]
     addresses = {entry.address for lock_file in lock_files for entry in lock_file.entries}
     short_names = {address: f"{address.namespace}/{address.type}" for address in addresses}
     uses = Counter(short_names.values())

@@ -8,11 +8,11 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
 
-_SILENT: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
+_INCOMPLETE_OUTCOMES: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 
 
 class OpenRequest(Struct, frozen=True):
@@ -29,18 +29,18 @@ def collect_causes(items: Iterable[Problem | Reason | PackageFacts]) -> frozense
     return frozenset(item.cause for item in items if item.cause is not None)
 
 
-def unanswered(provider: ProviderReview, *, told: Collection[Cause] | None = None) -> Iterator[OpenRequest]:
+def iter_open_requests(provider: ProviderReview, *, reported: Collection[Cause] | None = None) -> Iterator[OpenRequest]:
     """Yield the open requests whose cause is not in `reported` (default: the causes of the provider's problems)."""
-    told = collect_causes(provider.problems) if told is None else told
+    reported = collect_causes(provider.problems) if reported is None else reported
     for result in () if provider.audit is None else provider.audit.source_answers:
-        yield from _of_source(result, told)
+        yield from _iter_source_requests(result, reported)
 
 
-def _of_source(answer: SourceAnswer, told: Collection[Cause]) -> Iterator[OpenRequest]:
-    source = answer.source.id
-    results: tuple[SourceAnswer | PackageFacts, ...] = (answer, *answer.packages)
+def _iter_source_requests(source_result: SourceResult, reported: Collection[Cause]) -> Iterator[OpenRequest]:
+    source = source_result.source.id
+    results: tuple[SourceResult | PackageFacts, ...] = (source_result, *source_result.packages)
     for result in results:
-        if result.outcome in _SILENT and result.cause not in told:
+        if result.outcome in _INCOMPLETE_OUTCOMES and result.cause not in reported:
             platform = result.platform if isinstance(result, PackageFacts) else None
             name = source if platform is None else f"{source}, {platform} package"
             detail = f": {result.detail}" if result.detail else ""

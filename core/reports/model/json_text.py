@@ -13,7 +13,7 @@ from lockwarden.core.values.hints import encode_hint
 Json = dict[str, Any]
 
 
-def json_text(document: msgspec.Struct | Json) -> str:
+def format_json(document: msgspec.Struct | Json) -> str:
     """Return indented JSON in field order, with a final newline.
 
     The output is printable ASCII, so untrusted text cannot control a terminal (`json` alone leaves DEL unescaped). It

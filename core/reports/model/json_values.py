@@ -40,7 +40,7 @@ class SourceJson(Struct, frozen=True, kw_only=True):
     location: str
 
     @classmethod
-    def of(cls, source: SourceRef) -> Self:
+    def from_source(cls, source: SourceRef) -> Self:
         return cls(id=source.id, kind=source.kind, location=source.location)
 
 
@@ -59,7 +59,7 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
     """The 1-based line in the lock file, or null if there is none."""
 
     @classmethod
-    def of(cls, problem: Problem | FileProblem) -> Self:
+    def from_problem(cls, problem: Problem | FileProblem) -> Self:
         return cls(
             code=problem.code,
             severity=problem.severity,
@@ -79,30 +79,30 @@ class DocumentJson(Struct, frozen=True, kw_only=True):
     sha256: str
 
     @classmethod
-    def of(cls, document: Document) -> Self:
+    def from_document(cls, document: Document) -> Self:
         return cls(name=document.name, url=document.url, sha256=document.sha256)
 
 
 @overload
-def time_json(time: datetime) -> str: ...
+def encode_time(time: datetime) -> str: ...
 @overload
-def time_json(time: datetime | None) -> str | None: ...
-def time_json(time: datetime | None) -> str | None:
+def encode_time(time: datetime | None) -> str | None: ...
+def encode_time(time: datetime | None) -> str | None:
     """Format as RFC 3339 in UTC, to the second."""
     return None if time is None else time.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def hash_json(hash_: Hash | None) -> str | None:
+def encode_hash(hash_: Hash | None) -> str | None:
     return None if hash_ is None else hash_.text
 
 
-def hashes_json(hashes: Iterable[Hash]) -> list[str]:
+def encode_hashes(hashes: Iterable[Hash]) -> list[str]:
     return sorted(hash_.text for hash_ in hashes)
 
 
-def platform_json(platform: Platform | None) -> str | None:
+def encode_platform(platform: Platform | None) -> str | None:
     return None if platform is None else str(platform)
 
 
-def platforms_json(platforms: Iterable[Platform]) -> list[str]:
+def encode_platforms(platforms: Iterable[Platform]) -> list[str]:
     return sorted(str(platform) for platform in platforms)

@@ -12,11 +12,11 @@ from collections.abc import Iterator, Sequence
 from difflib import Match, SequenceMatcher
 
 
-def unified(old: Sequence[str], new: Sequence[str], around: int) -> Iterator[tuple[str, str]]:
+def iter_unified_diff(old: Sequence[str], new: Sequence[str], context_lines: int) -> Iterator[tuple[str, str]]:
     """Yield `(sign, text)` for each diff line. Hunk headers have the sign `@`."""
-    for group in _Anchored(old, new).get_grouped_opcodes(around):
+    for group in _AnchoredMatcher(old, new).get_grouped_opcodes(context_lines):
         (_, first, _, other, _), (_, _, last, _, other_last) = group[0], group[-1]
-        yield "@", f"@@ -{_range(first, last)} +{_range(other, other_last)} @@"
+        yield "@", f"@@ -{_format_range(first, last)} +{_format_range(other, other_last)} @@"
         for tag, begin, end, new_begin, new_end in group:
             if tag == "equal":
                 yield from ((" ", line) for line in old[begin:end])
@@ -25,14 +25,14 @@ def unified(old: Sequence[str], new: Sequence[str], around: int) -> Iterator[tup
             yield from (("+", line) for line in new[new_begin:new_end])
 
 
-def _range(begin: int, end: int) -> str:
+def _format_range(begin: int, end: int) -> str:
     """Format a 1-based hunk range. An empty range names the preceding line."""
     if end - begin == 1:
         return str(begin + 1)
     return f"{begin + (end > begin)},{end - begin}"
 
 
-class _Anchored(SequenceMatcher[str]):
+class _AnchoredMatcher(SequenceMatcher[str]):
     """A SequenceMatcher that searches only between anchors."""
 
     def __init__(self, old: Sequence[str], new: Sequence[str]) -> None:
@@ -45,7 +45,7 @@ class _Anchored(SequenceMatcher[str]):
     def get_matching_blocks(self) -> list[Match]:
         """Return the matches in order, followed by difflib's empty sentinel."""
         matches: list[Match] = []
-        for a, b, size in (*_pieces(self._old, self._new), (len(self._old), len(self._new), 0)):
+        for a, b, size in (*_iter_matches(self._old, self._new), (len(self._old), len(self._new), 0)):
             previous = matches[-1] if matches else None
             if previous is not None and size and (previous.a + previous.size, previous.b + previous.size) == (a, b):
                 matches[-1] = Match(previous.a, previous.b, previous.size + size)
@@ -54,10 +54,10 @@ class _Anchored(SequenceMatcher[str]):
         return matches
 
 
-def _pieces(old: Sequence[str], new: Sequence[str]) -> Iterator[tuple[int, int, int]]:
+def _iter_matches(old: Sequence[str], new: Sequence[str]) -> Iterator[tuple[int, int, int]]:
     """Yield the anchors and the matches between them."""
     begin = new_begin = 0
-    for old_index, new_index in (*_anchors(old, new), (len(old), len(new))):
+    for old_index, new_index in (*_find_anchors(old, new), (len(old), len(new))):
         if old_index > begin and new_index > new_begin:
             between = SequenceMatcher(None, old[begin:old_index], new[new_begin:new_index])
             yield from (
@@ -70,7 +70,7 @@ def _pieces(old: Sequence[str], new: Sequence[str]) -> Iterator[tuple[int, int, 
         begin, new_begin = old_index + 1, new_index + 1
 
 
-def _anchors(old: Sequence[str], new: Sequence[str]) -> list[tuple[int, int]]:
+def _find_anchors(old: Sequence[str], new: Sequence[str]) -> list[tuple[int, int]]:
     """Return the index pairs of the longest common subsequence of unique lines."""
     in_old, in_new = Counter(old), Counter(new)
     new_indexes = {line: index for index, line in enumerate(new) if in_new[line] == 1 == in_old[line]}

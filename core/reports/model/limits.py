@@ -8,7 +8,7 @@ from typing import Final, TypeVar
 
 from msgspec import to_builtins
 
-from lockwarden.core.reports.model.json_text import json_text
+from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.values.hints import encode_hint
 
 Bounded = TypeVar("Bounded")
@@ -18,21 +18,21 @@ _PROVIDER_ITEM_DEPTH: Final = 6
 """The indentation level of an item such as `lock_files[].providers[].hashes[]`."""
 
 
-def shortened(text: str, limit: int) -> str:
+def truncate_text(text: str, limit: int) -> str:
     """Cut the text at `limit` characters and append the number omitted."""
     if len(text) <= limit:
         return text
     return f"{text[:limit]}… ({len(text) - limit} more characters)"
 
 
-def first_of(lines: Sequence[str], limit: int) -> tuple[str, ...]:
+def truncate_lines(lines: Sequence[str], limit: int) -> tuple[str, ...]:
     """Keep the first `limit` lines and append the number omitted."""
     if len(lines) <= limit:
         return tuple(lines)
     return (*lines[:limit], f"… ({len(lines) - limit} more lines)")
 
 
-class Room:
+class SizeBudget:
     """The bytes left for part of a JSON report, and the number of omitted items by name."""
 
     def __init__(self, size: int, *, depth: int | None = None) -> None:
@@ -41,7 +41,7 @@ class Room:
         self.left = size
         self.omitted: dict[str, int] = {}
 
-    def taken(self, name: str, items: Iterable[Bounded]) -> list[Bounded]:
+    def take(self, name: str, items: Iterable[Bounded]) -> list[Bounded]:
         """Return the leading items that fit, and count the rest as omitted."""
         included: list[Bounded] = []
         full = False
@@ -58,11 +58,11 @@ class Room:
     def _measure(self, item: object) -> int:
         if self._depth is None:
             return len(json.dumps(to_builtins(item, enc_hook=encode_hint)))
-        text = json_text(to_builtins(item, enc_hook=encode_hint))
+        text = format_json(to_builtins(item, enc_hook=encode_hint))
         return len(text) + len(",") + 2 * self._depth * text.count("\n")
 
 
-class Shares:
+class BudgetAllocator:
     """Divides a JSON report's size limit among the remaining providers."""
 
     def __init__(self, left: int, providers: int, *, equal: bool) -> None:
@@ -76,13 +76,13 @@ class Shares:
     def _share(self) -> int:
         return self.left // self._providers if self._equal else self.left
 
-    def give(self) -> Room:
-        return Room(self._share, depth=_PROVIDER_ITEM_DEPTH)
+    def allocate(self) -> SizeBudget:
+        return SizeBudget(self._share, depth=_PROVIDER_ITEM_DEPTH)
 
-    def settle(self, given: Room) -> None:
+    def settle(self, budget: SizeBudget) -> None:
         """Reclaim the unused part of a provider's budget."""
-        self.left -= self._share - given.left
-        self.omitted += sum(given.omitted.values())
+        self.left -= self._share - budget.left
+        self.omitted += sum(budget.omitted.values())
         self._providers -= 1
 
 
@@ -102,7 +102,7 @@ def fit_json(render: Callable[[int], tuple[str, int]], limit: int, on_omitted: C
     return text
 
 
-def bounded_text(lines: Iterable[str], limit: int) -> str:
+def join_within_limit(lines: Iterable[str], limit: int) -> str:
     """Join the lines that fit in about `limit` bytes and append the number omitted."""
     included: list[str] = []
     remaining, omitted = limit, 0

@@ -6,12 +6,12 @@ from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from typing import TypeVar
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceAnswer
-from lockwarden.core.reports.model.incomplete_sources import OpenRequest, collect_causes, unanswered
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
+from lockwarden.core.reports.model.incomplete_sources import OpenRequest, collect_causes, iter_open_requests
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -29,11 +29,11 @@ def group_by_key(
     return dict(groups.values())
 
 
-def failures_met(provider: ProviderReview) -> tuple[Problem, ...]:
+def collect_failures(provider: ProviderReview) -> tuple[Problem, ...]:
     """Return one problem for each cause that made a source or a package unavailable, and for each expired key."""
     failures: dict[Cause | None, Problem] = {}
     for result in () if provider.audit is None else provider.audit.source_answers:
-        for problem in _failures(result):
+        for problem in _select_failures(result):
             failures.setdefault(problem.cause, problem)
     for problem in provider.problems:
         if problem.code is ProblemCode.SIGNING_KEY_EXPIRED and problem.cause is not None:
@@ -41,18 +41,18 @@ def failures_met(provider: ProviderReview) -> tuple[Problem, ...]:
     return tuple(failures.values())
 
 
-def _failures(answer: SourceAnswer) -> Iterable[Problem]:
-    if answer.outcome is Outcome.NO_ANSWER:
-        return [problem for problem in answer.problems if problem.cause is not None]
-    causes = collect_causes(package for package in answer.packages if package.outcome is Outcome.NO_ANSWER)
+def _select_failures(result: SourceResult) -> Iterable[Problem]:
+    if result.outcome is Outcome.NO_ANSWER:
+        return [problem for problem in result.problems if problem.cause is not None]
+    causes = collect_causes(package for package in result.packages if package.outcome is Outcome.NO_ANSWER)
     # An error means more than an unavailable package, so it stays with its provider.
-    causes -= collect_causes(problem for problem in answer.problems if problem.severity is Severity.ERROR)
-    return [problem for problem in answer.problems if problem.cause in causes]
+    causes -= collect_causes(problem for problem in result.problems if problem.severity is Severity.ERROR)
+    return [problem for problem in result.problems if problem.cause in causes]
 
 
 def shared_problems(providers: Iterable[ProviderReview]) -> Mapping[Problem, tuple[ProviderReview, ...]]:
     """Return one problem for each cause that affects several providers, such as an unreachable host."""
-    pairs = ((problem, provider) for provider in providers for problem in failures_met(provider))
+    pairs = ((problem, provider) for provider in providers for problem in collect_failures(provider))
     groups = group_by_key(pairs, lambda problem: problem.cause)
     return {problem: tuple(affected) for problem, affected in groups.items() if len(affected) > 1}
 
@@ -68,14 +68,17 @@ def identify_reasons(reasons: Iterable[Reason]) -> Hashable:
 def list_unreported_requests(provider: ProviderReview) -> tuple[OpenRequest, ...]:
     """Return the open requests whose cause is not already reported by a problem or an unchecked hash."""
     reasons = (reason for row in provider.rows if row.verdict is Verdict.UNCHECKED for reason in row.reasons)
-    return tuple(unanswered(provider, told=collect_causes(provider.problems) | collect_causes(reasons)))
+    return tuple(iter_open_requests(provider, reported=collect_causes(provider.problems) | collect_causes(reasons)))
 
 
-def waiting(providers: Sequence[ProviderReview]) -> str:
+def describe_affected_providers(providers: Sequence[ProviderReview]) -> str:
     """List the providers that a shared problem affects, on one line."""
-    return f"{counted(len(providers), 'provider', 'providers')} affected: {', '.join(map(name_of, providers))}"
+    return (
+        f"{format_count(len(providers), 'provider', 'providers')} affected: "
+        f"{', '.join(map(format_full_release, providers))}"
+    )
 
 
-def name_of(provider: ProviderReview) -> str:
+def format_full_release(provider: ProviderReview) -> str:
     """Return `host/namespace/type version`."""
     return f"{provider.address} {provider.entry.version}"

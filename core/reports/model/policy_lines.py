@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.context import StandardFile, Standards
+from lockwarden.core.review.context import ContextFile, ReviewContext
 
 _DIGITS = 12
 """The displayed length of commit IDs and digests. JSON reports have the full values."""
@@ -17,63 +17,63 @@ OUTSIDE = "outside"
 """The location of a user-supplied file outside the repository."""
 
 
-def where_read(file: StandardFile) -> str:
+def get_read_location(file: ContextFile) -> str:
     """Return the commit ID that the file was read from, `ON_DISK` or `OUTSIDE`."""
     return OUTSIDE if file.outside else file.commit or ON_DISK
 
 
-def standards_line(standards: Standards) -> str:
+def describe_context(context: ReviewContext) -> str:
     """List the applied and proposed policy and approvals files."""
     parts = [
-        _those("policy", "no policy", (file for file in standards.policy_files if not file.proposed)),
-        _those("approvals", "no approvals", (file for file in standards.approval_files if not file.proposed)),
+        _describe_files("policy", "no policy", (file for file in context.policy_files if not file.proposed)),
+        _describe_files("approvals", "no approvals", (file for file in context.approval_files if not file.proposed)),
     ]
-    proposed = [file for file in (*standards.policy_files, *standards.approval_files) if file.proposed]
+    proposed = [file for file in (*context.policy_files, *context.approval_files) if file.proposed]
     if proposed:
-        parts.append(f"proposed but not applied: {', '.join(map(_file, proposed))}")
+        parts.append(f"proposed but not applied: {', '.join(map(_describe_file, proposed))}")
     return "; ".join(parts)
 
 
-def files_line(what: str, files: Iterable[StandardFile]) -> str:
+def describe_policy_files(label: str, files: Iterable[ContextFile]) -> str:
     """List the files after a label, or return an empty string if there are none."""
-    return _those(what, "", files)
+    return _describe_files(label, "", files)
 
 
-def _those(what: str, none: str, files: Iterable[StandardFile]) -> str:
-    descriptions = " and ".join(map(_file, files))
-    return f"{what} {descriptions}" if descriptions else none
+def _describe_files(label: str, fallback: str, files: Iterable[ContextFile]) -> str:
+    descriptions = " and ".join(map(_describe_file, files))
+    return f"{label} {descriptions}" if descriptions else fallback
 
 
-def _file(file: StandardFile) -> str:
-    location = f"{file.revision}, {file.commit[:_DIGITS]}" if file.commit else where_read(file)
-    return f"{file.path} ({location}, sha256 {file.digest[:_DIGITS]}{_signature(file)})"
+def _describe_file(file: ContextFile) -> str:
+    location = f"{file.revision}, {file.commit[:_DIGITS]}" if file.commit else get_read_location(file)
+    return f"{file.path} ({location}, sha256 {file.digest[:_DIGITS]}{_describe_signature(file)})"
 
 
-def _signature(file: StandardFile) -> str:
+def _describe_signature(file: ContextFile) -> str:
     """Name the signer of an approvals file, or say why its signature was rejected."""
     signature = file.signature
     if signature is None:
         return ""
-    if signature.counts:
-        return f", serial {signature.serial}, signed by {signature.who}"
+    if signature.is_accepted:
+        return f", serial {signature.serial}, signed by {signature.signer_label}"
     reason = (
         "superseded file" if signature.replayed else "unknown age" if signature.age_unknown else signature.state.label
     )
     return f", signature not accepted: {reason}"
 
 
-def by_standards(result: RunResult) -> dict[str, list[str]]:
+def group_paths_by_context(result: RunResult) -> dict[str, list[str]]:
     """Group lock file paths by the description of their policy and approvals."""
     groups: dict[str, list[str]] = {}
     for file in result.files:
         if file.review is not None:
-            groups.setdefault(standards_line(file.review.standards), []).append(file.path)
+            groups.setdefault(describe_context(file.review.context), []).append(file.path)
     return groups
 
 
-def standards_lines(result: RunResult) -> Iterator[str]:
+def format_context_lines(result: RunResult) -> Iterator[str]:
     """Yield a line per set of policy and approvals, naming the lock files if the sets differ."""
-    groups = by_standards(result)
+    groups = group_paths_by_context(result)
     for line, paths in groups.items():
         more = f" and {len(paths) - 1} more" if len(paths) > 1 else ""
         yield f"Checked with{f' ({paths[0]}{more})' if len(groups) > 1 else ''}: {line}"

@@ -20,25 +20,25 @@ GLYPHS: Final = {
 MARKS: Final = {Tone.FOR: "✓", Tone.AGAINST: "✗", Tone.OPEN: "?", Tone.NOTE: "·", Tone.ADVICE: "→"}
 
 
-def row_line(row: HashRow) -> str:
+def format_hash_row(row: HashRow) -> str:
     """Format a hash with its verdict, line and platform."""
-    return f"{GLYPHS[row.verdict]} {row.verdict} {row.hash} ({place_of(row)})"
+    return f"{GLYPHS[row.verdict]} {row.verdict} {row.hash} ({_format_location(row)})"
 
 
-def place_of(row: HashRow) -> str:
+def _format_location(row: HashRow) -> str:
     parts = [f"line {row.line}"] if row.line is not None else []
     platform = row.label if row.label == NOT_A_PACKAGE else f"platform {row.label or 'unknown'}"
     return ", ".join([*parts, platform])
 
 
-def reason_lines(reasons: Iterable[Reason]) -> Iterator[str]:
+def format_reasons(reasons: Iterable[Reason]) -> Iterator[str]:
     """Yield each reason, followed by its indented evidence."""
     for reason in reasons:
         yield f"{MARKS[reason.tone]} {reason.text}"
         yield from (f"    {evidence}" for evidence in reason.evidence)
 
 
-def ranges(numbers: Iterable[int]) -> str:
+def format_ranges(numbers: Iterable[int]) -> str:
     """Collapse consecutive numbers, as in `3, 7-9`."""
     runs: list[list[int]] = []
     for number in numbers:

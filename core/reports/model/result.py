@@ -9,10 +9,16 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import SourceRef
-from lockwarden.core.review.drift import BothRegistries, Drift, drift_of, loudest_drift_first, under_both_registries
-from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
+from lockwarden.core.review.drift import (
+    BothRegistries,
+    Drift,
+    find_drift,
+    find_dual_registry_providers,
+    sort_drift_by_severity,
+)
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts.incomplete_codes import OPEN_METADATA
+from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_METADATA_CODES
 from lockwarden.core.values.origins import UsedFile
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -52,12 +58,12 @@ class FileResult(Struct, frozen=True, kw_only=True):
     def exit_code(self) -> ExitCode:
         """The exit code for this file alone."""
         if self.checked:
-            return code_for(
-                objected=any(problem.severity is Severity.ERROR for problem in self.problems),
-                incomplete=any(problem.code in OPEN_METADATA for problem in self.problems),
+            return select_exit_code(
+                failed=any(problem.severity is Severity.ERROR for problem in self.problems),
+                incomplete=any(problem.code in INCOMPLETE_METADATA_CODES for problem in self.problems),
             )
         unusable = self.review is None or any(problem.severity is Severity.ERROR for problem in self.problems)
-        return code_for(unusable=unusable) if self.review is None or unusable else self.review.exit_code
+        return select_exit_code(unusable=unusable) if self.review is None or unusable else self.review.exit_code
 
 
 class UsedSettings(Struct, frozen=True, kw_only=True):
@@ -79,7 +85,7 @@ class UsedConfiguration(Struct, frozen=True, kw_only=True):
     """None if user settings selected neither sources nor platforms."""
 
 
-class LeftOut(Struct, frozen=True, kw_only=True):
+class SkippedPaths(Struct, frozen=True, kw_only=True):
     """A notice about paths that the directory search skipped or could not classify."""
 
     count: int
@@ -94,7 +100,7 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     files: tuple[FileResult, ...]
     configuration: UsedConfiguration | None = None
     """None if the CLI configuration was not loaded."""
-    left_out: tuple[LeftOut, ...] = ()
+    left_out: tuple[SkippedPaths, ...] = ()
     evidence: RecordedEvidence | None = None
     """The evidence bundle used instead of querying the sources, if any."""
     modules: ModuleReview | None = None
@@ -108,14 +114,14 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     def exit_code(self) -> ExitCode:
         """The worst exit code among the files and modules."""
         module_codes = () if self.modules is None else (self.modules.exit_code,)
-        return worst((*(file.exit_code for file in self.files), *module_codes))
+        return combine_exit_codes((*(file.exit_code for file in self.files), *module_codes))
 
     @cached_property
     def drift(self) -> tuple[Drift, ...]:
         """Differences between the lock files, most significant first. They do not affect the exit code."""
-        return loudest_drift_first(drift_of(review.lock_file for review in self.reviews))
+        return sort_drift_by_severity(find_drift(review.lock_file for review in self.reviews))
 
     @cached_property
     def both_registries(self) -> tuple[BothRegistries, ...]:
         """Providers locked under both default registries. They do not affect the exit code."""
-        return under_both_registries(review.lock_file for review in self.reviews)
+        return find_dual_registry_providers(review.lock_file for review in self.reviews)

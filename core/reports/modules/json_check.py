@@ -7,10 +7,10 @@ from typing import Self
 from msgspec import Struct
 
 from lockwarden.core.modules.rules.review import LockReview, ModuleReview
-from lockwarden.core.reports.model.limits import Room
+from lockwarden.core.reports.model.limits import SizeBudget
 from lockwarden.core.reports.modules.json_listing import LockChangeJson, ModuleProblemJson, RootModuleJson
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.status import Answer, answer_for
+from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
 
 
 class UncalledEntryJson(Struct, frozen=True, kw_only=True):
@@ -34,10 +34,12 @@ class ModuleLockJson(Struct, frozen=True, kw_only=True):
     uncalled: list[UncalledEntryJson]
 
     @classmethod
-    def of(cls, lock: LockReview, room: Room) -> Self:
+    def from_model(cls, lock: LockReview, budget: SizeBudget) -> Self:
         uncalled = (
             UncalledEntryJson(
-                line=line or None, change=LockChangeJson.of(change), problem=ModuleProblemJson.of(finding)
+                line=line or None,
+                change=LockChangeJson.from_model(change),
+                problem=ModuleProblemJson.from_model(finding),
             )
             for line, change, finding in lock.findings
         )
@@ -46,14 +48,14 @@ class ModuleLockJson(Struct, frozen=True, kw_only=True):
             sha256=lock.digest or None,
             revision=lock.revision or None,
             commit=lock.commit or None,
-            uncalled=room.taken("uncalled", uncalled),
+            uncalled=budget.take("uncalled", uncalled),
         )
 
 
 class ModuleCheckJson(Struct, frozen=True, kw_only=True):
     """The module results for all configurations in a run."""
 
-    answer: Answer
+    answer: ReviewStatus
     """The review status of the modules."""
     exit_code: ExitCode
     """The exit code for the modules alone."""
@@ -61,10 +63,10 @@ class ModuleCheckJson(Struct, frozen=True, kw_only=True):
     configurations: list[RootModuleJson]
 
     @classmethod
-    def of(cls, review: ModuleReview, room: Room) -> Self:
+    def from_model(cls, review: ModuleReview, budget: SizeBudget) -> Self:
         return cls(
-            answer=answer_for(review.exit_code),
+            answer=get_status_for_exit_code(review.exit_code),
             exit_code=review.exit_code,
-            locks=[ModuleLockJson.of(lock, room) for lock in review.locks],
-            configurations=[RootModuleJson.of(listing, room) for listing in review.listings],
+            locks=[ModuleLockJson.from_model(lock, budget) for lock in review.locks],
+            configurations=[RootModuleJson.from_model(listing, budget) for listing in review.listings],
         )

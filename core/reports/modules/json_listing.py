@@ -15,19 +15,19 @@ from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKin
 from lockwarden.core.modules.model.module_lock import LockedModule
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved
-from lockwarden.core.modules.rules.findings import ModuleFinding, findings_of
-from lockwarden.core.reports.model.json_text import json_text
-from lockwarden.core.reports.model.json_values import Time, time_json
-from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, Room, fit_json, shortened
-from lockwarden.core.reports.model.module_lines import call_name
+from lockwarden.core.modules.rules.findings import ModuleFinding, collect_module_findings
+from lockwarden.core.reports.model.json_text import format_json
+from lockwarden.core.reports.model.json_values import Time, encode_time
+from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, SizeBudget, fit_json, truncate_text
+from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.reports.modules.json_package_diff import PackageDiffJson
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.source_redaction import redacted_source
+from lockwarden.core.values.source_redaction import redact_source
 
-_LONGEST: Final = 200
+_MAX_TEXT_LENGTH: Final = 200
 
 
 class ModuleProblemJson(Struct, frozen=True, kw_only=True):
@@ -40,7 +40,7 @@ class ModuleProblemJson(Struct, frozen=True, kw_only=True):
     hint: str
 
     @classmethod
-    def of(cls, finding: ModuleFinding) -> Self:
+    def from_model(cls, finding: ModuleFinding) -> Self:
         return cls(code=finding.code, severity=finding.severity, message=finding.message, hint=finding.hint)
 
 
@@ -56,12 +56,12 @@ class LockedModuleJson(Struct, frozen=True, kw_only=True):
     at: Time
 
     @classmethod
-    def of(cls, entry: LockedModule) -> Self:
+    def from_model(cls, entry: LockedModule) -> Self:
         return cls(
             revision=entry.revision or None,
             h1=entry.h1 if entry.files else None,
-            by=shortened(entry.by, _LONGEST),
-            at=time_json(entry.at),
+            by=truncate_text(entry.by, _MAX_TEXT_LENGTH),
+            at=encode_time(entry.at),
         )
 
 
@@ -77,12 +77,12 @@ class ResolvedJson(Struct, frozen=True, kw_only=True):
     """An immutable form of the source, with secrets redacted. Null if it is already immutable or cannot be pinned."""
 
     @classmethod
-    def of(cls, resolved: Resolved) -> Self:
+    def from_model(cls, resolved: Resolved) -> Self:
         return cls(
             revision=resolved.revision,
             package=resolved.package or None,
-            how=shortened(resolved.how, _LONGEST),
-            pinned=redacted_source(resolved.pinned) if resolved.pinned else None,
+            how=truncate_text(resolved.description, _MAX_TEXT_LENGTH),
+            pinned=redact_source(resolved.pinned) if resolved.pinned else None,
         )
 
 
@@ -100,13 +100,13 @@ class ComparisonJson(Struct, frozen=True, kw_only=True):
     """The h1 of the upstream files expected in this copy."""
 
     @classmethod
-    def of(cls, found: CopyComparison) -> Self:
+    def from_model(cls, comparison: CopyComparison) -> Self:
         return cls(
-            state=found.state,
-            differences=[shortened(difference, _LONGEST) for difference in found.differences],
-            reason=found.reason or None,
-            installed=found.installed or None,
-            package=found.package or None,
+            state=comparison.state,
+            differences=[truncate_text(difference, _MAX_TEXT_LENGTH) for difference in comparison.differences],
+            reason=comparison.reason or None,
+            installed=comparison.installed or None,
+            package=comparison.package or None,
         )
 
 
@@ -124,13 +124,13 @@ class LockChangeJson(Struct, frozen=True, kw_only=True):
     """Whether the base policy accepts the change."""
 
     @classmethod
-    def of(cls, change: LockChange) -> Self:
+    def from_model(cls, change: LockChange) -> Self:
         return cls(
             kind=change.kind,
-            source=redacted_source(change.entry.source),
-            before=None if change.before is None else LockedModuleJson.of(change.before),
-            after=None if change.after is None else LockedModuleJson.of(change.after),
-            counts=change.counts,
+            source=redact_source(change.entry.source),
+            before=None if change.before is None else LockedModuleJson.from_model(change.before),
+            after=None if change.after is None else LockedModuleJson.from_model(change.after),
+            counts=change.is_trusted,
         )
 
 
@@ -169,29 +169,29 @@ class ModuleCallJson(Struct, frozen=True, kw_only=True):
     problems: list[ModuleProblemJson]
 
     @classmethod
-    def of(cls, listed: ListedCall) -> Self:
-        call, classification, lock_comparison = listed.call, listed.classified, listed.held_against
+    def from_model(cls, listed: ListedCall) -> Self:
+        call, classification, lock_comparison = listed.call, listed.classification, listed.lock_comparison
         return cls(
-            key=call_name(listed),
+            key=format_call_name(listed),
             path=call.path,
             line=call.line,
-            source=redacted_source(call.source) if call.source else None,
-            version=shortened(call.version, _LONGEST) if call.version else None,
+            source=redact_source(call.source) if call.source else None,
+            version=truncate_text(call.version, _MAX_TEXT_LENGTH) if call.version else None,
             kind=classification.kind or None,
             pinning=classification.pinning,
             reason=classification.reason,
             unverifiable_transport=classification.unverifiable_transport or None,
             secrets=list(classification.secrets),
             installed=listed.installed,
-            folder=listed.folder or None,
+            folder=listed.directory or None,
             installed_version=listed.version or None,
             locked=None
             if lock_comparison is None or lock_comparison.entry is None
-            else LockedModuleJson.of(lock_comparison.entry),
-            resolved=ResolvedJson.of(listed.resolution) if isinstance(listed.resolution, Resolved) else None,
-            comparison=None if listed.comparison is None else ComparisonJson.of(listed.comparison),
-            lock_change=None if listed.lock_change is None else LockChangeJson.of(listed.lock_change),
-            problems=list(map(ModuleProblemJson.of, findings_of(listed))),
+            else LockedModuleJson.from_model(lock_comparison.entry),
+            resolved=ResolvedJson.from_model(listed.resolution) if isinstance(listed.resolution, Resolved) else None,
+            comparison=None if listed.comparison is None else ComparisonJson.from_model(listed.comparison),
+            lock_change=None if listed.lock_change is None else LockChangeJson.from_model(listed.lock_change),
+            problems=list(map(ModuleProblemJson.from_model, collect_module_findings(listed))),
         )
 
 
@@ -203,7 +203,7 @@ class UnreadJson(Struct, frozen=True, kw_only=True):
     message: str
 
     @classmethod
-    def of(cls, problem: ReadingProblem) -> Self:
+    def from_model(cls, problem: ReadingProblem) -> Self:
         return cls(path=problem.path, line=problem.line or None, message=problem.message)
 
 
@@ -217,12 +217,12 @@ class RootModuleJson(Struct, frozen=True, kw_only=True):
     problems: list[UnreadJson]
 
     @classmethod
-    def of(cls, listing: ModuleListing, room: Room) -> Self:
+    def from_model(cls, listing: ModuleListing, budget: SizeBudget) -> Self:
         return cls(
             path=listing.path,
             client=listing.client,
-            calls=room.taken("calls", map(ModuleCallJson.of, listing.calls)),
-            problems=list(map(UnreadJson.of, listing.problems)),
+            calls=budget.take("calls", map(ModuleCallJson.from_model, listing.calls)),
+            problems=list(map(UnreadJson.from_model, listing.problems)),
         )
 
 
@@ -242,7 +242,7 @@ class ModulesJson(Struct, frozen=True, kw_only=True):
     """The number of calls omitted because of the size limit. Absent if zero."""
 
 
-def modules_json(
+def render_modules_json(
     listings: Iterable[ModuleListing],
     exit_code: ExitCode,
     *,
@@ -255,13 +255,13 @@ def modules_json(
 
     def render(budget: int) -> tuple[str, int]:
         # Diffs are 2 levels deep and calls 4. Overestimate their size only if the report is too large anyway.
-        remaining = Room(budget, depth=4 if budget < limit else 2)
-        configurations = [RootModuleJson.of(listing, remaining) for listing in all_listings]
-        included = UNSET if diffs is None else remaining.taken("diffs", map(PackageDiffJson.of, all_diffs))
+        remaining = SizeBudget(budget, depth=4 if budget < limit else 2)
+        configurations = [RootModuleJson.from_model(listing, remaining) for listing in all_listings]
+        included = UNSET if diffs is None else remaining.take("diffs", map(PackageDiffJson.from_model, all_diffs))
         omitted = sum(remaining.omitted.values())
         document = ModulesJson(
             exit_code=exit_code, configurations=configurations, diffs=included, omitted=omitted or UNSET
         )
-        return json_text(document), omitted
+        return format_json(document), omitted
 
     return fit_json(render, limit, on_omitted)

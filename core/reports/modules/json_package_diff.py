@@ -8,12 +8,12 @@ from msgspec import Struct
 
 from lockwarden.core.modules.model.listing import DiffedCall
 from lockwarden.core.modules.model.resolution import Unresolved
-from lockwarden.core.reports.model.limits import shortened
-from lockwarden.core.reports.model.module_lines import call_name
+from lockwarden.core.reports.model.limits import truncate_text
+from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.review.package_diff import FileChange, FileDiff, PackageDiff, PackageFile
-from lockwarden.core.values.source_redaction import redacted_source
+from lockwarden.core.values.source_redaction import redact_source
 
-_LONGEST: Final = 1_000
+_MAX_PATH_LENGTH: Final = 1_000
 
 
 class PackageFileJson(Struct, frozen=True, kw_only=True):
@@ -28,7 +28,7 @@ class PackageFileJson(Struct, frozen=True, kw_only=True):
     """The executable format of the provider binary. Empty for other files."""
 
     @classmethod
-    def of(cls, file: PackageFile | None) -> Self | None:
+    def from_model(cls, file: PackageFile | None) -> Self | None:
         if file is None:
             return None
         mode = None if file.mode is None else f"{file.mode:o}"
@@ -50,14 +50,14 @@ class FileDiffJson(Struct, frozen=True, kw_only=True):
     """Why `lines` is empty or incomplete. Otherwise null."""
 
     @classmethod
-    def of(cls, diff: FileDiff) -> Self:
+    def from_model(cls, diff: FileDiff) -> Self:
         return cls(
-            path=shortened(diff.path, _LONGEST),
+            path=truncate_text(diff.path, _MAX_PATH_LENGTH),
             change=diff.change,
-            before=PackageFileJson.of(diff.before),
-            after=PackageFileJson.of(diff.after),
+            before=PackageFileJson.from_model(diff.before),
+            after=PackageFileJson.from_model(diff.after),
             lines=list(diff.lines),
-            not_shown=diff.not_shown or None,
+            not_shown=diff.omission or None,
         )
 
 
@@ -79,16 +79,16 @@ class PackageDiffJson(Struct, frozen=True, kw_only=True):
     """The number of differing files omitted from `files`."""
 
     @classmethod
-    def of(cls, diffed: DiffedCall) -> Self:
+    def from_model(cls, diffed: DiffedCall) -> Self:
         diff = diffed.diff
         available = diff if isinstance(diff, PackageDiff) else None
         return cls(
-            key=call_name(diffed.listed),
-            source=redacted_source(diffed.listed.call.source),
+            key=format_call_name(diffed.listed),
+            source=redact_source(diffed.listed.call.source),
             before=None if available is None else available.before,
             after=None if available is None else available.after,
             unknown=diff.reason if isinstance(diff, Unresolved) else None,
-            files=[] if available is None else list(map(FileDiffJson.of, available.files)),
-            alike=0 if available is None else available.alike,
-            left_out=0 if available is None else available.left_out,
+            files=[] if available is None else list(map(FileDiffJson.from_model, available.files)),
+            alike=0 if available is None else available.unchanged,
+            left_out=0 if available is None else available.omitted,
         )

@@ -7,15 +7,15 @@ from typing import Final
 
 from lockwarden.core.modules.model.listing import DiffedCall
 from lockwarden.core.modules.model.resolution import Unresolved
-from lockwarden.core.reports.model.limits import shortened
-from lockwarden.core.reports.model.module_lines import call_name
+from lockwarden.core.reports.model.limits import truncate_text
+from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.review.package_diff import FileDiff, PackageDiff, PackageFile
-from lockwarden.core.values.source_redaction import redacted_source
+from lockwarden.core.values.source_redaction import redact_source
 
-_LONGEST: Final = 200
+_MAX_PATH_LENGTH: Final = 200
 
 
-def diff_lines(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
+def render_module_diffs(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
     """Yield the diff of each moved source. None means that no diff was requested."""
     if diffs is None:
         return
@@ -24,48 +24,52 @@ def diff_lines(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
         count += 1
         call = diff.listed.call
         yield ""
-        yield f"{call.path}:{call.line}  {call_name(diff.listed)}  {redacted_source(call.source)}"
+        yield f"{call.path}:{call.line}  {format_call_name(diff.listed)}  {redact_source(call.source)}"
         if isinstance(diff.diff, Unresolved):
             yield f"  ? diff unavailable: {diff.diff.reason}"
             yield f"    → {diff.diff.hint}"
         else:
-            yield from package_lines(diff.diff)
+            yield from render_package_diff(diff.diff)
     if not count:
         yield ""
         yield "No resolved module source differs from its locked revision"
 
 
-def package_lines(diff: PackageDiff) -> Iterator[str]:
+def render_package_diff(diff: PackageDiff) -> Iterator[str]:
     yield f"  - {diff.before}"
     yield f"  + {diff.after}"
-    total = len(diff.files) + diff.left_out
-    yield f"  {total} file{'s'[: total != 1]} differ{'s'[: total == 1]}, {diff.alike} unchanged"
+    total = len(diff.files) + diff.omitted
+    yield f"  {total} file{'s'[: total != 1]} differ{'s'[: total == 1]}, {diff.unchanged} unchanged"
     for file in diff.files:
-        yield from _of_file(file)
-    if diff.left_out:
-        yield f"  … {diff.left_out} more files differ"
+        yield from _render_file(file)
+    if diff.omitted:
+        yield f"  … {diff.omitted} more files differ"
 
 
-def _of_file(file: FileDiff) -> Iterator[str]:
-    yield f"  {file.change.label}: {shortened(file.path, _LONGEST)}{_program(file)}{_sizes(file)}{modes_words(file)}"
+def _render_file(file: FileDiff) -> Iterator[str]:
+    yield (
+        f"  {file.change.label}: "
+        f"{truncate_text(file.path, _MAX_PATH_LENGTH)}{_format_executable(file)}"
+        f"{_format_sizes(file)}{format_mode_change(file)}"
+    )
     yield from (f"    {line}" for line in file.lines)
-    if file.not_shown:
-        yield f"    … {file.not_shown}"
+    if file.omission:
+        yield f"    … {file.omission}"
         for sign, package_file in (("-", file.before), ("+", file.after)):
             if package_file is not None:
                 yield f"    {sign} sha256 {package_file.digest}"
 
 
-def _sizes(file: FileDiff) -> str:
+def _format_sizes(file: FileDiff) -> str:
     sizes = [
-        _size(package_file)
+        _format_size(package_file)
         for package_file in (file.before, file.after)
         if package_file is not None and package_file.size is not None
     ]
     return f", {' → '.join(sizes)} bytes" if sizes else ""
 
 
-def _program(file: FileDiff) -> str:
+def _format_executable(file: FileDiff) -> str:
     """Label the provider executable with its format."""
     formats = dict.fromkeys(
         package_file.program
@@ -75,7 +79,7 @@ def _program(file: FileDiff) -> str:
     return f" (executable, {' → '.join(formats)})" if formats else ""
 
 
-def modes_words(file: FileDiff) -> str:
+def format_mode_change(file: FileDiff) -> str:
     modes = [
         package_file.mode
         for package_file in (file.before, file.after)
@@ -84,5 +88,5 @@ def modes_words(file: FileDiff) -> str:
     return f", mode {' → '.join(f'{mode:o}' for mode in modes)}" if len(set(modes)) > 1 else ""
 
 
-def _size(file: PackageFile) -> str:
+def _format_size(file: PackageFile) -> str:
     return str(file.size)

@@ -7,17 +7,22 @@ from typing import TYPE_CHECKING
 
 from lockwarden.core.reports.model.configuration_lines import describe_configuration
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers, summarize_names
-from lockwarden.core.reports.model.policy_lines import standards_lines
+from lockwarden.core.reports.model.policy_lines import format_context_lines
 from lockwarden.core.reports.model.report import Item, Report, Section
 from lockwarden.core.reports.model.result import RunResult, UsedConfiguration
 from lockwarden.core.reports.text.conclusion import build_conclusion
 from lockwarden.core.reports.text.diagnostics import build_diagnostics
-from lockwarden.core.reports.text.drift import both_head, both_lines, drift_head, form_line
+from lockwarden.core.reports.text.drift import (
+    format_both_registries_paths,
+    format_both_registries_title,
+    format_drift_title,
+    format_drift_variant,
+)
 from lockwarden.core.reports.text.overview import build_overview
 from lockwarden.core.review.drift import DriftKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.severity import Severity
 
 if TYPE_CHECKING:
@@ -60,10 +65,10 @@ def build_report(
 
 def _list_decisions(result: RunResult, names: ProviderNames) -> Iterator[Item]:
     for review in result.reviews:
-        if review.decisions.made:
-            from lockwarden.core.review.editing.writing import unwritten
+        if review.decisions.current:
+            from lockwarden.core.review.editing.writing import find_unsaved_decisions
 
-            for provider, row, decision in unwritten(review):
+            for provider, row, decision in find_unsaved_decisions(review):
                 release = f"{names[provider.address]} {provider.entry.version}"
                 yield Item(f"{decision} `{row.hash}` for {release} in {review.lock_file.path}")
 
@@ -77,22 +82,25 @@ def _summarize_new_hashes(result: RunResult, names: ProviderNames, *, verbose: b
         if row.verdict is Verdict.NEW
     ]
     if releases:
-        hashes = counted(len(releases), "hash", "hashes")
+        hashes = format_count(len(releases), "hash", "hashes")
         providers = summarize_names([*dict.fromkeys(releases)], None if verbose else 3)
         yield Item(f"To add {hashes} for {providers}, run `lockwarden lock` with the same options.")
 
 
 def _list_drift(result: RunResult, names: ProviderNames, *, verbose: bool) -> Iterator[Item]:
     """List the drift. When reviewing a change, list only conflicting checksums and count the rest."""
-    show_all = verbose or not any(review.standards.compares for review in result.reviews)
+    show_all = verbose or not any(review.context.can_compare for review in result.reviews)
     drifts = [drift for drift in result.drift if show_all or DriftKind.CHECKSUMS in drift.kinds]
     for drift in drifts:
-        variants = tuple(form_line(drift, variant) for variant in drift.forms)
-        yield Item(drift_head(drift, names[drift.address]), details=variants)
+        variants = tuple(format_drift_variant(drift, variant) for variant in drift.variants)
+        yield Item(format_drift_title(drift, names[drift.address]), details=variants)
     if show_all:
-        yield from (Item(both_head(both), details=tuple(both_lines(both))) for both in result.both_registries)
+        yield from (
+            Item(format_both_registries_title(both), details=tuple(format_both_registries_paths(both)))
+            for both in result.both_registries
+        )
     elif omitted := len(result.drift) - len(drifts) + len(result.both_registries):
-        yield Item(f"{counted(omitted, 'difference')} in versions, hashes or registries (details with `-v`)")
+        yield Item(f"{format_count(omitted, 'difference')} in versions, hashes or registries (details with `-v`)")
 
 
 def _iter_verbose_sections(result: RunResult, rereleases: Sequence[Rerelease]) -> Iterator[Section]:
@@ -104,9 +112,11 @@ def _iter_verbose_sections(result: RunResult, rereleases: Sequence[Rerelease]) -
             tables = tuple(build_hash_table(file.review, provider) for provider in file.review.providers)
             yield Section(f"All hashes for {file.path}", tables, collapsed=True)
     if result.modules is not None:
-        from lockwarden.core.reports.model.module_lines import module_lines
+        from lockwarden.core.reports.model.module_lines import format_module_listings
 
-        yield Section("All module calls", tuple(map(Item, module_lines(result.modules.listings))), collapsed=True)
+        yield Section(
+            "All module calls", tuple(map(Item, format_module_listings(result.modules.listings))), collapsed=True
+        )
     packages = (
         Item(f"{package.address} {package.version}", details=tuple(line.text for line in describe_rerelease(package)))
         for package in rereleases
@@ -115,16 +125,16 @@ def _iter_verbose_sections(result: RunResult, rereleases: Sequence[Rerelease]) -
 
 
 def _describe_inputs(result: RunResult, *, verbose: bool) -> Iterator[str]:
-    if verbose or any(review.standards.policy_files or review.standards.approval_files for review in result.reviews):
-        yield from standards_lines(result)
+    if verbose or any(review.context.policy_files or review.context.approval_files for review in result.reviews):
+        yield from format_context_lines(result)
     if result.modules is not None:
-        from lockwarden.core.reports.model.module_findings import lock_line
+        from lockwarden.core.reports.model.module_findings import describe_module_lock
 
-        yield from (f"Module lock: {lock_line(lock)}" for lock in result.modules.locks)
+        yield from (f"Module lock: {describe_module_lock(lock)}" for lock in result.modules.locks)
     if result.evidence is not None:
-        from lockwarden.core.reports.model.evidence_lines import evidence_words
+        from lockwarden.core.reports.model.evidence_lines import describe_evidence
 
-        yield f"Evidence: {evidence_words(result.evidence)}"
+        yield f"Evidence: {describe_evidence(result.evidence)}"
     if result.configuration is not None and (verbose or result.configuration != UsedConfiguration()):
         yield f"Configuration: {describe_configuration(result.configuration, short=not verbose)}"
     if verbose:

@@ -13,11 +13,11 @@ from lockwarden.core.reports.text.overview import EXIT_MARKS
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.severity import Severity
 
 _LABELS: Final = {
-    ExitCode.NOTHING_TO_OBJECT: "Passed",
+    ExitCode.OK: "Passed",
     ExitCode.FINDINGS: "Failed",
     ExitCode.UNUSABLE_INPUT: "Failed",
     ExitCode.INCOMPLETE: "Incomplete",
@@ -33,9 +33,9 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
     """Yield the sentences of the result line, without full stops."""
     severities = Counter(diagnostic.severity for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
     if severities:
-        yield ", ".join(counted(count, severity) for severity, count in severities.items())
+        yield ", ".join(format_count(count, severity) for severity, count in severities.items())
     if unreadable := sum(file.unreadable for file in result.files):
-        yield f"{counted(unreadable, 'file')} could not be read"
+        yield f"{format_count(unreadable, 'file')} could not be read"
     providers = [provider for review in result.reviews for provider in review.providers]
     if providers:
         yield from _describe_hashes(result, providers)
@@ -45,9 +45,9 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
     elif not result.files:
         yield "No lock files were checked"
     if others := sum(bool(file.checked) for file in result.files):
-        yield f"{counted(others, 'path')} examined"
+        yield f"{format_count(others, 'path')} examined"
     if result.modules is not None:
-        yield f"{counted(sum(len(listing.calls) for listing in result.modules.listings), 'module call')} examined"
+        yield f"{format_count(sum(len(listing.calls) for listing in result.modules.listings), 'module call')} examined"
     if result.evidence is not None:
         yield "Based on an evidence bundle, without querying any source"
 
@@ -66,9 +66,9 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
             )
     total = sum(len(provider.entry.hash_set) for provider in providers)
     confirmed = sum(provider.counts.get(Verdict.CONFIRMED, 0) for provider in providers)
-    text = ("" if confirmed == total else f"{confirmed:,} of ") + counted(total, "hash", "hashes")
+    text = ("" if confirmed == total else f"{confirmed:,} of ") + format_count(total, "hash", "hashes")
     if len(result.reviews) > 1:
-        text += f" in {counted(len(result.reviews), 'lock file')}"
+        text += f" in {format_count(len(result.reviews), 'lock file')}"
     # Give a count for each source that confirmed only part of the hashes.
     sources = " and ".join(name if count == confirmed else f"{name} ({count:,})" for name, count in confirming.items())
     if not sources:
@@ -77,10 +77,10 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
         text += f" confirmed against {sources}"
     else:
         text += f" {'matches' if confirmed == 1 else 'match'} {sources}"
-    has_policy = any(not file.proposed for review in result.reviews for file in review.standards.policy_files)
+    has_policy = any(not file.proposed for review in result.reviews for file in review.context.policy_files)
     yield text if has_policy else f"{text} (no policy)"
-    if approved := sum(provider.approved for provider in providers):
-        yield f"{counted(approved, 'unexplained hash', 'unexplained hashes')} accepted by approval"
+    if approved := sum(provider.approved_count for provider in providers):
+        yield f"{format_count(approved, 'unexplained hash', 'unexplained hashes')} accepted by approval"
     if others := sorted(responding - confirming.keys()):
         yield f"No hash was confirmed by {', '.join(others)}"
     if failing:
@@ -92,10 +92,10 @@ def _describe_missing_origins(providers: Sequence[ProviderReview]) -> Iterator[s
     confirmed = [provider for provider in providers if provider.counts.get(Verdict.CONFIRMED)]
     outcomes = Counter(map(_get_origin_outcome, confirmed))
     if unchecked := outcomes[Outcome.NOT_ASKED] + outcomes[Outcome.NO_ANSWER]:
-        scope = "" if unchecked == len(providers) else f" for {counted(unchecked, 'provider')}"
+        scope = "" if unchecked == len(providers) else f" for {format_count(unchecked, 'provider')}"
         yield f"The origin registry and its signatures were not checked{scope}"
     if missing := outcomes[Outcome.NOT_THERE]:
-        yield f"The origin registry does not have the locked version of {counted(missing, 'provider')}"
+        yield f"The origin registry does not have the locked version of {format_count(missing, 'provider')}"
 
 
 def _get_origin_outcome(provider: ProviderReview) -> Outcome:

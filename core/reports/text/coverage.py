@@ -6,11 +6,11 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.coverage.cells import coverage_of
-from lockwarden.core.coverage.chain import ChainVerdict, chain_of
+from lockwarden.core.coverage.cells import compute_coverage
+from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.reports.model.findings import Finding
-from lockwarden.core.review.lock_hints import correct_remedies
+from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.platforms import Platform
@@ -33,24 +33,26 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
     entry, audit, settings = provider.entry, provider.audit, review.settings
     if audit is None:
         return
-    chain = correct_remedies(chain_of(entry, audit, settings=settings, platforms=review.platforms), provider.rows)
+    chain = correct_cell_hints(
+        evaluate_install_chain(entry, audit, settings=settings, platforms=review.platforms), provider.rows
+    )
     cells: Sequence[ChainVerdict | Coverage] = chain
     if not chain:
-        cells = correct_remedies(
-            coverage_of(entry, audit, settings=settings, platforms=review.platforms), provider.rows
+        cells = correct_cell_hints(
+            compute_coverage(entry, audit, settings=settings, platforms=review.platforms), provider.rows
         )
     groups: defaultdict[tuple[ProblemCode, Platform, str, str], list[str]] = defaultdict(list)
     for cell in cells:
-        if cell.standing in _CODES:
+        if cell.installability in _CODES:
             source = "the configured installation methods" if chain else cell.source
-            groups[_CODES[cell.standing], cell.platform, cell.reason, cell.remedy].append(source)
+            groups[_CODES[cell.installability], cell.platform, cell.reason, cell.hint].append(source)
     for (code, platform, reason, hint), sources in groups.items():
         target = f"{platform} from {', '.join(sources)}" if len(audit.source_answers) > 1 else platform
         message = f"{'unusable ' if code is ProblemCode.INSTALL_FAILS else ''}on {target}: {reason}"
         yield Finding(code=code, severity=Severity.WARNING, message=message, hint=hint, line=entry.line)
 
 
-def coverage_lines(review: Review, provider: ProviderReview) -> Iterator[str]:
+def format_coverage(review: Review, provider: ProviderReview) -> Iterator[str]:
     """Yield the coverage warnings as unescaped lines."""
     for finding in iter_coverage_findings(review, provider):
         yield f"{'✗' if finding.code is ProblemCode.INSTALL_FAILS else '▲'} {finding.message}"

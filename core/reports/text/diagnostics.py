@@ -10,16 +10,16 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.reports.model.findings import Finding, LocatedFinding, findings_of_run
-from lockwarden.core.reports.model.grouping import MOST_NAMED, ProviderNames, summarize_names
+from lockwarden.core.reports.model.findings import Finding, LocatedFinding, collect_run_findings
+from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames, summarize_names
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
-from lockwarden.core.reports.model.limits import shortened
-from lockwarden.core.reports.model.pending import failures_met, identify_reasons, list_unreported_requests
+from lockwarden.core.reports.model.limits import truncate_text
+from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.coverage import iter_coverage_findings
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -51,21 +51,21 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
 def _is_unrelated_note(located: LocatedFinding) -> bool:
     """Return whether this is a note on a provider that the change under review leaves alone."""
     review, provider = located.file.review, located.provider
-    unchanged = review is not None and review.standards.compares and provider is not None and not provider.changes
+    unchanged = review is not None and review.context.can_compare and provider is not None and not provider.changes
     return unchanged and located.finding.severity is Severity.NOTE
 
 
 def _iter_keyed_findings(result: RunResult) -> Iterator[tuple[Hashable, LocatedFinding]]:
     """Yield each finding with a key that is equal for findings that belong in one diagnostic."""
-    for located in (*findings_of_run(result), *_iter_coverage_warnings(result)):
+    for located in (*collect_run_findings(result), *_iter_coverage_warnings(result)):
         finding, provider = located.finding, located.provider
         if finding.severity is Severity.NOTE and (finding.is_change or finding.code is ProblemCode.PROVIDER_REMOVED):
             continue  # shown in the overview
         if provider is None:
             yield (finding.key, finding.hint, located.file.unreadable), located
             continue
-        failures = {problem.cause: problem for problem in failures_met(provider)}
-        if finding.code is ProblemCode.INCOMPLETE and not provider.waiting:
+        failures = {problem.cause: problem for problem in collect_failures(provider)}
+        if finding.code is ProblemCode.INCOMPLETE and not provider.is_pending:
             for request in list_unreported_requests(provider):
                 request_finding = replace(finding, message=request.text, hint=request.hint)
                 yield request.key, replace(located, finding=request_finding)
@@ -94,9 +94,9 @@ def _iter_coverage_warnings(result: RunResult) -> Iterator[LocatedFinding]:
 def _iter_module_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:
     if result.modules is None:
         return
-    from lockwarden.core.reports.model.module_findings import findings_of_modules
+    from lockwarden.core.reports.model.module_findings import collect_module_findings
 
-    for located in findings_of_modules(result.modules):
+    for located in collect_module_findings(result.modules):
         finding = located.finding
         yield ReportDiagnostic(
             severity=finding.severity,
@@ -120,8 +120,8 @@ class _DiagnosticBuilder:
         problems = [located for located in group if not located.finding.all_reasons]
         members = problems or hashes
         first, finding = members[0], members[0].finding
-        limit = None if self._verbose else MOST_NAMED if finding.severity is Severity.ERROR else _MAX_EXAMPLES
-        hash_count = counted(len(hashes), "hash", "hashes")
+        limit = None if self._verbose else MAX_LISTED_PATHS if finding.severity is Severity.ERROR else _MAX_EXAMPLES
+        hash_count = format_count(len(hashes), "hash", "hashes")
         if problems:
             message = finding.message
             notes = [f"{hash_count} left unchecked"] if hashes else []
@@ -140,7 +140,7 @@ class _DiagnosticBuilder:
 
         locations = [*dict.fromkeys(map(self._locate, members))]
         if omitted := len(locations) - len(locations[:limit]):
-            files = counted(len({location.path for location in locations}), "file")
+            files = format_count(len({location.path for location in locations}), "file")
             notes.append(f"{len(locations)} locations in {files} ({omitted} more with `-v`)")
         return ReportDiagnostic(
             severity=finding.severity,
@@ -156,7 +156,7 @@ class _DiagnosticBuilder:
         line, source = located.finding.line, located.finding.source_line
         if line is not None and not source:
             source = b"".join(self._lines.get(located.path, [])[line - 1 : line]).decode("utf-8", "surrogateescape")
-        return Location(located.path, line, shortened(source.rstrip().expandtabs(4), _MAX_SOURCE_LENGTH))
+        return Location(located.path, line, truncate_text(source.rstrip().expandtabs(4), _MAX_SOURCE_LENGTH))
 
     def _name_ambiguous_hashes(self, hashes: Sequence[LocatedFinding]) -> Iterator[str]:
         """Name the hashes that their source line does not identify, as in a one-line list."""

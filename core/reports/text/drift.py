@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.review.drift import BothRegistries, Drift, DriftForm, DriftKind
+from lockwarden.core.review.drift import BothRegistries, Drift, DriftKind, DriftVariant
 
-_SHOWN: Final = 3
+_MAX_PATHS: Final = 3
 """Paths listed per variant. The JSON report lists all."""
-DRIFT_WORDS: Final = {
+DRIFT_LABELS: Final = {
     DriftKind.CHECKSUMS: "different zh hashes for the same version",
     DriftKind.VERSION: "different versions",
     DriftKind.NO_CHECKSUMS: "zh hashes missing from some files",
@@ -20,32 +20,36 @@ DRIFT_WORDS: Final = {
 _MARKS: Final = {DriftKind.CHECKSUMS: ", different zh", DriftKind.NO_CHECKSUMS: ", no zh"}
 
 
-def drift_head(drift: Drift, name: str) -> str:
+def format_drift_title(drift: Drift, name: str) -> str:
     """Return a title such as "acme/time: different versions". Mention h1 hashes only if nothing else differs."""
-    labels = [DRIFT_WORDS[kind] for kind in drift.kinds if kind is not DriftKind.PLATFORMS]
-    return f"{name}: {' and '.join(labels) or DRIFT_WORDS[DriftKind.PLATFORMS]}"
+    labels = [DRIFT_LABELS[kind] for kind in drift.kinds if kind is not DriftKind.PLATFORMS]
+    return f"{name}: {' and '.join(labels) or DRIFT_LABELS[DriftKind.PLATFORMS]}"
 
 
-def form_line(drift: Drift, form: DriftForm) -> str:
+def format_drift_variant(drift: Drift, variant: DriftVariant) -> str:
     """Describe one variant of a provider's entry and the files that have it."""
-    count = len(form.hashes)
-    lacking = len(drift.lacking(form))
+    count = len(variant.hashes)
+    lacking = len(drift.find_missing_hashes(variant))
     lacks = f", {lacking} missing" if lacking else ""
-    marks = "".join(_MARKS.get(kind, "") for kind in form.kinds)
-    return f"{form.version} with {count} {'hash' if count == 1 else 'hashes'}{marks}{lacks}: {named_files(form.paths)}"
+    marks = "".join(_MARKS.get(kind, "") for kind in variant.kinds)
+    return (
+        f"{variant.version} with {count} "
+        f"{'hash' if count == 1 else 'hashes'}{marks}{lacks}: "
+        f"{summarize_paths(variant.paths)}"
+    )
 
 
-def named_files(paths: Sequence[str]) -> str:
-    rest = len(paths) - _SHOWN
+def summarize_paths(paths: Sequence[str]) -> str:
+    rest = len(paths) - _MAX_PATHS
     more = f" and {rest} more {'files' if rest > 1 else 'file'}" if rest > 0 else ""
-    return f"{', '.join(paths[:_SHOWN])}{more}"
+    return f"{', '.join(paths[:_MAX_PATHS])}{more}"
 
 
-def both_head(both: BothRegistries) -> str:
-    first, *_ = (address for address, _ in both.places)
+def format_both_registries_title(both: BothRegistries) -> str:
+    first, *_ = (address for address, _ in both.locations)
     return f"{first.namespace}/{first.type}: locked under both registries, which serve different packages and keys"
 
 
-def both_lines(both: BothRegistries) -> Iterator[str]:
+def format_both_registries_paths(both: BothRegistries) -> Iterator[str]:
     """Yield each address with the files that lock it."""
-    yield from (f"{address}: {named_files(paths)}" for address, paths in both.places)
+    yield from (f"{address}: {summarize_paths(paths)}" for address, paths in both.locations)

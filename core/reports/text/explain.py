@@ -6,35 +6,35 @@ from collections import Counter
 from collections.abc import Iterator
 
 from lockwarden.core.policy.model import PolicyRequirement
-from lockwarden.core.reports.model.findings import finding_message, provider_findings
-from lockwarden.core.reports.model.reason_lines import reason_lines, row_line
-from lockwarden.core.reports.text.changes import base_name, lines_of_changes, unreadable_line
-from lockwarden.core.reports.text.coverage import coverage_lines
-from lockwarden.core.reports.text.hash_table import finding_lines
-from lockwarden.core.reports.text.keys import key_line
-from lockwarden.core.review.exit_codes import ExitCode, in_words
+from lockwarden.core.reports.model.findings import collect_provider_findings, format_problem_message
+from lockwarden.core.reports.model.reason_lines import format_hash_row, format_reasons
+from lockwarden.core.reports.text.changes import describe_base, describe_unreadable_base, format_changes
+from lockwarden.core.reports.text.coverage import format_coverage
+from lockwarden.core.reports.text.hash_table import format_source_result
+from lockwarden.core.reports.text.keys import summarize_key
+from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.key_use import key_uses, unknown_issuers
-from lockwarden.core.review.signers.trusted_keys import key_trust, trust_in_words
+from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
+from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.severity import Severity
 
 
-def explain(review: Review, address: ProviderAddress) -> Iterator[str]:
+def explain_provider(review: Review, address: ProviderAddress) -> Iterator[str]:
     """Yield unescaped lines. Raises KeyError if the provider is not in the current lock file."""
-    provider = review.provider(address)
-    yield f"{provider.address} {provider.entry.version}: {in_words(provider.exit_code)}"
+    provider = review.get_provider(address)
+    yield f"{provider.address} {provider.entry.version}: {describe_exit_code(provider.exit_code)}"
     parts = {
-        "Entry": _entry(provider),
-        f"Changes from {base_name(review.standards.sides)}": _changes(review, provider),
-        "Policy": _policy(review, provider),
-        "Sources": _sources(provider),
-        "Keys": _keys(review, provider),
-        "Hashes": _hashes(review, provider),
-        "Problems": _problems(provider),
-        "Installation": coverage_lines(review, provider),
-        "Exit code": _why(review, provider),
+        "Entry": _describe_entry(provider),
+        f"Changes from {describe_base(review.context.sides)}": _describe_changes(review, provider),
+        "Policy": _describe_policy(review, provider),
+        "Sources": _describe_sources(provider),
+        "Keys": _describe_keys(review, provider),
+        "Hashes": _describe_hashes(review, provider),
+        "Problems": _describe_problems(provider),
+        "Installation": format_coverage(review, provider),
+        "Exit code": _explain_exit_code(review, provider),
     }
     for title, lines in parts.items():
         body = list(lines)
@@ -42,7 +42,7 @@ def explain(review: Review, address: ProviderAddress) -> Iterator[str]:
             yield from ("", title, *(f"  {line}" for line in body))
 
 
-def _entry(provider: ProviderReview) -> Iterator[str]:
+def _describe_entry(provider: ProviderReview) -> Iterator[str]:
     entry = provider.entry
     yield f"line {entry.line}, version {entry.version}, constraints {entry.constraints or 'none'}"
     schemes = Counter(hash_.scheme for hash_ in entry.hash_set)
@@ -52,32 +52,32 @@ def _entry(provider: ProviderReview) -> Iterator[str]:
         yield "no hash uses a known scheme, so `init` accepts any package"
 
 
-def _changes(review: Review, provider: ProviderReview) -> Iterator[str]:
-    sides = review.standards.sides
+def _describe_changes(review: Review, provider: ProviderReview) -> Iterator[str]:
+    sides = review.context.sides
     if not sides:
         return
     for side in sides:
         if side.unreadable:
-            yield unreadable_line(side)
+            yield describe_unreadable_base(side)
             continue
-        before = side.before(provider.address)
+        before = side.get_previous_entry(provider.address)
         previous = "not locked" if before is None else f"version {before.version}, {len(before.hash_set)} hashes"
         yield f"{previous} at {side.name}"
-    if review.standards.compares:
-        yield from lines_of_changes(provider.changes) if provider.changes else ("nothing changed",)
+    if review.context.can_compare:
+        yield from format_changes(provider.changes) if provider.changes else ("nothing changed",)
 
 
-def _policy(review: Review, provider: ProviderReview) -> Iterator[str]:
-    policy = review.standards.policy
+def _describe_policy(review: Review, provider: ProviderReview) -> Iterator[str]:
+    policy = review.context.policy
     for key in policy.keys_for(provider.address):
         yield f"{key.rule}: signed by {key.fingerprint}{f' ({key.owner})' if key.owner else ''}"
     for mirror in policy.mirrors_for(provider.address):
         yield f"{mirror.rule}: {mirror.location} is {'trusted' if mirror.trusted else 'not trusted'}"
     for required in policy.requirements_for(provider.address):
-        yield f"{required.rule}: requires {'; '.join(_required(required)) or 'nothing'}"
+        yield f"{required.rule}: requires {'; '.join(_describe_requirement(required)) or 'nothing'}"
 
 
-def _required(requirement: PolicyRequirement) -> Iterator[str]:
+def _describe_requirement(requirement: PolicyRequirement) -> Iterator[str]:
     if requirement.signed:
         yield "signatures"
     for label, names in (
@@ -90,12 +90,12 @@ def _required(requirement: PolicyRequirement) -> Iterator[str]:
             yield f"{label} {listed}"
 
 
-def _sources(provider: ProviderReview) -> Iterator[str]:
+def _describe_sources(provider: ProviderReview) -> Iterator[str]:
     if provider.audit is None:
         yield "the audit has not finished"
         return
     for result in provider.audit.source_answers:
-        yield from finding_lines(result)
+        yield from format_source_result(result)
         for hash_list in result.lists:
             complete = "complete" if hash_list.complete else "not complete"
             signers = ", ".join(sorted(signer[-16:] for signer in hash_list.signers))
@@ -105,47 +105,47 @@ def _sources(provider: ProviderReview) -> Iterator[str]:
         yield f"overall: {provider.audit.summary.label}"
 
 
-def _keys(review: Review, provider: ProviderReview) -> Iterator[str]:
+def _describe_keys(review: Review, provider: ProviderReview) -> Iterator[str]:
     """Describe each published key, its signatures and its trust, then signatures by unknown keys."""
     audits = [] if provider.audit is None else [provider.audit]
-    for use in key_uses(audits):
-        yield key_line(use.key)
-        trust = key_trust(review.standards.policy, provider.address, use.key.fingerprint)
-        yield f"  {trust_in_words(trust) or 'no keys are pinned for this provider'}"
+    for use in collect_key_uses(audits):
+        yield summarize_key(use.key)
+        trust = get_key_trust(review.context.policy, provider.address, use.key.fingerprint)
+        yield f"  {describe_key_trust(trust) or 'no keys are pinned for this provider'}"
         for signing in use.signings:
-            coverage = f"covers {len(signing.hashes)} hashes" if signing.made_here else "did not sign it"
+            coverage = f"covers {len(signing.hashes)} hashes" if signing.is_issuer else "did not sign it"
             detail = f" ({signing.detail})" if signing.detail else ""
             yield f"  {signing.document} of {signing.source}: {signing.state.label}{detail}, {coverage}"
-    for issuer in unknown_issuers(audits):
+    for issuer in find_unknown_issuers(audits):
         yield (f"{issuer.document} from {issuer.source} claims to be signed by unknown key {', '.join(issuer.issuers)}")
 
 
-def _hashes(review: Review, provider: ProviderReview) -> Iterator[str]:
+def _describe_hashes(review: Review, provider: ProviderReview) -> Iterator[str]:
     for row in provider.rows:
-        yield f"{row_line(row)}, {review.decision(provider, row)}"
-        yield from (f"  {line}" for line in reason_lines(row.reasons))
+        yield f"{format_hash_row(row)}, {review.get_decision(provider, row)}"
+        yield from (f"  {line}" for line in format_reasons(row.reasons))
 
 
-def _problems(provider: ProviderReview) -> Iterator[str]:
+def _describe_problems(provider: ProviderReview) -> Iterator[str]:
     changes = {change.problem for change in provider.changes}
     for problem in provider.problems:
         if problem in changes:
             continue
-        yield f"{problem.severity}: {finding_message(problem)}"
+        yield f"{problem.severity}: {format_problem_message(problem)}"
         if problem.hint:
             yield f"  → {problem.hint}"
 
 
-def _why(review: Review, provider: ProviderReview) -> Iterator[str]:
+def _explain_exit_code(review: Review, provider: ProviderReview) -> Iterator[str]:
     """Yield the provider's exit code with its causes, then the lock file's exit code."""
     code = provider.exit_code
-    yield f"{int(code)} for this provider: {in_words(code)}"
-    for finding in provider_findings(provider):
+    yield f"{int(code)} for this provider: {describe_exit_code(code)}"
+    for finding in collect_provider_findings(provider):
         if finding.severity is Severity.ERROR:
             yield f"  ✗ {finding.name}: {finding.message}"
-        elif finding.is_open and code is ExitCode.INCOMPLETE:
+        elif finding.is_incomplete and code is ExitCode.INCOMPLETE:
             yield f"  ? {finding.name}: {finding.message}"
-    if provider.approved:
-        count = provider.approved
+    if provider.approved_count:
+        count = provider.approved_count
         yield f"  ✓ {count} unexplained {'hashes are' if count > 1 else 'hash is'} approved"
-    yield f"{int(review.exit_code)} for the lock file: {in_words(review.exit_code)}"
+    yield f"{int(review.exit_code)} for the lock file: {describe_exit_code(review.exit_code)}"

@@ -6,15 +6,15 @@ from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.core.evidence.dispositions import HashDisposition
-from lockwarden.core.evidence.source_answers import SourceAnswer
+from lockwarden.core.evidence.source_answers import SourceResult
 from lockwarden.core.reports.model.report import Item
-from lockwarden.core.reports.text.keys import key_line, other_line
+from lockwarden.core.reports.text.keys import summarize_key, summarize_other_signature
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.signers.key_use import key_uses
-from lockwarden.core.review.signers.oci_chains import steps_of, token_words
-from lockwarden.core.review.signers.other_signatures import signings_of
+from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.review.signers.oci_chains import describe_chain_steps, format_token_hosts
+from lockwarden.core.review.signers.other_signatures import collect_other_signings
 
 _HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Registry", "Local", "Decision", "Line")
 _YES: Final = "yes"
@@ -27,51 +27,54 @@ def build_hash_table(review: Review, provider: ProviderReview) -> Item:
     summary = f", {audit.summary.label}" if audit is not None and audit.summary is not None else ""
     details: list[str] = []
     if audit is not None:
-        details += (line for result in audit.source_answers for line in finding_lines(result))
-        details += (f"key {key_line(use.key)}" for use in key_uses([audit]))
-        details += (f"signature: {other_line(signing)}" for signing in signings_of(review.standards, audit))
-    table = (_HEADINGS, *(_cells(review, provider, row) for row in provider.rows))
+        details += (line for result in audit.source_answers for line in format_source_result(result))
+        details += (f"key {summarize_key(use.key)}" for use in collect_key_uses([audit]))
+        details += (
+            f"signature: {summarize_other_signature(signing)}"
+            for signing in collect_other_signings(review.context, audit)
+        )
+    table = (_HEADINGS, *(_build_cells(review, provider, row) for row in provider.rows))
     return Item(
         f"{provider.address} {provider.entry.version}{constraints}{summary}", details=tuple(details), table=table
     )
 
 
-def finding_lines(answer: SourceAnswer) -> Iterator[str]:
+def format_source_result(result: SourceResult) -> Iterator[str]:
     """Describe a source's response, its packages and their OCI manifest chains."""
-    yield _source_line(answer)
-    yield from (f"  {line}" for line in _chain_lines(answer))
+    yield _format_source(result)
+    yield from (f"  {line}" for line in _format_chains(result))
 
 
-def _source_line(answer: SourceAnswer) -> str:
-    detail = f": {answer.detail}" if answer.detail else ""
-    packages = ", ".join(f"{package.platform} {package.outcome.label}" for package in answer.packages)
-    source = answer.source
+def _format_source(result: SourceResult) -> str:
+    detail = f": {result.detail}" if result.detail else ""
+    packages = ", ".join(f"{package.platform} {package.outcome.label}" for package in result.packages)
+    source = result.source
     kind = "" if source.kind == source.id else f" ({source.kind.label})"
-    return f"{source.id}{kind} {answer.outcome.label}{detail}{f'; {packages}' if packages else ''}"
+    return f"{source.id}{kind} {result.outcome.label}{detail}{f'; {packages}' if packages else ''}"
 
 
-def _chain_lines(answer: SourceAnswer) -> Iterator[str]:
-    if answer.token_hosts:
-        yield f"token sent to {token_words(answer)}"
-    for chain in answer.chains:
+def _format_chains(result: SourceResult) -> Iterator[str]:
+    if result.token_hosts:
+        yield f"token sent to {format_token_hosts(result)}"
+    for chain in result.chains:
         yield "chain" if chain.platform is None else f"chain to {chain.platform}"
-        yield from (f"  {name} {value}" for name, value in steps_of(answer, chain))
+        yield from (f"  {name} {value}" for name, value in describe_chain_steps(result, chain))
 
 
-def _cells(review: Review, provider: ProviderReview, row: HashRow) -> tuple[str, ...]:
+def _build_cells(review: Review, provider: ProviderReview, row: HashRow) -> tuple[str, ...]:
     disposition = row.disposition
     return (
-        "waiting" if provider.waiting else row.verdict.value,
+        "waiting" if provider.is_pending else row.verdict.value,
         row.label,
         row.hash.text,
-        _signers(disposition) or _NO,
+        _format_signers(disposition) or _NO,
         _YES if disposition.reported_by_registry else _NO,
         _YES if disposition.verified_locally else _NO,
-        review.decision(provider, row).value,
+        review.get_decision(provider, row).value,
         _NO if row.line is None else str(row.line),
     )
 
 
-def _signers(disposition: HashDisposition) -> str:
+def _format_signers(disposition: HashDisposition) -> str:
     others = (f"{signer.scheme} {signer.name}" for signer in sorted(disposition.signed_otherwise_by))
     return ", ".join((*sorted(disposition.signed_by_gpg_key_ids), *others))

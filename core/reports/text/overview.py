@@ -10,27 +10,27 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.policy.pins import signers_by_document
-from lockwarden.core.reports.model.findings import loudest_first
+from lockwarden.core.reports.model.findings import sort_providers
 from lockwarden.core.reports.model.grouping import ProviderNames, summarize_names
-from lockwarden.core.reports.model.headline import verdict_counts
+from lockwarden.core.reports.model.headline import format_verdict_counts
 from lockwarden.core.reports.model.report import Item, Mark, Section
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.reports.text.changes import base_name
+from lockwarden.core.reports.text.changes import describe_base
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.other_signatures import signings_of
-from lockwarden.core.review.signers.signing import Signing, signing_of
-from lockwarden.core.review.signers.trusted_keys import key_trust, trust_in_words
+from lockwarden.core.review.signers.other_signatures import collect_other_signings
+from lockwarden.core.review.signers.signing import Signing, get_signing_status
+from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.severity import Severity
 
 EXIT_MARKS: Final = {
-    ExitCode.NOTHING_TO_OBJECT: Mark.PASSED,
+    ExitCode.OK: Mark.PASSED,
     ExitCode.FINDINGS: Mark.FAILED,
     ExitCode.UNUSABLE_INPUT: Mark.FAILED,
     ExitCode.INCOMPLETE: Mark.UNCHECKED,
@@ -45,21 +45,21 @@ def build_overview(result: RunResult, names: ProviderNames, *, verbose: bool) ->
     by_base: defaultdict[str, dict[str, Review]] = defaultdict(dict)
     items: list[Item] = []
     for file in result.files:
-        if file.review is not None and file.review.standards.compares:
-            by_base[base_name(file.review.standards.sides)][file.path] = file.review
+        if file.review is not None and file.review.context.can_compare:
+            by_base[describe_base(file.review.context.sides)][file.path] = file.review
         elif file.review is not None and file.review.providers and len(result.files) == 1:
-            items += (_summarize_provider(file.review, provider, names) for provider in loudest_first(file.review))
+            items += (_summarize_provider(file.review, provider, names) for provider in sort_providers(file.review))
         else:
             items.append(_summarize_file(file))
     for base, reviews in by_base.items():
-        subject = next(iter(reviews)) if len(reviews) == 1 else counted(len(reviews), "lock file")
+        subject = next(iter(reviews)) if len(reviews) == 1 else format_count(len(reviews), "lock file")
         yield Section(f"{subject} compared with {base}", tuple(_list_changes(reviews, names, verbose=verbose)))
     if result.modules is not None:
-        from lockwarden.core.modules.rules.findings import exit_code_of
+        from lockwarden.core.modules.rules.findings import compute_module_exit_code
         from lockwarden.core.reports.model.module_findings import summarize_listing
 
         for listing in result.modules.listings:
-            mark = EXIT_MARKS[exit_code_of([listing])]
+            mark = EXIT_MARKS[compute_module_exit_code([listing])]
             items.append(Item(f"modules of {listing.path}", (summarize_listing(listing),), mark))
     yield Section("", tuple(items), collapsed=len(items) > _MAX_EXPANDED_ITEMS)
 
@@ -70,13 +70,13 @@ def _summarize_file(file: FileResult) -> Item:
         return Item(file.path, (file.checked or f"cannot be read [{codes}]",), EXIT_MARKS[file.exit_code])
     providers = file.review.providers
     counts = {**file.review.counts, Verdict.OFFERED: 0}
-    verdicts = ", ".join(verdict_counts(counts, sum(provider.approved for provider in providers)))
-    columns = counted(len(providers), "provider"), f"hashes: {verdicts or 'none checked'}"
+    verdicts = ", ".join(format_verdict_counts(counts, sum(provider.approved_count for provider in providers)))
+    columns = format_count(len(providers), "provider"), f"hashes: {verdicts or 'none checked'}"
     return Item(file.path, columns, EXIT_MARKS[file.exit_code])
 
 
 def _summarize_provider(review: Review, provider: ProviderReview, names: ProviderNames) -> Item:
-    hashes = counted(len(provider.entry.hash_set), "hash", "hashes")
+    hashes = format_count(len(provider.entry.hash_set), "hash", "hashes")
     columns = str(provider.entry.version), hashes, _describe_signers(review, provider)
     return Item(names[provider.address], columns, _choose_mark(provider))
 
@@ -91,7 +91,7 @@ def _list_changes(reviews: dict[str, Review], names: ProviderNames, *, verbose: 
     """Yield each distinct change once with the files that make it, then count what is unchanged."""
     paths: defaultdict[Item, list[str]] = defaultdict(list)
     for path, review in reviews.items():
-        for provider in loudest_first(review):
+        for provider in sort_providers(review):
             if provider.changes:
                 paths[_describe_change(review, provider, names)].append(path)
         for entry in review.removed:
@@ -105,19 +105,19 @@ def _list_changes(reviews: dict[str, Review], names: ProviderNames, *, verbose: 
         (review,) = reviews.values()
         unchanged, noun = sum(not provider.changes for provider in review.providers), "provider"
     if unchanged:
-        yield Item(f"{counted(unchanged, noun)} unchanged")
+        yield Item(f"{format_count(unchanged, noun)} unchanged")
 
 
 def _describe_change(review: Review, provider: ProviderReview, names: ProviderNames) -> Item:
     entry = provider.entry
-    previous = [(side, old) for side in review.standards.sides if (old := side.before(provider.address))]
+    previous = [(side, old) for side in review.context.sides if (old := side.get_previous_entry(provider.address))]
     other_versions = [(side, old) for side, old in previous if old.version != entry.version]
     version = str(entry.version) if previous else f"{entry.version} (new)"
     signers = _describe_signers(review, provider)
     if other_versions:
         version = f"{', '.join(dict.fromkeys(str(old.version) for _, old in other_versions))} → {version}"
     if keys := _collect_signing_keys(provider.audit):
-        old_keys = {str(old.version): _collect_signing_keys(side.audit(old)) for side, old in other_versions}
+        old_keys = {str(old.version): _collect_signing_keys(side.find_audit(old)) for side, old in other_versions}
         signers = ", ".join([signers, *(_compare_keys(keys, old_keys[name], name) for name in old_keys)])
 
     details = [signers]
@@ -127,9 +127,9 @@ def _describe_change(review: Review, provider: ProviderReview, names: ProviderNa
     if added:
         confirmed = sum(row.verdict is Verdict.CONFIRMED for row in added)
         share = "all" if confirmed == len(added) else confirmed
-        details.append(f"{counted(len(added), 'hash', 'hashes')} added ({share} confirmed), {removed} removed")
+        details.append(f"{format_count(len(added), 'hash', 'hashes')} added ({share} confirmed), {removed} removed")
     elif removed:
-        details.append(f"{counted(removed, 'hash', 'hashes')} removed")
+        details.append(f"{format_count(removed, 'hash', 'hashes')} removed")
     details.append(_describe_platforms(provider))
     for change in provider.changes:
         if change.severity is Severity.NOTE and change.kind not in _SUMMARIZED_CHANGES:
@@ -156,18 +156,22 @@ def _describe_signers(review: Review, provider: ProviderReview) -> str:
         return "signature not checked"
     signers = []
     for fingerprint in sorted(_collect_signing_keys(provider.audit)):
-        trust = trust_in_words(key_trust(review.standards.policy, provider.address, fingerprint))
+        trust = describe_key_trust(get_key_trust(review.context.policy, provider.address, fingerprint))
         signers.append(fingerprint[-16:] + (f" ({trust})" if trust else ""))
     signers += [
         f"{signing.signature.signer.name} ({signing.signature.scheme}, trusted by {signing.signature.rule})"
-        for signing in signings_of(review.standards, provider.audit)
+        for signing in collect_other_signings(review.context, provider.audit)
         if signing.signature.counts
     ]
     if not signers:
-        return "signature not verified" if signing_of(provider.audit) is Signing.UNKNOWN else "no accepted signature"
+        return (
+            "signature not verified"
+            if get_signing_status(provider.audit) is Signing.UNKNOWN
+            else "no accepted signature"
+        )
     # The signature covers the release, which is not the same as covering every hash in this entry.
     covered = any(row.locked and row.disposition.signed_by_fingerprints for row in provider.rows)
-    prefix = "signed by" if covered and provider.exit_code is ExitCode.NOTHING_TO_OBJECT else "release signed by"
+    prefix = "signed by" if covered and provider.exit_code is ExitCode.OK else "release signed by"
     return f"{prefix} {' and '.join(dict.fromkeys(signers))}"
 
 

@@ -10,7 +10,7 @@ from lockwarden.core.reports.model.report import SEVERITY_MARKS, Report, ReportD
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.styling import PLAIN, SYMBOL_STYLES, Line, Style, StyledText, Table, render_blocks
-from lockwarden.core.values.printable import printed
+from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
     from lockwarden.core.review.exit_codes import ExitCode
@@ -21,7 +21,7 @@ MAX_SIZE: Final = 40_000_000
 _MAX_COLUMN_WIDTH: Final = 60
 
 
-def text_report(
+def render_text_report(
     result: RunResult,
     *,
     every_hash: bool = False,
@@ -36,9 +36,9 @@ def text_report(
     return StyledText.from_blocks((*_truncate(_render_body(report)), *map(Line, report.context), last_line))
 
 
-def shown(lines: Iterable[str]) -> str:
+def join_escaped(lines: Iterable[str]) -> str:
     """Join lines, escaping terminal controls and CI log commands."""
-    return "".join(f"{printed(line)}\n" for line in lines)
+    return "".join(f"{escape_log_line(line)}\n" for line in lines)
 
 
 def _truncate(blocks: Iterator[Line | Table]) -> Iterator[Line | Table]:

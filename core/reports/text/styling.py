@@ -8,14 +8,14 @@ from typing import Final, Self
 
 from msgspec import Struct
 
-from lockwarden.core.values.late_patterns import LatePattern
-from lockwarden.core.values.printable import inert, printed, reveal
+from lockwarden.core.values.late_patterns import LazyPattern
+from lockwarden.core.values.printable import escape_ci_commands, escape_controls, escape_log_line
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.terminals import Signs, in_ascii
+from lockwarden.core.values.terminals import GlyphSet, convert_to_ascii
 
 _MIN_WIDTH: Final = 40
 """Narrower terminals get no wrapping, which would leave more indentation than text."""
-_WORD: Final = LatePattern(r" *(?:`[^`]{1,70}`|[^ ])+")
+_WORD: Final = LazyPattern(r" *(?:`[^`]{1,70}`|[^ ])+")
 """A word with its leading spaces. A command in backticks is one word, so that it can be copied."""
 _GAP: Final = "  "
 
@@ -88,7 +88,7 @@ class Page(Struct, frozen=True, kw_only=True):
     """The capabilities of an output stream."""
 
     colours: bool = False
-    signs: Signs = Signs.UNICODE
+    signs: GlyphSet = GlyphSet.UNICODE
     lines: LineWidth | None = None
     """None disables wrapping."""
 
@@ -96,7 +96,7 @@ class Page(Struct, frozen=True, kw_only=True):
 PLAIN: Final = Page()
 
 
-def on_page(text: str, page: Page) -> str:
+def style_for_terminal(text: str, page: Page) -> str:
     """Lay out escaped text for an output stream."""
     if page == PLAIN:
         return text
@@ -107,7 +107,7 @@ def render_blocks(blocks: Iterable[Line | Table], page: Page) -> str:
     width = page.lines if page.lines is not None and page.lines.width >= _MIN_WIDTH else None
     lines = (line for block in blocks for line in (_align(block, width) if isinstance(block, Table) else (block,)))
     text = "".join(f"{_render_line(line, width, colours=page.colours)}\n" for line in lines)
-    return in_ascii(text) if page.signs is Signs.ASCII else text
+    return convert_to_ascii(text) if page.signs is GlyphSet.ASCII else text
 
 
 def style_severity_prefix(prefix: str) -> str:
@@ -123,12 +123,12 @@ def _apply_styles(text: str, styles: tuple[Style, ...]) -> str:
 
 
 def _render_line(line: Line, width: LineWidth | None, *, colours: bool) -> str:
-    label = printed(line.label)
-    text = printed(" " * line.indent + " ".join(filter(None, (label, line.text))))
+    label = escape_log_line(line.label)
+    text = escape_log_line(" " * line.indent + " ".join(filter(None, (label, line.text))))
     end = line.indent + len(label)
     if line.wrap and width is not None and width.cells(text) > width.width:
         hanging = end + 1 if 0 < len(label) <= len("= note:") else line.indent + 2
-        text = inert("\n".join(_wrap(text[:end], text[end:], hanging, width)))
+        text = escape_ci_commands("\n".join(_wrap(text[:end], text[end:], hanging, width)))
     return text[: line.indent] + _apply_styles(label, line.styles) + text[end:] if colours else text
 
 
@@ -147,7 +147,7 @@ def _wrap(prefix: str, text: str, hanging: int, width: LineWidth) -> Iterator[st
 def _align(table: Table, width: LineWidth | None) -> Iterator[Line]:
     """Align the columns, moving the widest ones below their row until the rest fit."""
     measure = len if width is None else width.cells
-    rows = [[reveal(cell) for cell in row] for row in table.rows]
+    rows = [[escape_controls(cell) for cell in row] for row in table.rows]
     widths = {index: max(map(measure, column)) + len(_GAP) for index, column in enumerate(zip(*rows, strict=True))}
     while width is not None and len(widths) > 1 and table.indent + sum(widths.values()) - len(_GAP) > width.width:
         del widths[max(list(widths)[1:], key=widths.__getitem__)]

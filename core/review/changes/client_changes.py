@@ -14,7 +14,9 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 
-def client_problems(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Client | None) -> Iterator[Problem]:
+def check_client_change(
+    sides: Sequence[BaseSide], lock_file: LockFile, *, override: Client | None
+) -> Iterator[Problem]:
     """Report a header that names a different client than on every base side that has the file.
 
     `override` is the `--client` value, which takes precedence over the header.
@@ -25,12 +27,13 @@ def client_problems(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cl
         return
     side = next((base_side for base_side in existing if base_side.client is not None), existing[0])
     rules = f"{CLIENT_NAMES[lock_file.client]}'s rules"
-    applied = f"{rules} (`--client`)" if given else rules if side.client is None else f"{rules}, as at {side.name}"
+    applied = f"{rules} (`--client`)" if override else rules if side.client is None else f"{rules}, as at {side.name}"
     other = lock_file.client.other
     yield Problem(
         code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
-        severity=Severity.NOTE if given else Severity.WARNING,
-        message=f"the lock file header changed from {_named(side.client)} at {side.name} to {_named(current)}. "
+        severity=Severity.NOTE if override else Severity.WARNING,
+        message=f"the lock file header changed from {_format_client(side.client)} at "
+        f"{side.name} to {_format_client(current)}. "
         f"The file is checked with {applied}",
         hint=Hint(
             f"if you now use {CLIENT_NAMES[other]}, also check with `--client {other}`. The client "
@@ -42,5 +45,5 @@ def client_problems(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cl
     )
 
 
-def _named(client: Client | None) -> str:
+def _format_client(client: Client | None) -> str:
     return "no client" if client is None else CLIENT_NAMES[client]

@@ -10,7 +10,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.changes.other_versions import LockedElsewhere
+from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.labels import LabelledEnum
@@ -35,7 +35,7 @@ class ChangeKind(LabelledEnum):
     CONSTRAINTS_CHANGED = "constraints changed", "constraints changed"
 
     @property
-    def weight(self) -> int:
+    def rank(self) -> int:
         """Sort position. 0 is the most significant."""
         return list(ChangeKind).index(self)
 
@@ -69,8 +69,8 @@ class Change(Struct, frozen=True, kw_only=True):
     hint: str = ""
 
     @property
-    def order(self) -> tuple[int, int]:
-        return (self.kind.weight, list(Severity).index(self.severity))
+    def sort_key(self) -> tuple[int, int]:
+        return (self.kind.rank, list(Severity).index(self.severity))
 
     @property
     def problem(self) -> Problem:
@@ -85,7 +85,7 @@ class ChangeContext(Struct, frozen=True, kw_only=True):
     """Evidence for the current version, or None until its audit finishes."""
     pinned: frozenset[str] = frozenset()
     """Fingerprints that the policy trusts for the provider."""
-    before: frozenset[Hash] = frozenset()
+    previously_locked: frozenset[Hash] = frozenset()
     """Hashes that the base's history locked for the current version."""
-    others: Mapping[Hash, LockedElsewhere] = msgspec.field(default_factory=dict)
+    other_versions: Mapping[Hash, VersionHashes] = msgspec.field(default_factory=dict)
     """Removed hashes that the base's history had locked for a different version."""

@@ -23,10 +23,10 @@ class EntryChange(Struct, frozen=True, kw_only=True):
 
     @property
     def address(self) -> ProviderAddress:
-        return self._any.address
+        return self._entry.address
 
     @property
-    def _any(self) -> LockedProvider:
+    def _entry(self) -> LockedProvider:
         entry = self.after or self.before
         assert entry is not None  # noqa: S101 - at least one side exists
         return entry
@@ -43,11 +43,11 @@ class EntryChange(Struct, frozen=True, kw_only=True):
 
     @property
     def added(self) -> frozenset[Hash]:
-        return _hashes(self.after) - _hashes(self.before)
+        return _get_hashes(self.after) - _get_hashes(self.before)
 
     @property
     def removed(self) -> frozenset[Hash]:
-        return _hashes(self.before) - _hashes(self.after)
+        return _get_hashes(self.before) - _get_hashes(self.after)
 
     @classmethod
     def between(cls, before: LockedProvider | None, after: LockedProvider | None) -> Self | None:
@@ -61,7 +61,7 @@ class EntryChange(Struct, frozen=True, kw_only=True):
         return cls(before=before, after=after)
 
 
-def _hashes(entry: LockedProvider | None) -> frozenset[Hash]:
+def _get_hashes(entry: LockedProvider | None) -> frozenset[Hash]:
     return frozenset() if entry is None else entry.hash_set
 
 
@@ -80,7 +80,7 @@ class BaseSide(Struct, frozen=True, kw_only=True):
     """The read error, if any. An unreadable side cannot be compared."""
     client: Client | None = None
     """The client named in the file header, if any."""
-    elsewhere: bool = False
+    in_removed_repository: bool = False
     """Whether the file was in a nested repository that the change removes, so that no base has its content."""
     moved: Mapping[ProviderAddress, LockedProvider] = msgspec.field(default_factory=dict)
     """Entries that have since moved to the other default registry, keyed by their new address."""
@@ -89,14 +89,14 @@ class BaseSide(Struct, frozen=True, kw_only=True):
     audits: tuple[Audit, ...] = ()
     """Audits of the versions that are no longer locked. Metadata and signatures only."""
 
-    def entry(self, address: ProviderAddress) -> LockedProvider | None:
+    def get_entry(self, address: ProviderAddress) -> LockedProvider | None:
         return None if self.lock_file is None else self.lock_file.provider(address)
 
-    def before(self, address: ProviderAddress) -> LockedProvider | None:
+    def get_previous_entry(self, address: ProviderAddress) -> LockedProvider | None:
         """Return the provider's entry at the base, following a registry move."""
-        return self.moved.get(address) or self.entry(address)
+        return self.moved.get(address) or self.get_entry(address)
 
-    def audit(self, entry: LockedProvider) -> Audit | None:
+    def find_audit(self, entry: LockedProvider) -> Audit | None:
         matches = (audit for audit in self.audits if (audit.address, audit.version) == (entry.address, entry.version))
         return next(matches, None)
 
@@ -108,28 +108,28 @@ class SideChange(Struct, frozen=True, kw_only=True):
     change: EntryChange
 
 
-def changes_of(
+def diff_entry(
     address: ProviderAddress, after: LockedProvider | None, sides: Sequence[BaseSide]
 ) -> tuple[SideChange, ...]:
     """Compare an entry with every side. The result is empty if it equals any side, since a merge then adds nothing."""
     changes = []
     for side in sides:
-        change = EntryChange.between(side.entry(address), after)
+        change = EntryChange.between(side.get_entry(address), after)
         if change is None:
             return ()
         changes.append(SideChange(side=side, change=change))
     return tuple(changes)
 
 
-def removed_entries(lock_file: LockFile, sides: Sequence[BaseSide]) -> Iterator[LockedProvider]:
+def find_removed_entries(lock_file: LockFile, sides: Sequence[BaseSide]) -> Iterator[LockedProvider]:
     """Yield the first readable side's entries that all readable sides have and `lock_file` lacks."""
-    readable = comparable(sides)
+    readable = filter_comparable_sides(sides)
     for entry in readable[0].lock_file.providers if readable and readable[0].lock_file is not None else ():
         is_removed = lock_file.provider(entry.address) is None
-        if is_removed and all(side.entry(entry.address) is not None for side in readable):
+        if is_removed and all(side.get_entry(entry.address) is not None for side in readable):
             yield entry
 
 
-def comparable(sides: Iterable[BaseSide]) -> tuple[BaseSide, ...]:
+def filter_comparable_sides(sides: Iterable[BaseSide]) -> tuple[BaseSide, ...]:
     """Return the sides whose lock file is readable or absent."""
     return tuple(side for side in sides if not side.unreadable)

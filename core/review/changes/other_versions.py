@@ -27,46 +27,46 @@ from lockwarden.core.values.versions import Version
 
 ONE_IS_RIGHT: Final = "only one version can be correct"
 # Neither `lock` nor `init` removes hashes, so the wrong ones must be deleted first.
-_REMOVE: Final = Hint(
+_REGENERATE_HINT: Final = Hint(
     "delete this provider's `hashes` list and run `lockwarden lock` to regenerate it", Action.REGENERATE_HASHES
 )
-_ANEW: Final = _REMOVE + ", or revert to the version that the hashes belong to"
-_WHICH: Final = "check both lock files against the origin registry. In the incorrect one, " + _REMOVE
+_REGENERATE_OR_REVERT_HINT: Final = _REGENERATE_HINT + ", or revert to the version that the hashes belong to"
+_AMBIGUOUS_HINT: Final = "check both lock files against the origin registry. In the incorrect one, " + _REGENERATE_HINT
 
 
-class LockedElsewhere(Struct, frozen=True, kw_only=True):
+class VersionHashes(Struct, frozen=True, kw_only=True):
     """A provider version's hashes as known from outside the entry under review."""
 
     version: Version
     hashes: frozenset[Hash]
-    how: str
+    provenance: str
     """A phrase for messages, such as "as locked at main"."""
     files: int = 0
     """Number of lock files in this run with these hashes. 0 for records that the change cannot influence."""
-    undecided: bool = False
+    ambiguous: bool = False
     """Whether equally many lock files attribute the hash to each version, with no other evidence."""
 
     @property
-    def remedy(self) -> str:
-        return _WHICH if self.undecided else _ANEW
+    def hint(self) -> str:
+        return _AMBIGUOUS_HINT if self.ambiguous else _REGENERATE_OR_REVERT_HINT
 
     @classmethod
-    def of(cls, entry: LockedProvider, place: str) -> LockedElsewhere:
+    def from_entry(cls, entry: LockedProvider, location: str) -> VersionHashes:
         """Build from an earlier entry. `location` is a phrase such as "at main"."""
-        return cls(version=entry.version, hashes=entry.hash_set, how=f"as locked {place}")
+        return cls(version=entry.version, hashes=entry.hash_set, provenance=f"as locked {location}")
 
     @classmethod
-    def at_base(cls, entry: LockedProvider, name: str, address: ProviderAddress) -> LockedElsewhere:
+    def from_base(cls, entry: LockedProvider, name: str, address: ProviderAddress) -> VersionHashes:
         """Build from a base entry, which may predate a registry move."""
-        return cls.of(entry, f"at {name}" if entry.address == address else f"at {name} for {entry.address}")
+        return cls.from_entry(entry, f"at {name}" if entry.address == address else f"at {name} for {entry.address}")
 
     @classmethod
-    def seen(cls, version: Version, hashes: frozenset[Hash], *, origin: str, on: date) -> LockedElsewhere:
+    def from_origin(cls, version: Version, hashes: frozenset[Hash], *, origin: str, on: date) -> VersionHashes:
         """Build from the hashes that the origin registry confirmed in an earlier run."""
-        return cls(version=version, hashes=hashes, how=f"as seen on {origin} on {on:%Y-%m-%d}")
+        return cls(version=version, hashes=hashes, provenance=f"as seen on {origin} on {on:%Y-%m-%d}")
 
 
-def locked_in_run(lock_files: Iterable[LockFile]) -> Mapping[ProviderAddress, tuple[LockedElsewhere, ...]]:
+def index_locked_versions(lock_files: Iterable[LockFile]) -> Mapping[ProviderAddress, tuple[VersionHashes, ...]]:
     """Index the hashes of providers that the lock files lock at more than one version."""
     index: defaultdict[ProviderAddress, defaultdict[tuple[Version, frozenset[Hash]], list[str]]]
     index = defaultdict(lambda: defaultdict(list))
@@ -75,7 +75,7 @@ def locked_in_run(lock_files: Iterable[LockFile]) -> Mapping[ProviderAddress, tu
             index[entry.address][entry.version, entry.hash_set].append(lock_file.path)
     return {
         address: tuple(
-            LockedElsewhere(version=version, hashes=hashes, how=f"as locked in {paths[0]}", files=len(paths))
+            VersionHashes(version=version, hashes=hashes, provenance=f"as locked in {paths[0]}", files=len(paths))
             for (version, hashes), paths in variants.items()
         )
         for address, variants in index.items()
@@ -83,7 +83,7 @@ def locked_in_run(lock_files: Iterable[LockFile]) -> Mapping[ProviderAddress, tu
     }
 
 
-def of_another_version(entry: LockedProvider, known: Iterable[LockedElsewhere]) -> dict[Hash, LockedElsewhere]:
+def find_other_version_hashes(entry: LockedProvider, known: Iterable[VersionHashes]) -> dict[Hash, VersionHashes]:
     """Map each usable hash that is known for another version to that version's record.
 
     A hash previously known for the entry's own version is excluded. Among the files of one run the majority wins, and a
@@ -103,60 +103,62 @@ def of_another_version(entry: LockedProvider, known: Iterable[LockedElsewhere]) 
         elif others:
             theirs, ours = (sum(record.files for record in records) for records in (others, own))
             if theirs >= ours:
-                foreign[hash_] = replace(others[0], undecided=theirs == ours)
+                foreign[hash_] = replace(others[0], ambiguous=theirs == ours)
     return foreign
 
 
-def settled(foreign: Mapping[Hash, LockedElsewhere], refuted: Collection[Hash]) -> dict[Hash, LockedElsewhere]:
+def resolve_ambiguous_hashes(
+    foreign: Mapping[Hash, VersionHashes], refuted: Collection[Hash]
+) -> dict[Hash, VersionHashes]:
     """Clear the ambiguity of hashes that the audit showed not to belong to the entry's version."""
     return {
-        hash_: replace(record, undecided=record.undecided and hash_ not in refuted) for hash_, record in foreign.items()
+        hash_: replace(record, ambiguous=record.ambiguous and hash_ not in refuted) for hash_, record in foreign.items()
     }
 
 
-def vouched_for(audit: Audit) -> frozenset[Hash]:
+def collect_origin_hashes(audit: Audit) -> frozenset[Hash]:
     """Return the package hashes that the origin confirms, so that later runs can recognise the release.
 
     Other files, such as the manifest, are excluded because releases can share them.
     """
     evidence = Evidence(audit)
-    if not evidence.origin_answered:
+    if not evidence.origin_has_release:
         return frozenset()
-    package_hashes = (hash_ for hash_ in audit.observations if hash_.usable and evidence.platforms_of(hash_))
+    package_hashes = (hash_ for hash_ in audit.observations if hash_.usable and evidence.get_platforms(hash_))
     return frozenset(hash_ for hash_ in package_hashes if evidence.confirms(hash_))
 
 
-def signers_of(audit: Audit) -> frozenset[str]:
+def collect_origin_signers(audit: Audit) -> frozenset[str]:
     """Return the fingerprints of the keys with accepted signatures on the origin's checksums."""
     lists = () if audit.origin is None else audit.origin.lists
     return frozenset(signer for hash_list in lists for signer in hash_list.signers)
 
 
-def is_alarm(foreign: Iterable[Hash]) -> bool:
+def indicates_wrong_version(foreign: Iterable[Hash]) -> bool:
     """Return whether a shared manifest cannot explain the hashes: there are several, or one is an `h1`."""
     hashes = tuple(foreign)
     return len(hashes) > 1 or any(hash_.scheme == H1 for hash_ in hashes)
 
 
-def alarming(foreign: Mapping[Hash, LockedElsewhere]) -> Mapping[Hash, LockedElsewhere]:
+def select_reportable_hashes(foreign: Mapping[Hash, VersionHashes]) -> Mapping[Hash, VersionHashes]:
     """Return the hashes to report as belonging to another version, if any.
 
     Certain and ambiguous hashes are tried separately first, because a file that many releases share says nothing about
     the other hashes.
     """
-    certain = {hash_: record for hash_, record in foreign.items() if not record.undecided}
-    ambiguous = {hash_: record for hash_, record in foreign.items() if record.undecided}
-    return next((group for group in (certain, ambiguous, foreign) if is_alarm(group)), {})
+    certain = {hash_: record for hash_, record in foreign.items() if not record.ambiguous}
+    ambiguous = {hash_: record for hash_, record in foreign.items() if record.ambiguous}
+    return next((group for group in (certain, ambiguous, foreign) if indicates_wrong_version(group)), {})
 
 
-def another_versions(entry: LockedProvider, foreign: Mapping[Hash, LockedElsewhere]) -> Problem | None:
-    foreign = alarming(foreign)
+def report_other_version_hashes(entry: LockedProvider, foreign: Mapping[Hash, VersionHashes]) -> Problem | None:
+    foreign = select_reportable_hashes(foreign)
     if not foreign:
         return None
-    versions = dict.fromkeys(f"{record.version}, {record.how}" for record in foreign.values())
+    versions = dict.fromkeys(f"{record.version}, {record.provenance}" for record in foreign.values())
     several = len(foreign) > 1
     count = f"{len(foreign)} of {len(entry.hash_set)} hashes" if several else "an h1 hash"
-    ambiguous = next((record for record in foreign.values() if record.undecided), None)
+    ambiguous = next((record for record in foreign.values() if record.ambiguous), None)
     detail = f"belong{'' if several else 's'} to {' and to '.join(versions)}"
     if ambiguous is not None:
         detail = f"{'are' if several else 'is'} also recorded for {' and for '.join(versions)} ({ONE_IS_RIGHT})"
@@ -164,5 +166,5 @@ def another_versions(entry: LockedProvider, foreign: Mapping[Hash, LockedElsewhe
         code=ProblemCode.HASHES_OF_ANOTHER_VERSION,
         severity=Severity.ERROR,
         message=f"{entry.address} is locked at {entry.version}, but {count} {detail}",
-        hint=_ANEW if ambiguous is None else ambiguous.remedy,
+        hint=_REGENERATE_OR_REVERT_HINT if ambiguous is None else ambiguous.hint,
     )

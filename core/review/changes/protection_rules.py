@@ -14,10 +14,10 @@ from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.severity import Severity
 
-_LOCK: Final = Hint("run `lockwarden lock` with `--platform` for each platform you use", Action.LOCK_PLATFORMS)
+_LOCK_HINT: Final = Hint("run `lockwarden lock` with `--platform` for each platform you use", Action.LOCK_PLATFORMS)
 
 
-def protection_changes(
+def find_removed_protection(
     before: LockedProvider, after: LockedProvider, change: EntryChange, context: ChangeContext
 ) -> Iterator[Change]:
     """Yield losses of all hashes, then of a scheme, then of platforms."""
@@ -26,14 +26,14 @@ def protection_changes(
             kind=ChangeKind.PROTECTION_REMOVED,
             severity=Severity.ERROR,
             message=f"{after.address} has no usable hash left, so `init` will accept any package",
-            hint="restore the hashes" if change.same_packages else _LOCK,
+            hint="restore the hashes" if change.same_packages else _LOCK_HINT,
         )
         return
     for scheme, consequence in (
         (H1, "packages from unpacked mirrors are no longer checked, and commands after `init` have no hash to match"),
         (ZH, "OCI mirrors cannot be used, and the remaining hashes are not in the signed checksums"),
     ):
-        if _of_scheme(before, scheme) and not _of_scheme(after, scheme):
+        if _filter_by_scheme(before, scheme) and not _filter_by_scheme(after, scheme):
             only_malformed = any(hash_.scheme == scheme for hash_ in after.hash_set)
             # New packages are often locked from a different source. A policy can require specific schemes.
             relocked = not change.same_packages and not only_malformed
@@ -42,49 +42,55 @@ def protection_changes(
                 severity=Severity.WARNING if relocked else Severity.ERROR,
                 message=f"the last {scheme} hash of {after.address} "
                 + ("that could match a package was removed" if only_malformed else f"was removed: {consequence}"),
-                hint=_LOCK,
+                hint=_LOCK_HINT,
             )
-    lost, lost_h1 = (_lost_platforms(change, context.evidence, schemes) for schemes in (PREFERRED_SCHEMES, {H1}))
+    lost, lost_h1 = (_find_lost_platforms(change, context.evidence, schemes) for schemes in (PREFERRED_SCHEMES, {H1}))
     if lost:
-        yield _fewer(f"the last known hash for {_listed(lost)} was removed", lost)
-    if lost_h1 - lost and _of_scheme(after, H1):
-        yield _fewer(f"the last known h1 hash for {_listed(lost_h1 - lost)} was removed", lost_h1 - lost)
-    old_h1, new_h1 = len(_of_scheme(before, H1)), len(_of_scheme(after, H1))
-    old_zh, new_zh = len(_of_scheme(before, ZH)), len(_of_scheme(after, ZH))
+        yield _report_lost_platforms(f"the last known hash for {_format_platforms(lost)} was removed", lost)
+    if lost_h1 - lost and _filter_by_scheme(after, H1):
+        yield _report_lost_platforms(
+            f"the last known h1 hash for {_format_platforms(lost_h1 - lost)} was removed", lost_h1 - lost
+        )
+    old_h1, new_h1 = len(_filter_by_scheme(before, H1)), len(_filter_by_scheme(after, H1))
+    old_zh, new_zh = len(_filter_by_scheme(before, ZH)), len(_filter_by_scheme(after, ZH))
     # The zh hashes cover all packages. If they dropped by as much, the release simply has fewer platforms.
     release_shrank = new_zh > 0 and old_h1 - new_h1 <= old_zh - new_zh
     if not change.same_packages and 0 < new_h1 < old_h1 and not release_shrank:
-        yield _fewer(f"the number of h1 hashes dropped from {old_h1} to {new_h1}, so fewer platforms have one")
+        yield _report_lost_platforms(
+            f"the number of h1 hashes dropped from {old_h1} to {new_h1}, so fewer platforms have one"
+        )
 
 
-def _listed(platforms: Iterable[Platform]) -> str:
+def _format_platforms(platforms: Iterable[Platform]) -> str:
     return ", ".join(str(platform) for platform in sorted(platforms, key=by_popularity))
 
 
-def _fewer(message: str, platforms: Iterable[Platform] = ()) -> Change:
+def _report_lost_platforms(message: str, platforms: Iterable[Platform] = ()) -> Change:
     options = " ".join(f"--platform {platform}" for platform in sorted(platforms, key=by_popularity))
     return Change(
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
         hint=Hint(
-            f"if you still need the hashes, run `lockwarden lock {options}`" if options else str(_LOCK),
+            f"if you still need the hashes, run `lockwarden lock {options}`" if options else str(_LOCK_HINT),
             Action.LOCK_REMOVED_PLATFORMS,
         ),
     )
 
 
-def _of_scheme(entry: LockedProvider, scheme: str) -> frozenset[Hash]:
+def _filter_by_scheme(entry: LockedProvider, scheme: str) -> frozenset[Hash]:
     return frozenset(hash_ for hash_ in entry.hash_set if hash_.scheme == scheme and hash_.usable)
 
 
-def _lost_platforms(change: EntryChange, evidence: Evidence | None, schemes: Collection[str]) -> frozenset[Platform]:
+def _find_lost_platforms(
+    change: EntryChange, evidence: Evidence | None, schemes: Collection[str]
+) -> frozenset[Platform]:
     """Return the platforms that had a confirmed hash of `schemes` and no longer have one."""
     if evidence is None or change.after is None:
         return frozenset()
 
     def collect_platforms(hashes: Iterable[Hash]) -> frozenset[Platform]:
         confirmed = (hash_ for hash_ in hashes if hash_.scheme in schemes and evidence.confirms(hash_))
-        return frozenset(platform for hash_ in confirmed for platform in evidence.platforms_of(hash_))
+        return frozenset(platform for hash_ in confirmed for platform in evidence.get_platforms(hash_))
 
     return collect_platforms(change.removed) - collect_platforms(change.after.hash_set)

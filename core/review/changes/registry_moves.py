@@ -13,7 +13,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 
-def twins(address: ProviderAddress) -> Iterator[ProviderAddress]:
+def iter_equivalent_addresses(address: ProviderAddress) -> Iterator[ProviderAddress]:
     """Yield the provider's address at the other default registry, if it is at a default registry."""
     others = DEFAULT_REGISTRIES - {address.hostname.ascii}
     if len(others) < len(DEFAULT_REGISTRIES):
@@ -21,7 +21,7 @@ def twins(address: ProviderAddress) -> Iterator[ProviderAddress]:
             yield ProviderAddress(Hostname(host, host), address.namespace, address.type)
 
 
-def moves(before: LockFile, after: LockFile) -> Mapping[ProviderAddress, LockedProvider]:
+def find_registry_moves(before: LockFile, after: LockFile) -> Mapping[ProviderAddress, LockedProvider]:
     """Map each moved provider's new address to its old entry.
 
     Each registry has its own packages and keys, so the old entry is no evidence for the new one.
@@ -29,13 +29,13 @@ def moves(before: LockFile, after: LockFile) -> Mapping[ProviderAddress, LockedP
     moved = {}
     for entry in before.providers:
         if after.provider(entry.address) is None:
-            for new_address in twins(entry.address):
+            for new_address in iter_equivalent_addresses(entry.address):
                 if after.provider(new_address) is not None and before.provider(new_address) is None:
                     moved[new_address] = entry
     return moved
 
 
-def moved_problems(entry: LockedProvider) -> Iterator[Problem]:
+def check_implicit_migration(entry: LockedProvider) -> Iterator[Problem]:
     """Report the entries that OpenTofu migrates when it reads the lock file.
 
     The derived entry has no hashes, so it accepts any package. The original entry makes `init -lockfile=readonly` fail.

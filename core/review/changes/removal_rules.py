@@ -11,28 +11,28 @@ from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.review.changes.registry_moves import twins
-from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, Required
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
+from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 ABSENCE_CODES: Final = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.REQUIREMENT_OPEN})
 """Codes for a removed entry that may still be required."""
-OBJECTING_CODES: Final = ABSENCE_CODES | {ProblemCode.LOCK_FILE_DISPLACED, ProblemCode.LOCK_FILE_NOT_LOOKED_AT}
+BLOCKING_REMOVAL_CODES: Final = ABSENCE_CODES | {ProblemCode.LOCK_FILE_DISPLACED, ProblemCode.LOCK_FILE_NOT_LOOKED_AT}
 """Codes that can affect the exit code."""
 _NO_CONFIGURATION: Final = "the lock file's directory has no configuration, now or at the base"
-_NAMED: Final = 12
+_MAX_LISTED_PROVIDERS: Final = 12
 
 
-def absence_problems(
-    gone: Iterable[LockedProvider],
+def check_removed_entries(
+    removed: Iterable[LockedProvider],
     lock_file: LockFile,
-    required: Required,
+    required: ConfigurationRequirements,
     *,
     base: str,
     had_configuration: bool,
-    by_other_client: Required = NOTHING_REQUIRED,
+    by_other_client: ConfigurationRequirements = NOTHING_REQUIRED,
     called_by: str = "",
 ) -> Iterator[Problem]:
     """Report removed entries that are, or may be, still required.
@@ -43,32 +43,38 @@ def absence_problems(
     entries left, providers with the same reasons share one problem.
     """
     by_reasons: defaultdict[tuple[str, ...], list[ProviderAddress]] = defaultdict(list)
-    for entry in gone:
+    for entry in removed:
         address = entry.address
-        if _moved(address, lock_file) and required.leaves_host_open(address):
+        if _has_moved(address, lock_file) and required.has_implicit_host(address):
             continue
-        reasons = () if required.requires(address) else _open(address, required, by_other_client, had_configuration)
+        reasons = (
+            ()
+            if required.requires(address)
+            else _find_uncertainties(address, required, by_other_client, had_configuration)
+        )
         if reasons is not None:
             by_reasons[reasons].append(address)
     for reasons, addresses in by_reasons.items():
         for group in (addresses,) if not lock_file.providers else ((address,) for address in addresses):
             if reasons:
-                yield _of_what_is_open(group, base, reasons)
+                yield _report_possibly_required(group, base, reasons)
             else:
-                yield _of_what_is_required(group, base, called_by)
+                yield _report_still_required(group, base, called_by)
 
 
-def unknown_absence_problem(required: Sequence[Required], *, base: str, had_configuration: bool) -> Problem | None:
+def check_unreadable_removal(
+    required: Sequence[ConfigurationRequirements], *, base: str, had_configuration: bool
+) -> Problem | None:
     """Report a removed lock file that was unreadable at the base, unless nothing can require it.
 
     `required` has one item per client. See `check_removed_entries` for `had_configuration`.
     """
-    reasons = [reason for scan in required for reason in scan.open]
+    reasons = [reason for scan in required for reason in scan.gaps]
     if any(scan.requirements for scan in required):
         detail = "the configuration still requires providers"
     elif reasons:
         detail = f"providers may still be required: {reasons[0]}"
-    elif not had_configuration and not any(scan.found for scan in required):
+    elif not had_configuration and not any(scan.has_configuration for scan in required):
         detail = f"providers may still be required: {_NO_CONFIGURATION}"
     else:
         return None
@@ -80,19 +86,22 @@ def unknown_absence_problem(required: Sequence[Required], *, base: str, had_conf
     )
 
 
-def _open(
-    address: ProviderAddress, required: Required, by_other_client: Required, had_configuration: bool
+def _find_uncertainties(
+    address: ProviderAddress,
+    required: ConfigurationRequirements,
+    by_other_client: ConfigurationRequirements,
+    had_configuration: bool,
 ) -> tuple[str, ...] | None:
     """Return why the provider may still be required, or None if it certainly is not."""
-    reasons = list(required.open)
+    reasons = list(required.gaps)
     if by_other_client.requires(address):
         reasons.insert(0, "it is required by a file that only one of Terraform and OpenTofu reads")
-    if not (required.found or had_configuration):
+    if not (required.has_configuration or had_configuration):
         reasons.append(_NO_CONFIGURATION)
     return tuple(reasons) or None
 
 
-def _of_what_is_required(addresses: Sequence[ProviderAddress], base: str, called_by: str) -> Problem:
+def _report_still_required(addresses: Sequence[ProviderAddress], base: str, called_by: str) -> Problem:
     single = len(addresses) == 1
     module_note = (
         f". At {base}, {called_by} calls this directory as a module, so the lock file matters only if `init` "
@@ -101,33 +110,35 @@ def _of_what_is_required(addresses: Sequence[ProviderAddress], base: str, called
     return Problem(
         code=ProblemCode.ENTRY_REMOVED,
         severity=Severity.ERROR,
-        message=f"{_named(addresses, base)}. The configuration still requires {'it' if single else 'them'}, so `init` "
+        message=f"{_describe_removal(addresses, base)}. The configuration still requires "
+        f"{'it' if single else 'them'}, so `init` "
         "will accept any package",
         hint=f"restore the {'entry' if single else 'entries'}, or remove the {'provider' if single else 'providers'} "
         f"from the configuration{module_note if called_by else ''}",
     )
 
 
-def _of_what_is_open(addresses: Sequence[ProviderAddress], base: str, reasons: Sequence[str]) -> Problem:
+def _report_possibly_required(addresses: Sequence[ProviderAddress], base: str, reasons: Sequence[str]) -> Problem:
     single = len(addresses) == 1
     more = f" (and {len(reasons) - 1} more)" if len(reasons) > 1 else ""
     return Problem(
         code=ProblemCode.REQUIREMENT_OPEN,
         severity=Severity.WARNING,
-        message=f"{_named(addresses, base)}. {'It' if single else 'They'} may still be required: {reasons[0]}{more}",
+        message=f"{_describe_removal(addresses, base)}. {'It' if single else 'They'} may "
+        f"still be required: {reasons[0]}{more}",
         hint="run `terraform providers` or `tofu providers`, and restore "
         + ("the entry if this provider is listed" if single else "the entries of the listed providers"),
     )
 
 
-def _named(addresses: Sequence[ProviderAddress], base: str) -> str:
+def _describe_removal(addresses: Sequence[ProviderAddress], base: str) -> str:
     if len(addresses) == 1:
         return f"{addresses[0]} was removed from the lock file since {base}"
-    names = ", ".join(map(str, addresses[:_NAMED]))
-    more = f" and {len(addresses) - _NAMED} more" if len(addresses) > _NAMED else ""
+    names = ", ".join(map(str, addresses[:_MAX_LISTED_PROVIDERS]))
+    more = f" and {len(addresses) - _MAX_LISTED_PROVIDERS} more" if len(addresses) > _MAX_LISTED_PROVIDERS else ""
     return f"{len(addresses)} providers were removed from the lock file since {base}: {names}{more}"
 
 
-def _moved(address: ProviderAddress, lock_file: LockFile) -> bool:
+def _has_moved(address: ProviderAddress, lock_file: LockFile) -> bool:
     """Return whether the provider is now locked under the other default registry."""
-    return any(lock_file.provider(other) is not None for other in twins(address))
+    return any(lock_file.provider(other) is not None for other in iter_equivalent_addresses(address))

@@ -17,7 +17,7 @@ from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 KNOWN_NAMESPACES: Final = frozenset({"hashicorp", "opentofu"})
 """Always compared, in addition to the lock file's namespaces."""
 
-_SHORTEST: Final = 5
+_MIN_TYPO_LENGTH: Final = 5
 """Shorter names are one edit apart too often by chance."""
 _LOOK_ALIKES: Final = str.maketrans(
     {
@@ -61,7 +61,7 @@ _LOOK_ALIKES: Final = str.maketrans(
 _LOOK_ALIKE_PAIRS: Final = (("rn", "m"), ("vv", "w"), ("cl", "d"))
 
 
-class NearName(Struct, frozen=True):
+class LookalikeName(Struct, frozen=True):
     """A part of an address that looks like a known one."""
 
     part: str
@@ -70,24 +70,24 @@ class NearName(Struct, frozen=True):
     known: str
 
 
-def near_names(address: ProviderAddress, known: Iterable[ProviderAddress]) -> tuple[NearName, ...]:
+def find_lookalike_names(address: ProviderAddress, known: Iterable[ProviderAddress]) -> tuple[LookalikeName, ...]:
     """Return the parts of `address` that resemble, but differ from, a known host or namespace.
 
     The default registries and `KNOWN_NAMESPACES` are always known.
     """
-    return tuple(_near(address, tuple(known)))
+    return tuple(_iter_lookalikes(address, tuple(known)))
 
 
-def _near(address: ProviderAddress, known: tuple[ProviderAddress, ...]) -> Iterator[NearName]:
+def _iter_lookalikes(address: ProviderAddress, known: tuple[ProviderAddress, ...]) -> Iterator[LookalikeName]:
     hosts = DEFAULT_REGISTRIES | {other.hostname.display for other in known}
     namespaces = KNOWN_NAMESPACES | {other.namespace for other in known}
     for part, name, others in (("host", address.hostname.display, hosts), ("namespace", address.namespace, namespaces)):
         matches = sorted(other for other in others if looks_like(name, other)) if name not in others else []
         if matches:
-            yield NearName(part, name, matches[0])
+            yield LookalikeName(part, name, matches[0])
 
 
-def foreign_letters(name: str) -> tuple[str, ...]:
+def describe_non_ascii_letters(name: str) -> tuple[str, ...]:
     letters = dict.fromkeys(char for char in name if not char.isascii())
     return tuple(f"{char} is {unicodedata.name(char, f'U+{ord(char):04X}')}" for char in letters)
 
@@ -96,19 +96,19 @@ def looks_like(name: str, other: str) -> bool:
     """Return whether two names differ only by homoglyphs, one typo or a port."""
     if name == other:
         return False
-    if _skeleton(name) == _skeleton(other):
+    if _build_skeleton(name) == _build_skeleton(other):
         return True
-    return _one_slip(*_where_they_differ(name, other))
+    return _is_one_edit_apart(*_isolate_difference(name, other))
 
 
-def _where_they_differ(name: str, other: str) -> tuple[str, str]:
+def _isolate_difference(name: str, other: str) -> tuple[str, str]:
     """Return the only dash-separated part that differs, or both names. This keeps team-a and team-b distinct."""
     parts = list(zip(name.split("-"), other.split("-"), strict=False))
     differing = [pair for pair in parts if pair[0] != pair[1]]
     return differing[0] if name.count("-") == other.count("-") and len(differing) == 1 else (name, other)
 
 
-def _skeleton(name: str) -> str:
+def _build_skeleton(name: str) -> str:
     """Normalise homoglyphs and strip the port and separators."""
     decomposed = unicodedata.normalize("NFKD", name.partition(":")[0])
     bare = "".join(char for char in decomposed if not unicodedata.combining(char))
@@ -118,13 +118,13 @@ def _skeleton(name: str) -> str:
     return text
 
 
-def _one_slip(name: str, other: str) -> bool:
+def _is_one_edit_apart(name: str, other: str) -> bool:
     """Return whether the names differ by one insertion, deletion, substitution or transposition.
 
     A substituted digit is ignored, because names are often numbered.
     """
     short, long = sorted((name, other), key=len)
-    if len(short) < _SHORTEST:
+    if len(short) < _MIN_TYPO_LENGTH:
         return False
     start = next((index for index, (a, b) in enumerate(zip(short, long, strict=False)) if a != b), len(short))
     if len(short) != len(long):

@@ -10,13 +10,13 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from msgspec import Struct
 
-from lockwarden.core.review.bulk_exclusions import refusal_in_range
-from lockwarden.core.review.decisions import Decision, HashKey, choices, next_choice
-from lockwarden.core.review.editing.stale_rows import row_of
+from lockwarden.core.review.bulk_exclusions import find_range_exclusion
+from lockwarden.core.review.decisions import Decision, HashKey, cycle_decision, list_allowed_decisions
+from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 
 Choice = tuple[HashKey, Decision]
 
@@ -24,105 +24,110 @@ Choice = tuple[HashKey, Decision]
 class BulkDecision(Struct, frozen=True, kw_only=True):
     """The decisions from one keypress."""
 
-    made: tuple[Choice, ...]
+    decisions: tuple[Choice, ...]
     summary: str
     """Status message. Contains no untrusted text."""
 
 
-def decide_next(review: Review, provider: ProviderReview, keys: Sequence[HashKey], aim: HashKey) -> BulkDecision:
+def decide_next(review: Review, provider: ProviderReview, keys: Sequence[HashKey], focused: HashKey) -> BulkDecision:
     """Cycle the decision of `focused` and apply it to all `keys` that allow it.
 
     In a range, decisions that would change nothing are skipped, so that an excluded hash cannot stall the cycle.
     """
-    row = row_of(provider, aim)
+    row = find_hash_row(provider, focused)
     if row is None:
-        return BulkDecision(made=(), summary="")
-    allowed = choices(row.verdict, usable=row.hash.usable)
-    first_choice = next_choice(review.decision(provider, row), allowed)
-    rows = {key: hash_row for key in keys or (aim,) if (hash_row := row_of(provider, key)) is not None}
+        return BulkDecision(decisions=(), summary="")
+    allowed = list_allowed_decisions(row.verdict, usable=row.hash.usable)
+    first_choice = cycle_decision(review.get_decision(provider, row), allowed)
+    rows = {key: hash_row for key in keys or (focused,) if (hash_row := find_hash_row(provider, key)) is not None}
     if len(keys) < 2:
         return BulkDecision(
-            made=tuple((key, first_choice) for key in _taken(first_choice, provider, rows, several=False)[0]),
+            decisions=tuple(
+                (key, first_choice) for key in _partition_eligible(first_choice, provider, rows, is_range=False)[0]
+            ),
             summary="",
         )
     skipped_note = ""
     start = allowed.index(first_choice)
     for decision in (*allowed[start:], *allowed[:start]):
-        eligible, skipped = _taken(decision, provider, rows, several=True)
-        if any(review.decision(provider, rows[key]) is not decision for key in eligible):
+        eligible, skipped = _partition_eligible(decision, provider, rows, is_range=True)
+        if any(review.get_decision(provider, rows[key]) is not decision for key in eligible):
             decided = tuple((key, decision) for key in eligible)
-            return BulkDecision(made=decided, summary=_summary(decision, len(eligible), skipped) + skipped_note)
+            return BulkDecision(decisions=decided, summary=_summarize(decision, len(eligible), skipped) + skipped_note)
         if not eligible:
             skipped_note += f"; “{decision}” skipped: {', '.join(skipped)}"
-    eligible, skipped = _taken(first_choice, provider, rows, several=True)
+    eligible, skipped = _partition_eligible(first_choice, provider, rows, is_range=True)
     return BulkDecision(
-        made=tuple((key, first_choice) for key in eligible), summary=_summary(first_choice, len(eligible), skipped)
+        decisions=tuple((key, first_choice) for key in eligible),
+        summary=_summarize(first_choice, len(eligible), skipped),
     )
 
 
-def _taken(
-    chosen: Decision, provider: ProviderReview, rows: Mapping[HashKey, HashRow], *, several: bool
+def _partition_eligible(
+    decision: Decision, provider: ProviderReview, rows: Mapping[HashKey, HashRow], *, is_range: bool
 ) -> tuple[list[HashKey], Counter[str]]:
     """Return the hashes that allow the decision, and the number skipped for each reason."""
     eligible: list[HashKey] = []
     skipped = Counter[str]()
     for key, row in rows.items():
-        exclusion = refusal_in_range(row, chosen, alarmed=provider.alarmed) if several else ""
+        exclusion = find_range_exclusion(row, decision, key_changed=provider.key_changed) if is_range else ""
         if exclusion:
             skipped[exclusion] += 1
-        elif chosen not in choices(row.verdict, usable=row.hash.usable):
-            skipped[f"“{chosen}” does not apply"] += 1
+        elif decision not in list_allowed_decisions(row.verdict, usable=row.hash.usable):
+            skipped[f"“{decision}” does not apply"] += 1
         else:
             eligible.append(key)
     return eligible, skipped
 
 
-def _summary(chosen: Decision, made: int, passed_over: Counter[str]) -> str:
-    parts = [f"{chosen}: {counted(made, 'hash', 'hashes')}"]
-    parts += [f"{count} skipped: {reason}" for reason, count in passed_over.items()]
+def _summarize(decision: Decision, total: int, skipped: Counter[str]) -> str:
+    parts = [f"{decision}: {format_count(total, 'hash', 'hashes')}"]
+    parts += [f"{count} skipped: {reason}" for reason, count in skipped.items()]
     return "; ".join(parts)
 
 
 def accept_suggested(
     review: Review,
     providers: Iterable[ProviderReview],
-    seen: Review | None,
-    listed: Collection[HashKey],
+    displayed: Review | None,
+    visible: Collection[HashKey],
 ) -> BulkDecision:
     """Accept the suggestions for `providers` and summarise what was skipped.
 
     Only suggestions that were in the `displayed` review and are `visible` in the list are accepted.
     """
     selected = tuple(providers)
-    suggested = review.suggested(selected)
+    suggested = review.list_suggestions(selected)
     displayed_suggestions = frozenset(
-        (HashKey.of(provider.address, row.hash), decision)
-        for provider in (() if seen is None else seen.providers)
+        (HashKey.from_hash(provider.address, row.hash), decision)
+        for provider in (() if displayed is None else displayed.providers)
         for row, decision in provider.suggested
     )
     reviewed = tuple(choice for choice in suggested if choice in displayed_suggestions)
-    accepted = tuple(choice for choice in reviewed if choice[0] in listed)
+    accepted = tuple(choice for choice in reviewed if choice[0] in visible)
     late, hidden = len(suggested) - len(reviewed), len(reviewed) - len(accepted)
-    notes = _left_over(selected) + (f"; skipped {late} that just appeared" if late else "")
-    notes += f"; skipped {counted(hidden, 'hidden hash', 'hidden hashes')}" if hidden else ""
+    notes = _describe_skipped(selected) + (f"; skipped {late} that just appeared" if late else "")
+    notes += f"; skipped {format_count(hidden, 'hidden hash', 'hidden hashes')}" if hidden else ""
     if not accepted:
         qualifier = "more " if late else "visible " if hidden else ""
-        return BulkDecision(made=(), summary=f"no {qualifier}suggestions to accept{notes}")
+        return BulkDecision(decisions=(), summary=f"no {qualifier}suggestions to accept{notes}")
     provider_count = len({key.address for key, _ in accepted})
-    scope = f" for {counted(provider_count, 'provider')}" if len(selected) > 1 else ""
-    return BulkDecision(made=accepted, summary=f"accepted {counted(len(accepted), 'hash', 'hashes')}{scope}{notes}")
+    scope = f" for {format_count(provider_count, 'provider')}" if len(selected) > 1 else ""
+    return BulkDecision(
+        decisions=accepted, summary=f"accepted {format_count(len(accepted), 'hash', 'hashes')}{scope}{notes}"
+    )
 
 
-def _left_over(providers: Sequence[ProviderReview]) -> str:
-    rows = [row for provider in providers if not provider.waiting for row in provider.rows]
-    findings = sum(row.objects for row in rows)
-    waiting = sum(provider.waiting for provider in providers)
-    key_changes = sum(provider.alarmed for provider in providers)
+def _describe_skipped(providers: Sequence[ProviderReview]) -> str:
+    rows = [row for provider in providers if not provider.is_pending for row in provider.rows]
+    findings = sum(row.is_blocking for row in rows)
+    waiting = sum(provider.is_pending for provider in providers)
+    key_changes = sum(provider.key_changed for provider in providers)
     parts = []
     if key_changes:
-        parts.append(f"skipped {counted(key_changes, 'provider')} whose signing key changed")
+        parts.append(f"skipped {format_count(key_changes, 'provider')} whose signing key changed")
     if findings:
-        parts.append(f"{counted(findings, 'finding')} to review individually")
+        parts.append(f"{format_count(findings, 'finding')} to review individually")
     if waiting:
-        parts.append(f"{counted(waiting, 'provider')} not audited yet")
+        parts.append(f"{format_count(waiting, 'provider')} not audited yet")
     return "".join(f"; {part}" for part in parts)

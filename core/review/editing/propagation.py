@@ -15,55 +15,55 @@ from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 
-_Changed = Mapping[HashKey, Decision | None]
+_DecisionDiff = Mapping[HashKey, Decision | None]
 """None marks a reverted decision."""
 
 
-class Step(Struct, frozen=True, kw_only=True):
+class DecisionStep(Struct, frozen=True, kw_only=True):
     """The decisions that changed in one file, by provider."""
 
-    decided: tuple[tuple[ProviderReview, _Changed], ...]
+    decided: tuple[tuple[ProviderReview, _DecisionDiff], ...]
 
 
-def step_of(before: Review, after: Review) -> Step:
+def compute_step(before: Review, after: Review) -> DecisionStep:
     by_address: defaultdict[str, dict[HashKey, Decision | None]] = defaultdict(dict)
-    for key, decision in _changed(before.decisions, after.decisions).items():
+    for key, decision in _diff_decisions(before.decisions, after.decisions).items():
         by_address[key.address][key] = decision
     providers = ((provider, by_address.get(str(provider.address))) for provider in after.providers)
-    return Step(decided=tuple((provider, changed) for provider, changed in providers if changed))
+    return DecisionStep(decided=tuple((provider, changed) for provider, changed in providers if changed))
 
 
-def followed(step: Step, other: Review) -> Decisions | None:
+def propagate_step(step: DecisionStep, other: Review) -> Decisions | None:
     """Return the decisions of `other` after applying the step, or None if nothing changes."""
-    updates = _within(step, other)
+    updates = _select_applicable(step, other)
     decisions = other.decisions
-    if all(decisions.of(key) == decision for key, decision in updates.items()):
+    if all(decisions.get(key) == decision for key, decision in updates.items()):
         return None
     # If the step equals this file's own undo or redo, use that to keep the histories aligned.
     for candidate in (decisions.undo(), decisions.redo()):
-        if updates == _changed(decisions, candidate):
+        if updates == _diff_decisions(decisions, candidate):
             return candidate
-    unchanged = {key: decision for key, decision in decisions.made.items() if key not in updates}
+    unchanged = {key: decision for key, decision in decisions.current.items() if key not in updates}
     added = {key: decision for key, decision in updates.items() if decision is not None}
-    return Decisions(MappingProxyType({**unchanged, **added}), (*decisions.past, decisions.made), ())
+    return Decisions(MappingProxyType({**unchanged, **added}), (*decisions.past, decisions.current), ())
 
 
-def _changed(before: Decisions, after: Decisions) -> _Changed:
-    keys = dict.fromkeys((*before.made, *after.made))
-    return {key: after.of(key) for key in keys if before.of(key) != after.of(key)}
+def _diff_decisions(before: Decisions, after: Decisions) -> _DecisionDiff:
+    keys = dict.fromkeys((*before.current, *after.current))
+    return {key: after.get(key) for key in keys if before.get(key) != after.get(key)}
 
 
-def _within(step: Step, other: Review) -> _Changed:
+def _select_applicable(step: DecisionStep, other: Review) -> _DecisionDiff:
     return {
         key: decision
         for provider, changed in step.decided
-        if (counterpart := _same(provider, other)) is not None
+        if (counterpart := _find_identical_entry(provider, other)) is not None
         for key, decision in changed.items()
-        if decision is None or _alike(provider, counterpart, key)
+        if decision is None or _has_same_status(provider, counterpart, key)
     }
 
 
-def _same(provider: ProviderReview, other: Review) -> ProviderReview | None:
+def _find_identical_entry(provider: ProviderReview, other: Review) -> ProviderReview | None:
     entry = provider.entry
     for candidate in other.providers:
         if candidate is provider:
@@ -74,15 +74,15 @@ def _same(provider: ProviderReview, other: Review) -> ProviderReview | None:
     return None
 
 
-def _alike(provider: ProviderReview, same: ProviderReview, key: HashKey) -> bool:
+def _has_same_status(provider: ProviderReview, counterpart: ProviderReview, key: HashKey) -> bool:
     """Return whether the user would have seen the same status for the hash in both files."""
-    if provider is same:
+    if provider is counterpart:
         return True
     source_row, target_row = (
-        next((row for row in review.rows if row.hash.text == key.hash), None) for review in (provider, same)
+        next((row for row in review.rows if row.hash.text == key.hash), None) for review in (provider, counterpart)
     )
-    if source_row is None or target_row is None or (same.alarmed and not provider.alarmed):
+    if source_row is None or target_row is None or (counterpart.key_changed and not provider.key_changed):
         return False
     if not target_row.locked and target_row.violates_policy and source_row.restriction != target_row.restriction:
         return False
-    return (source_row.verdict, source_row.objects) == (target_row.verdict, target_row.objects)
+    return (source_row.verdict, source_row.is_blocking) == (target_row.verdict, target_row.is_blocking)

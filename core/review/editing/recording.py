@@ -7,11 +7,11 @@ from datetime import date, datetime
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.review.context import evidence_under
+from lockwarden.core.review.context import build_evidence
 from lockwarden.core.review.decisions import Decision, HashKey
-from lockwarden.core.review.editing.stale_rows import row_of
+from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.requirements import no_record, unsigned_hashes, without_signature
+from lockwarden.core.review.requirements import find_hashes_without_signature, find_unsigned_hashes, get_no_approval
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -19,21 +19,25 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 
 
-def recordable(review: Review, provider: ProviderReview, keys: Sequence[HashKey]) -> tuple[HashRow, ...]:
+def filter_approvable_rows(review: Review, provider: ProviderReview, keys: Sequence[HashKey]) -> tuple[HashRow, ...]:
     """Return the rows that are unexplained, lack a required signature, or are being added.
 
     Disowned and unchecked hashes cannot be approved. If the signing key changed, only a single hash can be.
     """
-    if provider.audit is None or (len(keys) > 1 and provider.alarmed):
+    if provider.audit is None or (len(keys) > 1 and provider.key_changed):
         return ()
-    rows = [row for key in keys if (row := row_of(provider, key)) is not None]
-    unsigned = _unsigned(review, provider, provider.audit) if any(_is_confirmed(row) for row in rows) else frozenset()
-    return tuple(row for row in rows if _is_recordable(review, provider, row, unsigned))
+    rows = [row for key in keys if (row := find_hash_row(provider, key)) is not None]
+    unsigned = (
+        _find_missing_signatures(review, provider, provider.audit)
+        if any(_is_confirmed(row) for row in rows)
+        else frozenset()
+    )
+    return tuple(row for row in rows if _is_approvable(review, provider, row, unsigned))
 
 
-def _is_recordable(review: Review, provider: ProviderReview, row: HashRow, unsigned: frozenset[Hash]) -> bool:
+def _is_approvable(review: Review, provider: ProviderReview, row: HashRow, unsigned: frozenset[Hash]) -> bool:
     if not row.locked:
-        return review.decision(provider, row) is Decision.ADD
+        return review.get_decision(provider, row) is Decision.ADD
     return row.verdict is Verdict.UNEXPLAINED or row.hash in unsigned
 
 
@@ -41,23 +45,23 @@ def _is_confirmed(row: HashRow) -> bool:
     return row.locked and row.verdict is Verdict.CONFIRMED
 
 
-def _unsigned(review: Review, provider: ProviderReview, audit: Audit) -> frozenset[Hash]:
+def _find_missing_signatures(review: Review, provider: ProviderReview, audit: Audit) -> frozenset[Hash]:
     """Return the confirmed hashes that lack a signature required by the policy."""
-    context = review.standards
+    context = review.context
     unsigned: set[Hash] = set()
     requirements = context.policy.requirements_for(provider.address)
     schemes = frozenset(scheme for requirement in requirements for scheme in requirement.signatures) & DOCUMENT_SCHEMES
     if not schemes and not any(requirement.signed for requirement in requirements):
         return frozenset()
-    evidence = evidence_under(context.applied_policy(audit), review.platforms)
+    evidence = build_evidence(context.apply_policy_to(audit), review.platforms)
     if any(requirement.signed for requirement in requirements):
-        unsigned.update(unsigned_hashes(provider.entry, evidence))
+        unsigned.update(find_unsigned_hashes(provider.entry, evidence))
     for scheme in schemes:
-        unsigned.update(without_signature(provider.entry, evidence, scheme, no_record)[0])
+        unsigned.update(find_hashes_without_signature(provider.entry, evidence, scheme, get_no_approval)[0])
     return frozenset(unsigned)
 
 
-def approval_of(
+def build_approval(
     review: Review,
     provider: ProviderReview,
     rows: tuple[HashRow, ...],
@@ -68,7 +72,7 @@ def approval_of(
     until: date | None,
 ) -> Approval:
     """Build an approval with the current signers, and the platform if all hashes share one. `by` is not verified."""
-    dispositions = {} if provider.audit is None else review.standards.applied_policy(provider.audit).audit.dispositions
+    dispositions = {} if provider.audit is None else review.context.apply_policy_to(provider.audit).audit.dispositions
     signers = {
         fingerprint for disposition in dispositions.values() for fingerprint in disposition.signed_by_fingerprints
     }

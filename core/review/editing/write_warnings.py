@@ -14,18 +14,18 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.matrix import CoverageMatrix, named_platforms
+from lockwarden.core.coverage.matrix import CoverageMatrix, collect_release_platforms
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.evidence.observations import OtherSignature
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
-from lockwarden.core.review.lock_hints import correct_remedies
+from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import NOT_A_PACKAGE, HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -33,7 +33,7 @@ from lockwarden.core.values.severity import Severity
 
 _WORKS: Final = frozenset({Installability.WORKS, Installability.NEEDS_WRITING, Installability.ANYTHING})
 _LIKELY: Final = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
-_TOLD_ALREADY: Final = frozenset({ProblemCode.ACCEPTS_ANY_PACKAGE, ProblemCode.CHANGE_PROTECTION_REMOVED})
+_REDUNDANT_CODES: Final = frozenset({ProblemCode.ACCEPTS_ANY_PACKAGE, ProblemCode.CHANGE_PROTECTION_REMOVED})
 """Problems that would repeat the NO_PROTECTION warning."""
 
 
@@ -41,7 +41,7 @@ class Consequence(StrEnum):
     """Effects of a write, worst first."""
 
     NO_PROTECTION = "no protection"
-    ONLY_UNVOUCHED = "only unvouched"
+    ONLY_UNVERIFIED = "only unvouched"
     INIT_FAILS = "init fails"
     RULE_BROKEN = "rule broken"
     NOT_AUDITED = "not audited"
@@ -56,18 +56,18 @@ class WriteWarning(Struct, frozen=True, kw_only=True):
     """Shown after the provider's name, without a full stop. May contain untrusted text."""
 
     @property
-    def strips(self) -> bool:
+    def removes_protection(self) -> bool:
         """Whether the write needs a separate confirmation."""
-        return self.consequence in {Consequence.NO_PROTECTION, Consequence.ONLY_UNVOUCHED}
+        return self.consequence in {Consequence.NO_PROTECTION, Consequence.ONLY_UNVERIFIED}
 
 
-def write_warnings(review: Review) -> tuple[WriteWarning, ...]:
+def collect_write_warnings(review: Review) -> tuple[WriteWarning, ...]:
     """Return warnings for the pending decisions, by severity and then in file order."""
-    changed = (provider for provider in review.providers if review.change(provider) is not None)
-    return _sorted(review, ((provider, entry_as_decided(review, provider)) for provider in changed))
+    changed = (provider for provider in review.providers if review.compute_change(provider) is not None)
+    return _build_warnings(review, ((provider, apply_decisions(review, provider)) for provider in changed))
 
 
-def warnings_of_going_back(review: Review, entries: Iterable[LockedProvider]) -> tuple[WriteWarning, ...]:
+def collect_revert_warnings(review: Review, entries: Iterable[LockedProvider]) -> tuple[WriteWarning, ...]:
     """Return warnings for restoring `entries` when the last write is undone, worst first.
 
     These need no separate confirmation: the user is reverting their own edit to an already reviewed state, and needless
@@ -80,24 +80,26 @@ def warnings_of_going_back(review: Review, entries: Iterable[LockedProvider]) ->
         for provider, entry in pairs
         if entry is not None and entry.hash_set != provider.entry.hash_set
     )
-    return _sorted(review, changed)
+    return _build_warnings(review, changed)
 
 
-def _sorted(review: Review, changed: Iterable[tuple[ProviderReview, LockedProvider]]) -> tuple[WriteWarning, ...]:
+def _build_warnings(
+    review: Review, changed: Iterable[tuple[ProviderReview, LockedProvider]]
+) -> tuple[WriteWarning, ...]:
     order = list(Consequence)
     warnings = [
         WriteWarning(consequence=consequence, provider=provider.address, text=text)
         for provider, after in changed
-        for consequence, text in _of(review, provider, after)
+        for consequence, text in _check_edit(review, provider, after)
     ]
     return tuple(sorted(warnings, key=lambda warning: order.index(warning.consequence)))
 
 
-def stripped(warnings: tuple[WriteWarning, ...]) -> tuple[ProviderAddress, ...]:
-    return tuple(dict.fromkeys(warning.provider for warning in warnings if warning.strips))
+def list_unprotected_providers(warnings: tuple[WriteWarning, ...]) -> tuple[ProviderAddress, ...]:
+    return tuple(dict.fromkeys(warning.provider for warning in warnings if warning.removes_protection))
 
 
-def _of(review: Review, provider: ProviderReview, after: LockedProvider) -> Iterator[tuple[Consequence, str]]:
+def _check_edit(review: Review, provider: ProviderReview, after: LockedProvider) -> Iterator[tuple[Consequence, str]]:
     unprotected = provider.entry.protects and not after.protects
     if unprotected:
         yield Consequence.NO_PROTECTION, "no usable hash would remain, so `init` would accept any package"
@@ -105,103 +107,107 @@ def _of(review: Review, provider: ProviderReview, after: LockedProvider) -> Iter
     if audit is None:
         yield Consequence.NOT_AUDITED, "the audit has not finished, so the effect of this change is unknown"
         return
-    change = review.change(provider)
-    for message in signed_additions(provider, change.add if change is not None else ()):
+    change = review.compute_change(provider)
+    for message in describe_signed_additions(provider, change.add if change is not None else ()):
         yield Consequence.SIGNED_OTHERWISE, message
-    old, new = review.judged(provider, provider.entry), review.judged(provider, after)
-    package_hashes = sum(1 for _ in _of_packages(new))
-    if after.protects and package_hashes and _vouched(old) and not _vouched(new):
+    old, new = review.evaluate_entry(provider, provider.entry), review.evaluate_entry(provider, after)
+    package_hashes = sum(1 for _ in _iter_package_rows(new))
+    if after.protects and package_hashes and _count_accepted(old) and not _count_accepted(new):
         yield (
-            Consequence.ONLY_UNVOUCHED,
-            f"only {counted(package_hashes, 'unverified hash', 'unverified hashes')} would remain",
+            Consequence.ONLY_UNVERIFIED,
+            f"only {format_count(package_hashes, 'unverified hash', 'unverified hashes')} would remain",
         )
-    yield from _failing(matrix_by(review, audit, provider.entry), matrix_by(review, audit, after))
-    for problem in _worse(old, new):
-        if not (unprotected and problem.code in _TOLD_ALREADY):
+    yield from _find_install_regressions(
+        build_audit_matrix(review, audit, provider.entry), build_audit_matrix(review, audit, after)
+    )
+    for problem in _find_new_problems(old, new):
+        if not (unprotected and problem.code in _REDUNDANT_CODES):
             yield Consequence.RULE_BROKEN, problem.message
 
 
-def _vouched(provider: ProviderReview) -> int:
+def _count_accepted(provider: ProviderReview) -> int:
     """Count the locked package hashes that are confirmed or approved."""
     return sum(
-        row.verdict is Verdict.CONFIRMED or (row.verdict.is_finding and not row.objects)
-        for row in _of_packages(provider)
+        row.verdict is Verdict.CONFIRMED or (row.verdict.is_finding and not row.is_blocking)
+        for row in _iter_package_rows(provider)
     )
 
 
-def _of_packages(provider: ProviderReview) -> Iterator[HashRow]:
+def _iter_package_rows(provider: ProviderReview) -> Iterator[HashRow]:
     """Yield the locked rows except manifests and similar files, which are signed but match no package."""
     return (row for row in provider.rows if row.locked and row.label != NOT_A_PACKAGE)
 
 
-def _worse(was: ProviderReview, now: ProviderReview) -> Iterator[Problem]:
+def _find_new_problems(old: ProviderReview, new: ProviderReview) -> Iterator[Problem]:
     """Yield the errors and unchecked requirements that the edit introduces."""
-    existing = {(problem.code, problem.subject) for problem in was.problems}
-    for problem in now.problems:
+    existing = {(problem.code, problem.subject) for problem in old.problems}
+    for problem in new.problems:
         blocking = problem.severity is Severity.ERROR or problem.code is ProblemCode.PLATFORM_UNCHECKED
         if blocking and (problem.code, problem.subject) not in existing:
             yield problem
 
 
-def _failing(before: CoverageMatrix, after: CoverageMatrix) -> Iterator[tuple[Consequence, str]]:
+def _find_install_regressions(before: CoverageMatrix, after: CoverageMatrix) -> Iterator[tuple[Consequence, str]]:
     """Yield the platforms on which `init` would certainly, or probably, start to fail."""
     certain: dict[Platform, list[str]] = {}
     likely: dict[Platform, list[str]] = {}
-    chains = {verdict.platform: verdict.standing for verdict in after.chain}
+    chains = {verdict.platform: verdict.installability for verdict in after.chain}
     for old in before.chain:
-        if old.standing in _WORKS and chains[old.platform] is Installability.FAILS:
+        if old.installability in _WORKS and chains[old.platform] is Installability.FAILS:
             certain[old.platform] = []
     for key, cell in after.cells.items():
         # Use individual sources only if the combined result of the installation methods is unknown.
-        if chains.get(cell.platform, Installability.OPEN) is Installability.OPEN and _works(before.cells[key]):
-            if cell.standing is Installability.FAILS:
+        if chains.get(cell.platform, Installability.OPEN) is Installability.OPEN and _is_expected_to_work(
+            before.cells[key]
+        ):
+            if cell.installability is Installability.FAILS:
                 certain.setdefault(cell.platform, []).append(cell.source)
-            elif cell.standing is Installability.OPEN and cell.expected not in _LIKELY:
+            elif cell.installability is Installability.OPEN and cell.expected not in _LIKELY:
                 likely.setdefault(cell.platform, []).append(cell.source)
     if certain:
-        yield Consequence.INIT_FAILS, f"`init` would start to fail on {_places(certain)}"
+        yield Consequence.INIT_FAILS, f"`init` would start to fail on {_format_targets(certain)}"
     if likely:
-        message = f"`init` may fail on {_places(likely)}: none of the hashes listed there would remain locked"
+        message = f"`init` may fail on {_format_targets(likely)}: none of the hashes listed there would remain locked"
         yield Consequence.INIT_FAILS, message
 
 
-def _works(cell: Coverage) -> bool:
-    return cell.standing in _WORKS or (cell.standing is Installability.OPEN and cell.expected in _LIKELY)
+def _is_expected_to_work(cell: Coverage) -> bool:
+    return cell.installability in _WORKS or (cell.installability is Installability.OPEN and cell.expected in _LIKELY)
 
 
-def _places(found: Mapping[Platform, list[str]]) -> str:
+def _format_targets(sources_by_platform: Mapping[Platform, list[str]]) -> str:
     """Format platforms grouped by their sources. An empty source list means the whole chain."""
     by_sources: dict[tuple[str, ...], list[str]] = {}
-    for platform in sorted(found, key=by_popularity):
-        by_sources.setdefault(tuple(found[platform]), []).append(str(platform))
+    for platform in sorted(sources_by_platform, key=by_popularity):
+        by_sources.setdefault(tuple(sources_by_platform[platform]), []).append(str(platform))
     return "; ".join(
         f"{', '.join(platforms)} from {' and '.join(sources)}" if sources else ", ".join(platforms)
         for sources, platforms in by_sources.items()
     )
 
 
-def signed_additions(provider: ProviderReview, added: Collection[Hash]) -> Iterator[str]:
+def describe_signed_additions(provider: ProviderReview, added: Collection[Hash]) -> Iterator[str]:
     """Yield one message per non-GPG signer of the added hashes, so that the user can check the key."""
     signed: defaultdict[str, list[HashRow]] = defaultdict(list)
     for row in provider.rows:
-        for signer in dict.fromkeys(_signers(row)) if row.hash in added else ():
+        for signer in dict.fromkeys(_describe_signers(row)) if row.hash in added else ():
             signed[signer].append(row)
     for signer, rows in signed.items():
-        extra = sum(row.beyond_the_client for row in rows)
+        extra = sum(row.policy_signer_only for row in rows)
         suffix = f" (`init` would not add {extra} of them)" if extra else ""
-        yield f"{counted(len(rows), 'hash', 'hashes')} signed by {signer}{suffix}"
+        yield f"{format_count(len(rows), 'hash', 'hashes')} signed by {signer}{suffix}"
 
 
-def _signers(row: HashRow) -> Iterator[str]:
+def _describe_signers(row: HashRow) -> Iterator[str]:
     for observation in row.observations:
         if isinstance(observation, OtherSignature) and observation.vouches:
             signature = observation.signature
             yield f"{signature.signer.name} ({signature.scheme}), trusted by {signature.rule}"
 
 
-def entry_as_decided(review: Review, provider: ProviderReview) -> LockedProvider:
+def apply_decisions(review: Review, provider: ProviderReview) -> LockedProvider:
     """Return the edited entry, or the same object if nothing changes. Added hashes get the entry's line."""
-    change = review.change(provider)
+    change = review.compute_change(provider)
     if change is None:
         return provider.entry
     retained = tuple(hash_ for hash_ in provider.entry.hashes if hash_.hash not in change.drop)
@@ -209,16 +215,16 @@ def entry_as_decided(review: Review, provider: ProviderReview) -> LockedProvider
     return replace(provider.entry, hashes=(*retained, *added))
 
 
-def matrix_of(review: Review, provider: ProviderReview, entry: LockedProvider) -> CoverageMatrix | None:
+def build_provider_matrix(review: Review, provider: ProviderReview, entry: LockedProvider) -> CoverageMatrix | None:
     """Return the coverage of `entry`, or None until the provider's audit finishes."""
     if provider.audit is None:
         return None
-    matrix = matrix_by(review, provider.audit, entry)
-    rows = tuple(correct_remedies(cells, provider.rows) for cells in matrix.rows)
-    return replace(matrix, rows=rows, chain=correct_remedies(matrix.chain, provider.rows))
+    matrix = build_audit_matrix(review, provider.audit, entry)
+    rows = tuple(correct_cell_hints(cells, provider.rows) for cells in matrix.rows)
+    return replace(matrix, rows=rows, chain=correct_cell_hints(matrix.chain, provider.rows))
 
 
-def matrix_by(review: Review, audit: Audit, entry: LockedProvider) -> CoverageMatrix:
+def build_audit_matrix(review: Review, audit: Audit, entry: LockedProvider) -> CoverageMatrix:
     """Return the coverage of `entry` for the requested platforms and all that a source lists."""
-    platforms = named_platforms(audit, review.platforms)
-    return CoverageMatrix.of(entry, audit, settings=review.settings, platforms=platforms)
+    platforms = collect_release_platforms(audit, review.platforms)
+    return CoverageMatrix.from_audit(entry, audit, settings=review.settings, platforms=platforms)

@@ -18,40 +18,40 @@ from lockwarden.core.review.verdicts.rules import Verdict
 _CHANGING: Final = frozenset({Decision.ADD, Decision.DROP})
 
 
-class Remaining(Struct, frozen=True, kw_only=True):
+class WriteConcern(Struct, frozen=True, kw_only=True):
     """A finding that stays in the file, or an `offered` hash that is being added."""
 
     provider: ProviderReview
     key: HashKey
     verdict: Verdict
     decision: Decision
-    made: bool
+    explicit: bool
     """Whether the user made the decision, as opposed to leaving the default."""
 
 
-def remaining(review: Review) -> tuple[Remaining, ...]:
+def find_write_concerns(review: Review) -> tuple[WriteConcern, ...]:
     concerns = []
     for provider in review.providers:
-        for row in () if provider.waiting else provider.rows:
-            decision = review.decision(provider, row)
-            stays = row.objects and decision is not Decision.DROP
+        for row in () if provider.is_pending else provider.rows:
+            decision = review.get_decision(provider, row)
+            stays = row.is_blocking and decision is not Decision.DROP
             if stays or (row.verdict is Verdict.OFFERED and decision is Decision.ADD):
-                key = HashKey.of(provider.address, row.hash)
-                explicit = review.decisions.of(key) is not None
+                key = HashKey.from_hash(provider.address, row.hash)
+                explicit = review.decisions.get(key) is not None
                 concerns.append(
-                    Remaining(provider=provider, key=key, verdict=row.verdict, decision=decision, made=explicit)
+                    WriteConcern(provider=provider, key=key, verdict=row.verdict, decision=decision, explicit=explicit)
                 )
     return tuple(concerns)
 
 
-def to_think_of(review: Review) -> tuple[tuple[HashKey, Verdict, Decision], ...]:
+def snapshot_write_concerns(review: Review) -> tuple[tuple[HashKey, Verdict, Decision], ...]:
     """Return the concerns in a form that can be compared between reviews."""
-    return tuple((concern.key, concern.verdict, concern.decision) for concern in remaining(review))
+    return tuple((concern.key, concern.verdict, concern.decision) for concern in find_write_concerns(review))
 
 
-def unwritten(review: Review) -> tuple[tuple[ProviderReview, HashRow, Decision], ...]:
+def find_unsaved_decisions(review: Review) -> tuple[tuple[ProviderReview, HashRow, Decision], ...]:
     """Return the additions and removals that quitting would discard."""
-    changing = {key for key, decision in review.decisions.made.items() if decision in _CHANGING}
+    changing = {key for key, decision in review.decisions.current.items() if decision in _CHANGING}
     if not changing:
         return ()
     addresses = {key.address for key in changing}
@@ -60,8 +60,8 @@ def unwritten(review: Review) -> tuple[tuple[ProviderReview, HashRow, Decision],
         for provider in review.providers
         if str(provider.address) in addresses
         for row in provider.rows
-        if HashKey.of(provider.address, row.hash) in changing
-        and (decision := review.decision(provider, row)) in _CHANGING
+        if HashKey.from_hash(provider.address, row.hash) in changing
+        and (decision := review.get_decision(provider, row)) in _CHANGING
     )
 
 
@@ -76,7 +76,7 @@ class LastWrite(Struct, frozen=True, kw_only=True):
     """The entries before the write."""
 
     @classmethod
-    def of(cls, before: Review, after: LockFile) -> LastWrite:
+    def from_review(cls, before: Review, after: LockFile) -> LastWrite:
         return cls(
             before=before.lock_file.data,
             after=after.data,
@@ -84,7 +84,7 @@ class LastWrite(Struct, frozen=True, kw_only=True):
             entries=before.lock_file.entries,
         )
 
-    def is_in(self, lock_file: LockFile) -> bool:
+    def matches(self, lock_file: LockFile) -> bool:
         """Return whether the file is unmodified since the write. If not, undoing would discard other edits."""
         return lock_file.data == self.after
 
@@ -97,20 +97,20 @@ class Undo(StrEnum):
     NOTHING = "nothing"
 
 
-def what_undo_takes_back(review: Review, last: LastWrite | None) -> Undo:
+def get_undo_target(review: Review, last: LastWrite | None) -> Undo:
     """Select the last decision, or else the last write if the file is unmodified since."""
     if review.decisions.past:
         return Undo.DECISION
-    return Undo.WRITE if last is not None and last.is_in(review.lock_file) else Undo.NOTHING
+    return Undo.WRITE if last is not None and last.matches(review.lock_file) else Undo.NOTHING
 
 
-def after_going_back(last: LastWrite) -> Decisions:
+def restore_decisions(last: LastWrite) -> Decisions:
     """Return the decisions and their undo history as they were before the write."""
     return last.decisions
 
 
-def after_writing(decisions: Decisions) -> Decisions:
+def clear_written_decisions(decisions: Decisions) -> Decisions:
     """Clear the undo history and all decisions except KEEP."""
     return Decisions(
-        MappingProxyType({key: decision for key, decision in decisions.made.items() if decision is Decision.KEEP})
+        MappingProxyType({key: decision for key, decision in decisions.current.items() if decision is Decision.KEEP})
     )

@@ -15,70 +15,75 @@ from msgspec import Struct
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.urls import redacted
+from lockwarden.core.values.urls import redact_url
 from lockwarden.core.values.versions import Version
 
-MOST: Final = 10
+MAX_DOWNLOAD_RECORDS: Final = 10
 """Per package. The earliest and latest records are retained."""
 
 
-class Came(StrEnum):
+class DownloadOutcome(StrEnum):
     """What a request for the package returned."""
 
-    IT = "the package"
-    OTHER_BYTES = "other bytes"
-    NOTHING = "nothing"
+    MATCH = "the package"
+    MISMATCH = "other bytes"
+    MISSING = "nothing"
 
 
-_CAME: Final = {State.CHANGED: Came.OTHER_BYTES, State.MISSING: Came.NOTHING}
+_OUTCOMES: Final = {State.CHANGED: DownloadOutcome.MISMATCH, State.MISSING: DownloadOutcome.MISSING}
 
 
-class Sighting(Struct, frozen=True, kw_only=True, order=True):
+class DownloadRecord(Struct, frozen=True, kw_only=True, order=True):
     """One download attempt by a backfill."""
 
     on: datetime
-    place: str
+    url: str
     """URL without query and user information."""
-    came: Came
-    instead: Hash | None = None
+    outcome: DownloadOutcome
+    actual_zh: Hash | None = None
     """The `zh` of a mismatching download, if known."""
-    of_this_version: bool = False
+    same_version: bool = False
     """Whether the registry metadata listed the package for the version under review."""
 
 
-def sightings(
+def find_download_records(
     lines: Iterable[JournalLine], package: Hash, address: ProviderAddress, version: Version
-) -> tuple[Sighting, ...]:
+) -> tuple[DownloadRecord, ...]:
     """Return the journal records for the package with this `zh`, oldest first."""
     records = sorted(
-        {record for line in lines if (record := _sighting(line, package, address, version)) is not None}, key=_key
+        {record for line in lines if (record := _parse_record(line, package, address, version)) is not None},
+        key=_get_sort_key,
     )
-    return tuple(records if len(records) <= MOST else (*records[: MOST // 2], *records[-MOST // 2 :]))
+    return tuple(
+        records
+        if len(records) <= MAX_DOWNLOAD_RECORDS
+        else (*records[: MAX_DOWNLOAD_RECORDS // 2], *records[-MAX_DOWNLOAD_RECORDS // 2 :])
+    )
 
 
-def _sighting(line: JournalLine, package: Hash, address: ProviderAddress, version: Version) -> Sighting | None:
-    outcome = Came.IT if line.has_evidence else _CAME.get(line.state)
-    finished_at = _moment(line.finished)
+def _parse_record(
+    line: JournalLine, package: Hash, address: ProviderAddress, version: Version
+) -> DownloadRecord | None:
+    outcome = DownloadOutcome.MATCH if line.has_evidence else _OUTCOMES.get(line.state)
+    finished_at = _parse_timestamp(line.finished)
     if outcome is None or finished_at is None or f"{ZH}:{line.zh_expected}" != package.text:
         return None
     provider = f"{address.namespace}/{address.type}".lower()
-    actual_zh = Hash(f"{ZH}:{line.zh}") if outcome is Came.OTHER_BYTES else None
-    return Sighting(
+    actual_zh = Hash(f"{ZH}:{line.zh}") if outcome is DownloadOutcome.MISMATCH else None
+    return DownloadRecord(
         on=finished_at,
-        place=redacted(line.url),
-        came=outcome,
-        instead=actual_zh if actual_zh is not None and actual_zh.usable else None,
-        of_this_version=any(
-            (subject.provider, subject.version) == (provider, str(version)) for subject in line.subjects
-        ),
+        url=redact_url(line.url),
+        outcome=outcome,
+        actual_zh=actual_zh if actual_zh is not None and actual_zh.usable else None,
+        same_version=any((subject.provider, subject.version) == (provider, str(version)) for subject in line.subjects),
     )
 
 
-def _key(sighting: Sighting) -> tuple[datetime, str, str]:
-    return sighting.on, sighting.place, sighting.came
+def _get_sort_key(record: DownloadRecord) -> tuple[datetime, str, str]:
+    return record.on, record.url, record.outcome
 
 
-def _moment(text: str) -> datetime | None:
+def _parse_timestamp(text: str) -> datetime | None:
     try:
         timestamp = datetime.fromisoformat(text)
         return timestamp.astimezone(UTC) if timestamp.tzinfo is not None else None
@@ -86,11 +91,11 @@ def _moment(text: str) -> datetime | None:
         return None
 
 
-def packages_with(lines: Iterable[JournalLine], wanted: frozenset[Hash]) -> Mapping[Hash, tuple[Hash, ...]]:
+def find_journaled_packages(lines: Iterable[JournalLine], hashes: frozenset[Hash]) -> Mapping[Hash, tuple[Hash, ...]]:
     """Map each `h1` to the `zh` hashes of the journaled packages that have it."""
     by_h1: dict[Hash, set[Hash]] = {}
     for line in lines:
         if line.has_evidence:
-            for h1 in {Hash(line.h1_archive), Hash(line.h1_dir)} & wanted:
+            for h1 in {Hash(line.h1_archive), Hash(line.h1_dir)} & hashes:
                 by_h1.setdefault(h1, set()).add(Hash(f"{ZH}:{line.zh}"))
     return {h1: tuple(sorted(archives)) for h1, archives in by_h1.items()}

@@ -12,14 +12,14 @@ from msgspec import Struct
 from lockwarden.core.evidence.source_answers import PackageFacts
 from lockwarden.core.review.package_diff import PackageDiff, PackageTree
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rereleases.download_records import Sighting
+from lockwarden.core.review.rereleases.download_records import DownloadRecord
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
-MOST_CANDIDATES: Final = 8
+MAX_CANDIDATES: Final = 8
 """Number of current packages inspected to find the closest match."""
 
 
@@ -31,7 +31,7 @@ class PackageRelation(LabelledEnum):
     OTHER_CONTENT = "other files", "different files"
 
     @classmethod
-    def of(cls, before: Hash, after: Hash, before_h1: Hash | None, after_h1: Hash | None) -> PackageRelation:
+    def from_hashes(cls, before: Hash, after: Hash, before_h1: Hash | None, after_h1: Hash | None) -> PackageRelation:
         """Compare by `zh`, then by `h1`. An unknown `h1` never matches."""
         if before == after:
             return cls.SAME_BYTES
@@ -50,7 +50,7 @@ class OriginState(Struct, frozen=True, kw_only=True):
     """A state of the release at the origin registry, dated when a run first saw it."""
 
     on: datetime
-    had_the_old: bool
+    had_old_package: bool
     signers: frozenset[str]
 
 
@@ -68,78 +68,78 @@ class Rerelease(Struct, frozen=True, kw_only=True):
     platform: Platform | None = None
     relation: PackageRelation | None = None
     diff: PackageDiff | None = None
-    why_not: str = ""
-    given_out: tuple[tuple[str, datetime], ...] = ()
+    no_diff_reason: str = ""
+    served_by: tuple[tuple[str, datetime], ...] = ()
     """Locations that served the old package, and when each last did."""
     states: tuple[OriginState, ...] = ()
     """Oldest first."""
     signers_now: frozenset[str] = frozenset()
-    sightings: tuple[Sighting, ...] = ()
+    downloads: tuple[DownloadRecord, ...] = ()
     """Backfill journal records for the old package, oldest first."""
 
     @property
     def same_key(self) -> SameKey:
         """Whether a current signer also signed the old package's release."""
-        old_signers = [state.signers for state in self.states if state.had_the_old and state.signers]
+        old_signers = [state.signers for state in self.states if state.had_old_package and state.signers]
         if not old_signers or not self.signers_now:
             return SameKey.UNKNOWN
         return SameKey.SAME if self.signers_now & old_signers[-1] else SameKey.OTHER
 
     @property
-    def had_until(self) -> datetime | None:
+    def last_listed_at(self) -> datetime | None:
         """The date of the latest origin state that had the old package."""
-        return next((state.on for state in reversed(self.states) if state.had_the_old), None)
+        return next((state.on for state in reversed(self.states) if state.had_old_package), None)
 
     @property
-    def gone_since(self) -> datetime | None:
+    def missing_since(self) -> datetime | None:
         """When the old package was first seen to be removed from the origin."""
         seen = False
         for state in self.states:
-            if seen and not state.had_the_old:
+            if seen and not state.had_old_package:
                 return state.on
-            seen = seen or state.had_the_old
+            seen = seen or state.had_old_package
         return None
 
 
-class Wondered(Struct, frozen=True, kw_only=True):
+class RereleaseCandidate(Struct, frozen=True, kw_only=True):
     """An entry's disowned and unexplained hashes, to look up in the cache."""
 
     provider: ProviderReview
     hashes: tuple[Hash, ...] = msgspec.field(default=())
 
 
-def wondered_at(provider: ProviderReview) -> Wondered | None:
+def find_rerelease_candidate(provider: ProviderReview) -> RereleaseCandidate | None:
     """Return the hashes that an earlier package of this version might explain, or None."""
     hashes = tuple(row.hash for row in provider.rows if row.locked and row.verdict.is_finding and row.hash.usable)
-    return Wondered(provider=provider, hashes=hashes) if hashes and provider.audit is not None else None
+    return RereleaseCandidate(provider=provider, hashes=hashes) if hashes and provider.audit is not None else None
 
 
-def given_out_today(provider: ProviderReview) -> Mapping[Hash, PackageFacts]:
+def get_current_packages(provider: ProviderReview) -> Mapping[Hash, PackageFacts]:
     """Return the origin packages of this audit by `zh`."""
     origin = None if provider.audit is None else provider.audit.origin
     packages = () if origin is None else origin.packages
     return {package.zh: package for package in packages if package.zh is not None and package.zh.scheme == ZH}
 
 
-def nearest(size: int, packages: Mapping[Hash, PackageFacts]) -> tuple[Hash, ...]:
+def select_nearest_by_size(size: int, packages: Mapping[Hash, PackageFacts]) -> tuple[Hash, ...]:
     """Shortlist packages by archive size, because inspecting a whole release is slow."""
     by_distance = sorted(packages, key=lambda zh: (abs((packages[zh].size or 0) - size), zh))
-    return tuple(by_distance[:MOST_CANDIDATES])
+    return tuple(by_distance[:MAX_CANDIDATES])
 
 
-def likeness(before: PackageTree, after: PackageTree) -> tuple[int, int, int, int]:
+def score_similarity(before: PackageTree, after: PackageTree) -> tuple[int, int, int, int]:
     """Return a sortable score. A matching executable format matters most."""
     formats = [{file.program for file in tree.files.values() if file.program} for tree in (before, after)]
     names = before.files.keys() & after.files.keys()
     identical = sum(before.files[name].digest == after.files[name].digest for name in names)
-    return (len(formats[0] & formats[1]), identical, len(names), -abs(_size(before) - _size(after)))
+    return (len(formats[0] & formats[1]), identical, len(names), -abs(_sum_sizes(before) - _sum_sizes(after)))
 
 
-def _size(tree: PackageTree) -> int:
+def _sum_sizes(tree: PackageTree) -> int:
     return sum(file.size or 0 for file in tree.files.values())
 
 
-def most_like(before: PackageTree, candidates: Iterable[tuple[Hash, PackageTree]]) -> Hash | None:
+def find_most_similar(before: PackageTree, candidates: Iterable[tuple[Hash, PackageTree]]) -> Hash | None:
     """Return the `zh` of the most similar candidate. Ties go to the lowest hash."""
     ordered = sorted(candidates, key=lambda candidate: candidate[0])
-    return max(ordered, key=lambda candidate: likeness(before, candidate[1]))[0] if ordered else None
+    return max(ordered, key=lambda candidate: score_similarity(before, candidate[1]))[0] if ordered else None

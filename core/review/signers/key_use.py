@@ -8,12 +8,12 @@ from datetime import datetime
 from msgspec import Struct
 
 from lockwarden.core.evidence.observations import SignedBy
-from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceAnswer
-from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
+from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.key_copies import select_current_copies
-from lockwarden.core.values.signing_keys import ConclusionKind, KeyJudgement, KeySeen, SignatureState
+from lockwarden.core.values.signing_keys import ConclusionKind, KeyEvaluation, KeySeen, SignatureState
 from lockwarden.core.values.versions import Version
 
 
@@ -35,7 +35,7 @@ class SignedByKey(Struct, frozen=True, kw_only=True):
     """The document's hashes that this key's signature covers."""
 
     @property
-    def made_here(self) -> bool:
+    def is_issuer(self) -> bool:
         """Whether this key made the signature, valid or not."""
         return bool(self.signing_fingerprint)
 
@@ -52,25 +52,25 @@ class KeyUse(Struct, frozen=True, kw_only=True):
         return frozenset(hash_ for signing in self.signings for hash_ in signing.hashes)
 
 
-def code_of_signatures(audits: Iterable[Audit]) -> ExitCode:
+def get_signatures_exit_code(audits: Iterable[Audit]) -> ExitCode:
     """Return the exit code of `keys`.
 
     It is 1 if a client would reject a signature, and 3 if a source is unavailable or a provider has no source.
     """
-    codes = [ExitCode.NOTHING_TO_OBJECT]
+    codes = [ExitCode.OK]
     for audit in audits:
-        codes.append(code_for(incomplete=not audit.source_answers))
+        codes.append(select_exit_code(incomplete=not audit.source_answers))
         codes += [
-            code_for(
-                objected=any(signature.conclusion.kind is ConclusionKind.REFUSED for signature in result.signatures),
+            select_exit_code(
+                failed=any(signature.conclusion.kind is ConclusionKind.REFUSED for signature in result.signatures),
                 incomplete=result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED},
             )
             for result in audit.source_answers
         ]
-    return worst(codes)
+    return combine_exit_codes(codes)
 
 
-def key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
+def collect_key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
     """Return the most recent copy of every offered key, sorted by fingerprint."""
     copies: list[KeySeen] = []
     signings: dict[str, list[SignedByKey]] = {}
@@ -78,7 +78,7 @@ def key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
         for result in audit.source_answers:
             copies += result.keys
             for signature in result.signatures:
-                for fingerprint, signing in _signings(audit, result, signature):
+                for fingerprint, signing in _iter_signings(audit, result, signature):
                     key_signings = signings.setdefault(fingerprint, [])
                     if signing not in key_signings:
                         key_signings.append(signing)
@@ -88,12 +88,12 @@ def key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
     )
 
 
-def why_no_key(answer: SourceAnswer) -> str:
+def explain_missing_key(result: SourceResult) -> str:
     """Return a phrase explaining why the origin has no key with an accepted signature."""
-    if answer.outcome is not Outcome.ANSWERED:
-        return f"{answer.outcome.label}{f', {answer.detail}' if answer.detail else ''}"
+    if result.outcome is not Outcome.ANSWERED:
+        return f"{result.outcome.label}{f', {result.detail}' if result.detail else ''}"
     reasons = dict.fromkeys(
-        signature.conclusion.reason for signature in answer.signatures if signature.conclusion.reason
+        signature.conclusion.reason for signature in result.signatures if signature.conclusion.reason
     )
     return "; ".join(reasons) or "the registry provides no signing key"
 
@@ -111,7 +111,7 @@ class UnknownIssuer(Struct, frozen=True, kw_only=True):
     """Fingerprints of the keys that the source offered."""
 
 
-def unknown_issuers(audits: Iterable[Audit]) -> tuple[UnknownIssuer, ...]:
+def find_unknown_issuers(audits: Iterable[Audit]) -> tuple[UnknownIssuer, ...]:
     return tuple(
         UnknownIssuer(
             address=audit.address,
@@ -130,7 +130,9 @@ def unknown_issuers(audits: Iterable[Audit]) -> tuple[UnknownIssuer, ...]:
     )
 
 
-def _signings(audit: Audit, answer: SourceAnswer, signature: DocumentSignature) -> Iterator[tuple[str, SignedByKey]]:
+def _iter_signings(
+    audit: Audit, result: SourceResult, signature: DocumentSignature
+) -> Iterator[tuple[str, SignedByKey]]:
     for evaluation in signature.judgements:
         fingerprint = evaluation.fingerprint or (evaluation.keys[0].fingerprint if evaluation.keys else "")
         if not fingerprint:
@@ -140,24 +142,26 @@ def _signings(audit: Audit, answer: SourceAnswer, signature: DocumentSignature) 
             SignedByKey(
                 address=audit.address,
                 version=audit.version,
-                source=answer.source.id,
+                source=result.source.id,
                 document=signature.document.name,
                 state=evaluation.state,
                 signing_fingerprint=evaluation.signing_fingerprint,
                 signed_at=evaluation.signed_at,
                 valid_when_signed=evaluation.valid_when_signed,
                 detail=evaluation.detail,
-                hashes=_covered(answer, signature, evaluation),
+                hashes=_find_covered_hashes(result, signature, evaluation),
             ),
         )
 
 
-def _covered(answer: SourceAnswer, signature: DocumentSignature, judgement: KeyJudgement) -> frozenset[Hash]:
+def _find_covered_hashes(
+    result: SourceResult, signature: DocumentSignature, evaluation: KeyEvaluation
+) -> frozenset[Hash]:
     return frozenset(
         hash_
-        for hash_, observation in answer.observations
+        for hash_, observation in result.observations
         if isinstance(observation, SignedBy)
         and observation.vouches
         and observation.document == signature.document
-        and observation.fingerprint == judgement.fingerprint
+        and observation.fingerprint == evaluation.fingerprint
     )

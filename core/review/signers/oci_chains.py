@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Audit, OciChain, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, OciChain, SourceResult
 from lockwarden.core.values.hashes import ZH, Hash
 
 
@@ -16,15 +16,15 @@ class ChainLayer(Struct, frozen=True, kw_only=True):
     """The matching `zh`, if the source reports it. None for a layer that is not an archive."""
 
 
-def layers_of(answer: SourceAnswer, chain: OciChain) -> tuple[ChainLayer, ...]:
-    hashes = {hash_.text: hash_ for hash_, _ in answer.observations}
+def list_chain_layers(result: SourceResult, chain: OciChain) -> tuple[ChainLayer, ...]:
+    hashes = {hash_.text: hash_ for hash_, _ in result.observations}
     return tuple(
         ChainLayer(digest=digest, zh=hashes.get(f"{ZH}:{digest.removeprefix('sha256:')}"))
         for digest in chain.layer_digests
     )
 
 
-def chains_to(audit: Audit, hash_: Hash) -> tuple[tuple[SourceAnswer, OciChain], ...]:
+def find_oci_chains(audit: Audit, hash_: Hash) -> tuple[tuple[SourceResult, OciChain], ...]:
     """Return the chains that resolve to a package with this hash, in source order."""
     return tuple(
         (result, chain)
@@ -37,19 +37,19 @@ def chains_to(audit: Audit, hash_: Hash) -> tuple[tuple[SourceAnswer, OciChain],
     )
 
 
-def token_words(answer: SourceAnswer) -> str:
+def format_token_hosts(result: SourceResult) -> str:
     """List the hosts that received the source's token, if any."""
-    return ", ".join(answer.token_hosts)
+    return ", ".join(result.token_hosts)
 
 
-def steps_of(answer: SourceAnswer, chain: OciChain) -> Iterator[tuple[str, str]]:
+def describe_chain_steps(result: SourceResult, chain: OciChain) -> Iterator[tuple[str, str]]:
     """Yield a label and value for each resolved step, followed by the credentials source."""
     yield "tag", f"{chain.repository}:{chain.tag}"
     if chain.index_digest and chain.index_digest != chain.manifest_digest:
         yield ("index" if chain.manifest_digest else "resolves to"), chain.index_digest
     if chain.manifest_digest:
         yield "manifest", chain.manifest_digest
-    for layer in layers_of(answer, chain):
+    for layer in list_chain_layers(result, chain):
         yield ("layer" if layer.zh is None else "layer = zh"), layer.digest
     if chain.credentials:
         yield "credentials", chain.credentials

@@ -12,7 +12,7 @@ from lockwarden.core.evidence.observations import OtherSignature
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
@@ -31,36 +31,41 @@ class OtherSigning(Struct, frozen=True, kw_only=True):
     """The hashes that the signed document references."""
 
 
-def signings_of(standards: Standards, audit: Audit) -> tuple[OtherSigning, ...]:
+def collect_other_signings(context: ReviewContext, audit: Audit) -> tuple[OtherSigning, ...]:
     """Return an audit's non-GPG signatures. One is accepted only if every policy trusts its signer."""
-    by_policy = [tuple(_signings(policy_context.applied_policy(audit).audit)) for policy_context in standards.each]
+    by_policy = [
+        tuple(_iter_audit_signings(policy_context.apply_policy_to(audit).audit))
+        for policy_context in context.per_policy
+    ]
     return tuple(min(results, key=lambda signing: signing.signature.counts) for results in zip(*by_policy, strict=True))
 
 
-def signings_in_run(reviews: Iterable[Review]) -> tuple[OtherSigning, ...]:
+def collect_run_signings(reviews: Iterable[Review]) -> tuple[OtherSigning, ...]:
     """Return the distinct non-GPG signatures of all reviews, including those on approvals."""
-    return tuple(dict.fromkeys(signing for review in reviews for signing in _of_review(review)))
+    return tuple(dict.fromkeys(signing for review in reviews for signing in _iter_review_signings(review)))
 
 
-def _of_review(review: Review) -> Iterator[OtherSigning]:
+def _iter_review_signings(review: Review) -> Iterator[OtherSigning]:
     for provider in review.providers:
         if provider.audit is not None:
-            yield from signings_of(review.standards, provider.audit)
-        yield from _over_approvals(provider.entry, review.standards)
+            yield from collect_other_signings(review.context, provider.audit)
+        yield from _iter_approval_signings(provider.entry, review.context)
 
 
-def _over_approvals(entry: LockedProvider, standards: Standards) -> Iterator[OtherSigning]:
+def _iter_approval_signings(entry: LockedProvider, context: ReviewContext) -> Iterator[OtherSigning]:
     """Yield accepted signatures on the entry's approvals. Rejected ones are reported as problems."""
     by_signature: defaultdict[tuple[str, ApprovalSignature], set[Hash]] = defaultdict(set)
-    for record in standards.approvals.records:
+    for record in context.approvals.records:
         matches = (record.address, record.version) == (entry.address, entry.version)
-        if matches and record.signature is not None and record.holds(standards.today):
+        if matches and record.signature is not None and record.is_valid_on(context.today):
             by_signature[record.path, record.signature].update(record.hashes)
     for (path, signature), hashes in by_signature.items():
         verified = SeenSignature(
             scheme=signature.scheme,
             signer=Signer(scheme=signature.scheme, fingerprint=signature.signer),
-            document=SignedDocument(kind=SignedKind.APPROVALS, digest=_digest(signature, standards), name=path),
+            document=SignedDocument(
+                kind=SignedKind.APPROVALS, digest=_find_signed_digest(signature, context), name=path
+            ),
             state=EvidenceState.GOOD,
             claims=(("serial", str(signature.serial)),),
             found_at=f"beside {path}",
@@ -71,17 +76,17 @@ def _over_approvals(entry: LockedProvider, standards: Standards) -> Iterator[Oth
         )
 
 
-def _digest(signature: ApprovalSignature, standards: Standards) -> str:
+def _find_signed_digest(signature: ApprovalSignature, context: ReviewContext) -> str:
     """Return the digest of the signed approvals file, which may be the base's or the change's."""
     digests = {
         (file.signature.signer, file.signature.serial): file.digest
-        for file in standards.approval_files
+        for file in context.approval_files
         if file.signature is not None
     }
     return f"sha256:{digests.get((signature.signer, signature.serial), '')}"
 
 
-def _signings(audit: Audit) -> Iterator[OtherSigning]:
+def _iter_audit_signings(audit: Audit) -> Iterator[OtherSigning]:
     for result in audit.source_answers:
         for signature in result.other_signatures:
             yield OtherSigning(

@@ -12,18 +12,18 @@ from msgspec import Struct
 from lockwarden.core.evidence.observations import ComputedLocally, SignedBy
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.requirements import unsigned_hashes
-from lockwarden.core.review.signers.key_use import why_no_key
+from lockwarden.core.review.requirements import find_unsigned_hashes
+from lockwarden.core.review.signers.key_use import explain_missing_key
 from lockwarden.core.review.verdicts.disowned import is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.reasons import fingerprint_groups
+from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
-_NONE: Mapping[str, frozenset[Platform]] = MappingProxyType({})
+_NO_PLATFORMS: Mapping[str, frozenset[Platform]] = MappingProxyType({})
 
 
-class SeenEntry(Struct, frozen=True, kw_only=True):
+class EntrySigners(Struct, frozen=True, kw_only=True):
     """A locked entry and the keys that signed it."""
 
     entry: LockedProvider
@@ -31,35 +31,35 @@ class SeenEntry(Struct, frozen=True, kw_only=True):
     """Fingerprints of the accepted signers of the locked hashes. Empty if `no_pin_reason` is set."""
     covered: bool = False
     """Whether those signatures cover every confirmed locked hash."""
-    doubt: str = ""
+    no_pin_reason: str = ""
     """Why no key can be proposed for the entry."""
-    platforms: Mapping[str, frozenset[Platform]] = msgspec.field(default_factory=lambda: _NONE)
+    platforms: Mapping[str, frozenset[Platform]] = msgspec.field(default_factory=lambda: _NO_PLATFORMS)
     """The platforms of the confirmed locked hashes, by scheme."""
 
 
-def seen_entry(entry: LockedProvider, audit: Audit | None) -> SeenEntry:
+def summarize_entry_signers(entry: LockedProvider, audit: Audit | None) -> EntrySigners:
     if audit is None:
-        return SeenEntry(entry=entry, doubt="it was not audited")
+        return EntrySigners(entry=entry, no_pin_reason="it was not audited")
     evidence = Evidence(audit)
-    signers = frozenset(signer for hash_ in entry.hash_set for signer in _signers(hash_, evidence))
-    reason = _doubt(entry, evidence, signers)
-    return SeenEntry(
+    signers = frozenset(signer for hash_ in entry.hash_set for signer in _iter_signers(hash_, evidence))
+    reason = _find_no_pin_reason(entry, evidence, signers)
+    return EntrySigners(
         entry=entry,
         signers=frozenset() if reason else signers,
-        covered=not reason and not unsigned_hashes(entry, evidence),
-        doubt=reason,
-        platforms=_platforms(entry, evidence),
+        covered=not reason and not find_unsigned_hashes(entry, evidence),
+        no_pin_reason=reason,
+        platforms=_group_platforms(entry, evidence),
     )
 
 
-def _signers(hash_: Hash, evidence: Evidence) -> Iterator[str]:
+def _iter_signers(hash_: Hash, evidence: Evidence) -> Iterator[str]:
     """Yield the keys that signed the hash or its archive."""
-    for observation in evidence.observations(hash_):
+    for observation in evidence.get_observations(hash_):
         match observation:
             case SignedBy() if observation.vouches:
                 yield observation.fingerprint
-            case ComputedLocally(package_zh=Hash() as archive) if evidence.counts(hash_, observation):
-                signatures = evidence.observations(archive)
+            case ComputedLocally(package_zh=Hash() as archive) if evidence.is_sufficient(hash_, observation):
+                signatures = evidence.get_observations(archive)
                 yield from (
                     signature.fingerprint
                     for signature in signatures
@@ -69,7 +69,7 @@ def _signers(hash_: Hash, evidence: Evidence) -> Iterator[str]:
                 pass
 
 
-def _doubt(entry: LockedProvider, evidence: Evidence, signers: frozenset[str]) -> str:
+def _find_no_pin_reason(entry: LockedProvider, evidence: Evidence, signers: frozenset[str]) -> str:
     release_signers = {
         observation.fingerprint
         for observations in evidence.audit.observations.values()
@@ -78,17 +78,17 @@ def _doubt(entry: LockedProvider, evidence: Evidence, signers: frozenset[str]) -
     }
     if not release_signers:
         origin = evidence.origin
-        return why_no_key(origin) if origin is not None else "the origin registry was not queried"
-    names = " and ".join(fingerprint_groups(fingerprint) for fingerprint in sorted(release_signers))
+        return explain_missing_key(origin) if origin is not None else "the origin registry was not queried"
+    names = " and ".join(format_fingerprint(fingerprint) for fingerprint in sorted(release_signers))
     disowned = sum(is_disowned(hash_, evidence) for hash_ in entry.hash_set)
     if disowned:
         return f"signed by {names}, but the signed checksums lack {disowned} of the locked hashes"
     return "" if signers else f"signed by {names}, but no locked hash is known to be covered by the signature"
 
 
-def _platforms(entry: LockedProvider, evidence: Evidence) -> Mapping[str, frozenset[Platform]]:
+def _group_platforms(entry: LockedProvider, evidence: Evidence) -> Mapping[str, frozenset[Platform]]:
     by_scheme: defaultdict[str, frozenset[Platform]] = defaultdict(frozenset)
     for hash_ in entry.hash_set:
         if evidence.confirms(hash_):
-            by_scheme[hash_.scheme] |= evidence.platforms_of(hash_)
+            by_scheme[hash_.scheme] |= evidence.get_platforms(hash_)
     return MappingProxyType(dict(by_scheme))

@@ -11,29 +11,29 @@ from itertools import chain
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.hcl.writing import NamedValue, block_text
+from lockwarden.core.hcl.writing import NamedValue, format_hcl_block
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.policy.other_signers import LONGEST_OWNER
+from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
 from lockwarden.core.policy.read import REQUIRE, SIGNING_KEY
-from lockwarden.core.review.signers.policy_evidence import SeenEntry, seen_entry
-from lockwarden.core.review.signers.signers_proposal import proposed_signers
+from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entry_signers
+from lockwarden.core.review.signers.signers_proposal import propose_other_signers
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.signing_keys import KeySeen
 
-_EVERY: Final = "*/*/*"
+_ALL_PROVIDERS: Final = "*/*/*"
 _HEADER: Final = """\
 # Lockwarden policy. It applies to every lock file in this directory and its subdirectories.
 #
 # Generated on {day} from the keys that the sources served. Before relying on it, compare the fingerprints with
 # those that the publishers list elsewhere. An attacker who controls a registry can also replace its keys.
 """
-_MOST_CLAIMS: Final = 3
+_MAX_USER_IDS: Final = 3
 
 
-def proposal(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, seen: date) -> bytes:
+def propose_policy(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, today: date) -> bytes:
     """Return a policy that the lock files satisfy, as far as the audits could confirm.
 
     A key is pinned only if its accepted signature covers the locked hashes and none contradicts it. Other providers are
@@ -41,23 +41,23 @@ def proposal(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, seen: d
     """
     by_release = {(audit.address, audit.version): audit for audit in audits}
     entries = [
-        seen_entry(entry, by_release.get((entry.address, entry.version)))
+        summarize_entry_signers(entry, by_release.get((entry.address, entry.version)))
         for lock_file in lock_files
         for entry in lock_file.providers
     ]
     keys = {
         key.fingerprint: key for audit in by_release.values() for result in audit.source_answers for key in result.keys
     }
-    parts = [_HEADER.format(day=seen.isoformat())]
-    parts += [block for _, block in sorted(_key_blocks(entries, keys, seen))]
-    parts += [_comment(lines) for lines in proposed_signers(by_release.values())]
-    parts += _requirements(entries)
-    parts += _doubts(entries)
+    parts = [_HEADER.format(day=today.isoformat())]
+    parts += [block for _, block in sorted(_render_key_blocks(entries, keys, today))]
+    parts += [_render_comment(lines) for lines in propose_other_signers(by_release.values())]
+    parts += _render_requirements(entries)
+    parts += _render_caveats(entries)
     return "\n".join(parts).encode("utf-8", "replace")
 
 
-def _key_blocks(
-    entries: Sequence[SeenEntry], keys: Mapping[str, KeySeen], day: date
+def _render_key_blocks(
+    entries: Sequence[EntrySigners], keys: Mapping[str, KeySeen], day: date
 ) -> Iterator[tuple[tuple[str, ...], str]]:
     """Yield each key's provider patterns (for sorting) and its block."""
     for fingerprint in {signer for entry in entries for signer in entry.signers}:
@@ -67,17 +67,17 @@ def _key_blocks(
         settings: list[NamedValue] = []
         key = keys.get(fingerprint)
         if key is not None:
-            comments += [f"User ID (unverified): {name}" for name in key.user_ids[:_MOST_CLAIMS]]
+            comments += [f"User ID (unverified): {name}" for name in key.user_ids[:_MAX_USER_IDS]]
             comments.append(f"{key.algorithm}, {key.state.label} on that day")
             owner = next((name.strip() for name in key.user_ids if name.strip()), "")
-            settings += [("owner", reveal(owner)[:LONGEST_OWNER])] if owner else []
-        mixed = {_namespace(entry.entry.address) for entry in entries if fingerprint not in entry.signers}
-        patterns = _patterns((entry.entry.address for entry in signed), mixed)
+            settings += [("owner", escape_controls(owner)[:MAX_OWNER_LENGTH])] if owner else []
+        mixed = {_get_namespace(entry.entry.address) for entry in entries if fingerprint not in entry.signers}
+        patterns = _build_patterns((entry.entry.address for entry in signed), mixed)
         settings.append(("providers", patterns))
-        yield patterns, _comment(comments) + block_text(SIGNING_KEY, fingerprint, settings)
+        yield patterns, _render_comment(comments) + format_hcl_block(SIGNING_KEY, fingerprint, settings)
 
 
-def _patterns(addresses: Iterable[ProviderAddress], mixed: set[tuple[str, str]]) -> tuple[str, ...]:
+def _build_patterns(addresses: Iterable[ProviderAddress], mixed: set[tuple[str, str]]) -> tuple[str, ...]:
     """Use a namespace wildcard, or exact addresses for namespaces that are `mixed` with other providers."""
     texts: dict[tuple[str, str, str], str] = {}
     for address in addresses:
@@ -89,42 +89,42 @@ def _patterns(addresses: Iterable[ProviderAddress], mixed: set[tuple[str, str]])
     return tuple(texts[key] for key in sorted(texts))
 
 
-def _namespace(address: ProviderAddress) -> tuple[str, str]:
+def _get_namespace(address: ProviderAddress) -> tuple[str, str]:
     return address.sort_key[:2]
 
 
-def _requirements(entries: Sequence[SeenEntry]) -> Iterator[str]:
+def _render_requirements(entries: Sequence[EntrySigners]) -> Iterator[str]:
     """Require what all entries already satisfy. Require signatures only of providers that have them."""
     if not entries:
         return
-    settings: list[NamedValue] = [("providers", (_EVERY,))]
+    settings: list[NamedValue] = [("providers", (_ALL_PROVIDERS,))]
     signed = [entry.entry.address for entry in entries if entry.covered]
     if len(signed) == len(entries):
         settings.append(("signed", True))
-    schemes, platforms = _common(entries)
+    schemes, platforms = _find_common_coverage(entries)
     settings += [("platforms", platforms)] if platforms else []
     settings += [("schemes", schemes)] if schemes else []
     hosts = {entry.entry.address.hostname.ascii: entry.entry.address.hostname.display for entry in entries}
     settings.append(("hosts", tuple(hosts[key] for key in sorted(hosts))))
-    yield block_text(REQUIRE, "", settings)
+    yield format_hcl_block(REQUIRE, "", settings)
     if signed and len(signed) < len(entries):
-        others = {_namespace(entry.entry.address) for entry in entries if not entry.covered}
+        others = {_get_namespace(entry.entry.address) for entry in entries if not entry.covered}
         unsigned = {entry.entry.address for entry in entries if not entry.covered}
-        patterns = _patterns((address for address in signed if address not in unsigned), others)
+        patterns = _build_patterns((address for address in signed if address not in unsigned), others)
         if patterns:
-            yield block_text(REQUIRE, "", [("providers", patterns), ("signed", True)])
+            yield format_hcl_block(REQUIRE, "", [("providers", patterns), ("signed", True)])
 
 
-def _common(entries: Sequence[SeenEntry]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+def _find_common_coverage(entries: Sequence[EntrySigners]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Return the schemes and known platforms that all entries have."""
     usable = [{hash_.scheme for hash_ in entry.entry.hash_set if hash_.usable} for entry in entries]
     schemes = tuple(scheme for scheme in (H1, ZH) if all(scheme in entry_schemes for entry_schemes in usable))
-    per_entry = [_platforms(entry, schemes) for entry in entries if any(entry.platforms.values())]
+    per_entry = [_find_covered_platforms(entry, schemes) for entry in entries if any(entry.platforms.values())]
     platforms = frozenset.intersection(*per_entry) if per_entry else frozenset()
     return schemes, tuple(map(str, sorted(platforms, key=by_popularity)))
 
 
-def _platforms(entry: SeenEntry, schemes: Iterable[str]) -> frozenset[Platform]:
+def _find_covered_platforms(entry: EntrySigners, schemes: Iterable[str]) -> frozenset[Platform]:
     """Return the platforms that have a hash of every scheme, or of any scheme if `schemes` is empty."""
     by_scheme = [entry.platforms.get(scheme, frozenset()) for scheme in schemes]
     if by_scheme:
@@ -132,22 +132,22 @@ def _platforms(entry: SeenEntry, schemes: Iterable[str]) -> frozenset[Platform]:
     return frozenset(chain.from_iterable(entry.platforms.values()))
 
 
-def _doubts(entries: Iterable[SeenEntry]) -> Iterator[str]:
+def _render_caveats(entries: Iterable[EntrySigners]) -> Iterator[str]:
     """List the providers that could not be fully pinned, so that the gap is visible."""
     unpinned = dict.fromkeys(
-        f"No key is pinned for {entry.entry.address} {entry.entry.version}: {entry.doubt}"
+        f"No key is pinned for {entry.entry.address} {entry.entry.version}: {entry.no_pin_reason}"
         for entry in entries
-        if entry.doubt
+        if entry.no_pin_reason
     )
     partly_signed = dict.fromkeys(
         f"Some locked hashes of {entry.entry.address} {entry.entry.version} are not covered by its signature"
         for entry in entries
-        if not entry.doubt and not entry.covered
+        if not entry.no_pin_reason and not entry.covered
     )
     if unpinned or partly_signed:
-        yield _comment(chain(unpinned, partly_signed))
+        yield _render_comment(chain(unpinned, partly_signed))
 
 
-def _comment(lines: Iterable[str]) -> str:
+def _render_comment(lines: Iterable[str]) -> str:
     # Escape newlines, or untrusted text could end the comment and inject a rule.
-    return "".join(f"# {reveal(line)}\n" for line in lines)
+    return "".join(f"# {escape_controls(line)}\n" for line in lines)

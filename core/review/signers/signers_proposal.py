@@ -11,17 +11,17 @@ from collections.abc import Iterable, Iterator
 from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.hcl.writing import NamedValue, block_text
+from lockwarden.core.hcl.writing import NamedValue, format_hcl_block
 from lockwarden.core.policy.read import SIGNING_IDENTITY, SIGNING_KEY
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, Signer
 
-_KEY = (
+_KEY_INSTRUCTIONS = (
     "A signature claims to be from this key, which is not verified. To trust it, get the key from its owner",
     "(not from the registry), save it at the path below and uncomment the block.",
 )
-_IDENTITY = (
+_IDENTITY_INSTRUCTIONS = (
     "A signature claims this identity, which is not verified. To trust it, compare it with what its owner",
     "publishes, save your trusted root at the path below and uncomment the block.",
 )
@@ -35,7 +35,7 @@ _INTRODUCTION = (
 )
 
 
-def proposed_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
+def propose_other_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
     """Yield comment lines for each observed signer. They grant no trust."""
     by_signer: defaultdict[Signer, dict[ProviderAddress, None]] = defaultdict(dict)
     unidentified: dict[ProviderAddress, None] = {}
@@ -49,12 +49,12 @@ def proposed_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
                 elif signature.scheme is SignatureScheme.COSIGN_KEY:
                     unidentified[audit.address] = None
     for signer, addresses in sorted(by_signer.items()):
-        yield _proposal(signer, tuple(sorted({str(address) for address in addresses})))
+        yield _render_signer_block(signer, tuple(sorted({str(address) for address in addresses})))
     for address in unidentified:
         yield (f"{address} also has a cosign signature that does not identify its key.",)
 
 
-def _proposal(signer: Signer, providers: tuple[str, ...]) -> tuple[str, ...]:
+def _render_signer_block(signer: Signer, providers: tuple[str, ...]) -> tuple[str, ...]:
     settings: list[NamedValue]
     if signer.fingerprint:
         settings = [
@@ -62,32 +62,34 @@ def _proposal(signer: Signer, providers: tuple[str, ...]) -> tuple[str, ...]:
             ("public_key", f"keys/{signer.fingerprint.partition(':')[2][:16]}.pub"),
             ("providers", providers),
         ]
-        return (*_KEY, *block_text(SIGNING_KEY, signer.fingerprint, settings).splitlines())
+        return (*_KEY_INSTRUCTIONS, *format_hcl_block(SIGNING_KEY, signer.fingerprint, settings).splitlines())
     settings = [("issuer", signer.issuer), ("subject", signer.subject)]
     settings += [("source_repository", signer.source_repository)] if signer.source_repository else []
     settings += [("source_ref", signer.source_ref)] if signer.source_ref else []
     settings += [("trusted_root", "trusted-root.json"), ("providers", providers)]
     label = signer.subject.rpartition("/")[2][:64] or "release"
-    return (*_IDENTITY, *block_text(SIGNING_IDENTITY, label, settings).splitlines())
+    return (*_IDENTITY_INSTRUCTIONS, *format_hcl_block(SIGNING_IDENTITY, label, settings).splitlines())
 
 
-def signer_proposal(approvals: Approvals, verdicts: Iterable[DocumentVerdict | None]) -> bytes:
+def propose_approval_signers(approvals: Approvals, verdicts: Iterable[DocumentVerdict | None]) -> bytes:
     """Return a commented-out rule for each unlisted SSH key that signed the approvals.
 
     Bad signatures, and schemes that do not embed the key, produce no rule.
     """
     parts: list[str] = []
-    for signer in dict.fromkeys(verdict.signer for verdict in verdicts if verdict is not None and _is_unnamed(verdict)):
+    for signer in dict.fromkeys(
+        verdict.signer for verdict in verdicts if verdict is not None and _is_unlisted_ssh_key(verdict)
+    ):
         name = f", under the name {approvals.signer}" if approvals.signer else ""
         settings: list[NamedValue] = [("scheme", str(SignatureScheme.SSHSIG))]
-        settings += [("owner", reveal(approvals.signer))] if approvals.signer else []
+        settings += [("owner", escape_controls(approvals.signer))] if approvals.signer else []
         addresses = {record.address.sort_key: str(record.address) for record in approvals.records}
         settings.append(("providers", tuple(addresses[key] for key in sorted(addresses)) or ("*/*/*",)))
         introduction = [line.format(path=approvals.path, name=name) for line in _INTRODUCTION]
-        block = block_text(SIGNING_KEY, signer, settings).splitlines()
-        parts.append("".join(f"# {reveal(line)}".rstrip() + "\n" for line in (*introduction, "", *block)))
+        block = format_hcl_block(SIGNING_KEY, signer, settings).splitlines()
+        parts.append("".join(f"# {escape_controls(line)}".rstrip() + "\n" for line in (*introduction, "", *block)))
     return "\n".join(parts).encode("utf-8", "replace")
 
 
-def _is_unnamed(verdict: DocumentVerdict) -> bool:
+def _is_unlisted_ssh_key(verdict: DocumentVerdict) -> bool:
     return verdict.scheme is SignatureScheme.SSHSIG and verdict.state is EvidenceState.NO_KNOWN_KEY

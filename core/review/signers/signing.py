@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.policy.pins import documents_read
+from lockwarden.core.policy.pins import has_checksum_documents
 from lockwarden.core.values.labels import LabelledEnum
 
 
@@ -18,11 +18,11 @@ class Signing(LabelledEnum):
     """The origin was not queried, was unavailable or served no checksums."""
 
 
-def signing_of(audit: Audit) -> Signing:
+def get_signing_status(audit: Audit) -> Signing:
     """Return the signing status. Missing information gives UNKNOWN, never UNSIGNED."""
     if audit.summary is Summary.SIGNED:
         return Signing.SIGNED
     origin = audit.origin
-    if origin is None or origin.outcome is not Outcome.ANSWERED or not documents_read(origin):
+    if origin is None or origin.outcome is not Outcome.ANSWERED or not has_checksum_documents(origin):
         return Signing.UNKNOWN
     return Signing.UNSIGNED

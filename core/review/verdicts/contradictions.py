@@ -7,32 +7,32 @@ from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, ReportedByTrustedMirror
-from lockwarden.core.evidence.platform_names import meant_platform
+from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-_SHOWN: Final = 3
+_MAX_LISTED_HASHES: Final = 3
 
 
-def contradictions(evidence: Evidence) -> tuple[Problem, ...]:
+def find_contradictions(evidence: Evidence) -> tuple[Problem, ...]:
     """Return the distinct contradictions among an audit's reported, listed and computed hashes."""
     problems = (
-        *_wrong_reports(evidence),
-        *_other_bytes(evidence),
-        *_other_lists(evidence),
-        *_unknown_release(evidence),
-        *_missing_platforms(evidence),
+        *_check_reported_h1(evidence),
+        *_check_package_mismatch(evidence),
+        *_check_mirror_listings(evidence),
+        *_check_release_exists(evidence),
+        *_check_missing_platforms(evidence),
     )
     return tuple(dict.fromkeys(problems))
 
 
-def _wrong_reports(evidence: Evidence) -> Iterator[Problem]:
+def _check_reported_h1(evidence: Evidence) -> Iterator[Problem]:
     for hash_, observations in evidence.audit.observations.items():
         for observation in observations:
-            if isinstance(observation, ReportedByRegistry) and evidence.contradiction(hash_, observation):
+            if isinstance(observation, ReportedByRegistry) and evidence.find_contradiction(hash_, observation):
                 platform = observation.platform
                 actual = ", ".join(sorted(str(h1) for h1 in evidence.origin_h1s[platform])) if platform else ""
                 yield Problem(
@@ -46,10 +46,10 @@ def _wrong_reports(evidence: Evidence) -> Iterator[Problem]:
                 )
 
 
-def _other_bytes(evidence: Evidence) -> Iterator[Problem]:
+def _check_package_mismatch(evidence: Evidence) -> Iterator[Problem]:
     for hash_, observations in evidence.audit.observations.items():
         for observation in observations:
-            if isinstance(observation, ComputedLocally) and evidence.contradiction(hash_, observation):
+            if isinstance(observation, ComputedLocally) and evidence.find_contradiction(hash_, observation):
                 rule = evidence.trusted_mirrors.get(observation.source, "")
                 trust = f". The policy trusts this mirror ({rule})" if rule else ""
                 yield Problem(
@@ -62,7 +62,7 @@ def _other_bytes(evidence: Evidence) -> Iterator[Problem]:
                 )
 
 
-def _other_lists(evidence: Evidence) -> Iterator[Problem]:
+def _check_mirror_listings(evidence: Evidence) -> Iterator[Problem]:
     """Report hashes that a trusted mirror lists, the origin lacks, and no mirror package was hashed to."""
     unmatched: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
     for hash_, observations in evidence.audit.observations.items():
@@ -74,17 +74,17 @@ def _other_lists(evidence: Evidence) -> Iterator[Problem]:
                 and not any(
                     isinstance(other, ComputedLocally) and other.source == observation.source for other in observations
                 )
-                and evidence.lacked_by_origin(hash_, observation.platform)
+                and evidence.is_absent_from_origin(hash_, observation.platform)
             ):
                 unmatched[observation.source, str(observation.platform or "no platform")].append(hash_.text)
     for (source, platform), hashes in unmatched.items():
-        more = f" and {len(hashes) - _SHOWN} more" if len(hashes) > _SHOWN else ""
+        more = f" and {len(hashes) - _MAX_LISTED_HASHES} more" if len(hashes) > _MAX_LISTED_HASHES else ""
         yield Problem(
             code=ProblemCode.MIRROR_LISTS_OTHER,
             severity=Severity.WARNING,
             message=f"trusted mirror {source} ({evidence.trusted_mirrors[source]}) lists hashes for {platform} that "
             f"{evidence.origin_name} does not have. They were not verified against the mirror's package: "
-            f"{', '.join(hashes[:_SHOWN])}{more}",
+            f"{', '.join(hashes[:_MAX_LISTED_HASHES])}{more}",
             hint=Hint(
                 f"check the package with `--platform {platform}`, and ask the mirror's operator why it differs",
                 Action.INSPECT_MIRROR_PACKAGE,
@@ -94,7 +94,7 @@ def _other_lists(evidence: Evidence) -> Iterator[Problem]:
         )
 
 
-def _unknown_release(evidence: Evidence) -> Iterator[Problem]:
+def _check_release_exists(evidence: Evidence) -> Iterator[Problem]:
     origin = evidence.origin
     if origin is not None and origin.outcome is Outcome.NOT_THERE and not origin.problems:
         yield Problem(
@@ -106,15 +106,15 @@ def _unknown_release(evidence: Evidence) -> Iterator[Problem]:
         )
 
 
-def _missing_platforms(evidence: Evidence) -> Iterator[Problem]:
+def _check_missing_platforms(evidence: Evidence) -> Iterator[Problem]:
     origin = evidence.origin
-    if origin is None or not evidence.origin_answered:
+    if origin is None or not evidence.origin_has_release:
         return
     # The source itself reports platforms that it lists but does not serve.
     for platform in sorted(evidence.platforms - (origin.platforms or frozenset())):
         package = origin.package(platform)
         if package is not None and package.outcome is Outcome.NOT_THERE:
-            suggestion = meant_platform(platform, evidence.audit)
+            suggestion = suggest_platform(platform, evidence.audit)
             prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
             yield Problem(
                 code=ProblemCode.PLATFORM_MISSING,

@@ -19,17 +19,17 @@ def is_disowned(hash_: Hash, evidence: Evidence) -> bool:
 
     Trusted mirrors must have no pending checks. Callers test for confirmation first, because it takes precedence.
     """
-    if evidence.open_at_mirrors or not evidence.origin_answered:
+    if evidence.pending_mirror_checks or not evidence.origin_has_release:
         return False
     return any(
         hash_list.complete and hash_list.authenticated and hash_ not in hash_list.hashes
-        for hash_list in _lists_for(hash_, evidence)
+        for hash_list in _iter_origin_lists(hash_, evidence)
     )
 
 
-def why_disowned(hash_: Hash, evidence: Evidence) -> Reason:
+def explain_disowned(hash_: Hash, evidence: Evidence) -> Reason:
     """Build the reason, citing the checksum documents and their signers."""
-    lists = tuple(_lists_for(hash_, evidence))
+    lists = tuple(_iter_origin_lists(hash_, evidence))
     count = sum(len(hash_list.hashes) for hash_list in lists)
     documents = [
         f"{document.name} sha256 {document.sha256}, {document.url}"
@@ -46,6 +46,6 @@ def why_disowned(hash_: Hash, evidence: Evidence) -> Reason:
     )
 
 
-def _lists_for(hash_: Hash, evidence: Evidence) -> Iterator[HashList]:
+def _iter_origin_lists(hash_: Hash, evidence: Evidence) -> Iterator[HashList]:
     lists = () if evidence.origin is None else evidence.origin.lists
     return (hash_list for hash_list in lists if hash_list.scheme == hash_.scheme)

@@ -26,14 +26,14 @@ from lockwarden.core.evidence.observations import (
     ReportedByTrustedMirror,
     SignedBy,
 )
-from lockwarden.core.evidence.source_answers import Audit, HashList, Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, HashList, Outcome, SourceResult
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
-from lockwarden.core.review.verdicts.unchecked_packages import open_at_mirror
+from lockwarden.core.review.verdicts.unchecked_packages import iter_pending_mirror_checks
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.platforms import Platform
 
-_NONE: Mapping[str, str] = MappingProxyType({})
+_NO_RULES: Mapping[str, str] = MappingProxyType({})
 
 
 class Evidence(Struct, frozen=True, dict=True):
@@ -42,22 +42,22 @@ class Evidence(Struct, frozen=True, dict=True):
     audit: Audit
     """The audit with the policy applied. Rejected evidence is marked as refused."""
     platforms: frozenset[Platform] = frozenset()
-    unruled: Audit | None = None
+    raw_audit: Audit | None = None
     """None if no policy was applied. Use `before_policy` to read it."""
-    trusted_mirrors: Mapping[str, str] = msgspec.field(default_factory=lambda: _NONE)
+    trusted_mirrors: Mapping[str, str] = msgspec.field(default_factory=lambda: _NO_RULES)
     """Rule locations by source ID, for the mirrors trusted in place of the origin."""
-    unasked_mirrors: tuple[str, ...] = ()
+    unqueried_mirrors: tuple[str, ...] = ()
     """Messages about trusted mirrors that are not among the sources."""
-    trusted_keys: Mapping[str, str] = msgspec.field(default_factory=lambda: _NONE)
+    trusted_keys: Mapping[str, str] = msgspec.field(default_factory=lambda: _NO_RULES)
     """Rule locations by fingerprint, for the pinned keys."""
 
     @property
     def before_policy(self) -> Audit:
         """The audit before the policy was applied."""
-        return self.unruled or self.audit
+        return self.raw_audit or self.audit
 
     @property
-    def origin(self) -> SourceAnswer | None:
+    def origin(self) -> SourceResult | None:
         """The origin registry's result, if it is among the sources."""
         return self.audit.origin
 
@@ -66,7 +66,7 @@ class Evidence(Struct, frozen=True, dict=True):
         return self.audit.address.hostname.display
 
     @property
-    def origin_answered(self) -> bool:
+    def origin_has_release(self) -> bool:
         """Whether the origin registry was queried and returned the release."""
         return self.origin is not None and self.origin.outcome is Outcome.ANSWERED
 
@@ -76,7 +76,7 @@ class Evidence(Struct, frozen=True, dict=True):
         return f"{self.audit.address.namespace}/{self.audit.address.type} {self.audit.version}"
 
     @property
-    def origin_decides(self) -> bool:
+    def origin_is_authority(self) -> bool:
         """Whether the origin is among the sources and did not respond "not found"."""
         return self.origin is not None and self.origin.outcome is not Outcome.NOT_THERE
 
@@ -91,23 +91,23 @@ class Evidence(Struct, frozen=True, dict=True):
         return denied and self.audit.address.hostname.ascii not in DEFAULT_REGISTRIES
 
     @cached_property
-    def decided(self) -> bool:
+    def has_authority(self) -> bool:
         """Whether the origin or a trusted mirror has, or may have, the release."""
         return (
-            self.origin_decides
-            or bool(self.unasked_mirrors)
-            or any(result.outcome is not Outcome.NOT_THERE for result in self.vouching_mirrors)
+            self.origin_is_authority
+            or bool(self.unqueried_mirrors)
+            or any(result.outcome is not Outcome.NOT_THERE for result in self.trusted_results)
         )
 
     @property
-    def vouching_mirrors(self) -> tuple[SourceAnswer, ...]:
+    def trusted_results(self) -> tuple[SourceResult, ...]:
         """The raw results of the trusted mirrors."""
         return tuple(result for result in self.before_policy.source_answers if result.source.id in self.trusted_mirrors)
 
     @cached_property
     def zh_list(self) -> HashList | None:
         """The origin's list of `zh` hashes, if it returned a usable one."""
-        if self.origin is None or not self.origin_answered:
+        if self.origin is None or not self.origin_has_release:
             return None
         return next((hash_list for hash_list in self.origin.lists if hash_list.scheme == ZH), None)
 
@@ -123,28 +123,28 @@ class Evidence(Struct, frozen=True, dict=True):
                 if (
                     hash_.scheme == H1
                     and isinstance(observation, ComputedLocally)
-                    and self._from_origin(observation)
+                    and self._is_from_origin(observation)
                     and observation.vouches
                 ):
                     by_platform[observation.platform].add(hash_)
         return {platform: frozenset(hashes) for platform, hashes in by_platform.items()}
 
-    def observations(self, hash_: Hash) -> tuple[Observation, ...]:
+    def get_observations(self, hash_: Hash) -> tuple[Observation, ...]:
         return self.audit.observations.get(hash_, ())
 
-    def contradiction(self, hash_: Hash, observation: Observation) -> str:
+    def find_contradiction(self, hash_: Hash, observation: Observation) -> str:
         """Return how the origin's checksums or packages contradict the observation, or an empty string."""
         match observation:
             case ReportedByRegistry(platform=Platform() as platform) if hash_.scheme == H1:
                 if hash_ not in self.origin_h1s.get(platform, {hash_}):
                     return f"the {platform} package on {self.origin_name} has a different h1"
-            case ComputedLocally() if not self._from_origin(observation):
-                return self._other_bytes(hash_, observation)
+            case ComputedLocally() if not self._is_from_origin(observation):
+                return self._find_package_mismatch(hash_, observation)
             case _:
                 pass
         return ""
 
-    def _other_bytes(self, hash_: Hash, observation: ComputedLocally) -> str:
+    def _find_package_mismatch(self, hash_: Hash, observation: ComputedLocally) -> str:
         checksums = self.zh_list
         if checksums is not None and observation.package_zh is not None:
             if observation.package_zh in checksums.hashes:
@@ -156,14 +156,14 @@ class Evidence(Struct, frozen=True, dict=True):
             return f"the {observation.platform} package on {self.origin_name} has a different h1"
         return ""
 
-    def lacked_by_origin(self, hash_: Hash, platform: Platform | None) -> bool:
+    def is_absent_from_origin(self, hash_: Hash, platform: Platform | None) -> bool:
         """Return whether the origin's checksums, or its package for the platform, were read and lack the hash."""
         if hash_.scheme == H1:
             return platform is not None and hash_ not in self.origin_h1s.get(platform, {hash_})
         return self.zh_list is not None and hash_ not in self.zh_list.hashes
 
     @cached_property
-    def report_doubt(self) -> str:
+    def h1_distrust_reason(self) -> str:
         """Why the origin's unsigned `h1` hashes cannot be trusted, or an empty string.
 
         As in OpenTofu, hashes for other platforms are trusted only if every requested platform was hashed and none
@@ -173,13 +173,13 @@ class Evidence(Struct, frozen=True, dict=True):
             for observation in observations:
                 if not isinstance(observation, ReportedByRegistry) or hash_.scheme != H1:
                     continue
-                if self.contradiction(hash_, observation):
+                if self.find_contradiction(hash_, observation):
                     return f"{self.origin_name} reports an incorrect h1 for {observation.platform}"
                 if observation.platform in self.platforms and observation.platform not in self.origin_h1s:
                     return f"the h1 that the registry reports for {observation.platform} could not be verified"
         return ""
 
-    def counts(self, hash_: Hash, observation: Observation) -> bool:
+    def is_sufficient(self, hash_: Hash, observation: Observation) -> bool:
         """Return whether this observation alone confirms the hash.
 
         A registry's unsigned `h1` does not. It must be verified against the package.
@@ -188,32 +188,32 @@ class Evidence(Struct, frozen=True, dict=True):
             return False
         if observation.source in self.trusted_mirrors:
             return True
-        if self.contradiction(hash_, observation):
+        if self.find_contradiction(hash_, observation):
             return False
         match observation:
             case SignedBy():
                 return True
             case ReportedByTrustedMirror():
                 # Trust from the CLI configuration never overrides an authority.
-                return not self.decided or self._known_archive(hash_)
+                return not self.has_authority or self._is_authoritative_archive(hash_)
             case ReportedByRegistry():
-                return hash_.scheme == ZH and self._may_be_listed(hash_, observation)
+                return hash_.scheme == ZH and self._is_in_checksums(hash_, observation)
             case ComputedLocally():
-                if self._from_origin(observation):
-                    return not self._beyond_signed(observation.package_zh)
-                return not self.decided or self._known_archive(observation.package_zh)
+                if self._is_from_origin(observation):
+                    return not self._is_missing_from_signed_list(observation.package_zh)
+                return not self.has_authority or self._is_authoritative_archive(observation.package_zh)
             case OtherSignature():
                 # The signature identifies the distributor. Only an authority defines the release.
-                return not self.decided or self._known_archive(hash_)
+                return not self.has_authority or self._is_authoritative_archive(hash_)
             case _:
                 assert_never(observation)
 
     @property
     def authorities(self) -> tuple[str, ...]:
         """Display names of the trusted mirrors and the origin."""
-        return (*self.trusted_mirrors, *([self.origin_name] if self.origin_decides else []))
+        return (*self.trusted_mirrors, *([self.origin_name] if self.origin_is_authority else []))
 
-    def rule_for(self, observation: Observation) -> str:
+    def find_trust_rule(self, observation: Observation) -> str:
         """Return the location of the policy rule that trusts the observation, or an empty string."""
         if observation.refused:
             return ""
@@ -227,7 +227,7 @@ class Evidence(Struct, frozen=True, dict=True):
             case _:
                 return ""
 
-    def signed_beyond_the_client(self, hash_: Hash) -> OtherSignature | None:
+    def find_policy_signature(self, hash_: Hash) -> OtherSignature | None:
         """Return an accepted non-GPG signature from a source that has an installable package.
 
         Lockwarden extends the clients' rule here: as with signed checksums, the covered hashes of every platform may be
@@ -240,62 +240,64 @@ class Evidence(Struct, frozen=True, dict=True):
             if package.outcome is Outcome.ANSWERED and not package.client_refusal and package.platform in self.platforms
         }
         signatures = (
-            observation for observation in self.observations(hash_) if isinstance(observation, OtherSignature)
+            observation for observation in self.get_observations(hash_) if isinstance(observation, OtherSignature)
         )
         return next(
             (
                 signature
                 for signature in signatures
-                if signature.source in installable and self.counts(hash_, signature)
+                if signature.source in installable and self.is_sufficient(hash_, signature)
             ),
             None,
         )
 
     def confirms(self, hash_: Hash) -> bool:
         """Return whether any observation is sufficient to confirm the hash."""
-        return any(self.counts(hash_, observation) for observation in self.observations(hash_))
+        return any(self.is_sufficient(hash_, observation) for observation in self.get_observations(hash_))
 
-    def _may_be_listed(self, zh: Hash, observation: ReportedByRegistry) -> bool:
+    def _is_in_checksums(self, zh: Hash, observation: ReportedByRegistry) -> bool:
         """Return whether a reported `zh` is in the checksum list. Other registry metadata cannot add to that list."""
         if self.zh_list is None:
             return observation.shape is ListShape.SUMS
         return zh in self.zh_list.hashes
 
-    def _beyond_signed(self, zh: Hash | None) -> bool:
+    def _is_missing_from_signed_list(self, zh: Hash | None) -> bool:
         """Return whether the origin's signed checksums lack the archive, so that serving it proves nothing."""
         checksums = self.zh_list
         return checksums is not None and checksums.authenticated and zh is not None and zh not in checksums.hashes
 
-    def _known_archive(self, zh: Hash | None) -> bool:
+    def _is_authoritative_archive(self, zh: Hash | None) -> bool:
         """Return whether the origin or a trusted mirror confirms this `zh`."""
         if zh is None:
             return False
         # Being listed is not enough, because the origin's lists may contradict each other.
         authorities = (
             observation
-            for observation in self.observations(zh)
-            if observation.source in self.trusted_mirrors or self._from_origin(observation)
+            for observation in self.get_observations(zh)
+            if observation.source in self.trusted_mirrors or self._is_from_origin(observation)
         )
-        return any(self.counts(zh, observation) for observation in authorities)
+        return any(self.is_sufficient(zh, observation) for observation in authorities)
 
-    def _from_origin(self, observation: Observation) -> bool:
+    def _is_from_origin(self, observation: Observation) -> bool:
         return self.origin is not None and observation.source == self.origin.source.id
 
     @property
-    def mirror_answered(self) -> bool:
+    def mirror_has_release(self) -> bool:
         """Whether a trusted mirror was queried and returned the release."""
-        return any(result.outcome is Outcome.ANSWERED for result in self.vouching_mirrors)
+        return any(result.outcome is Outcome.ANSWERED for result in self.trusted_results)
 
     @cached_property
-    def open_at_mirrors(self) -> tuple[Reason, ...]:
+    def pending_mirror_checks(self) -> tuple[Reason, ...]:
         """The checks that could not be completed at trusted mirrors."""
         return (
-            *(check for result in self.vouching_mirrors for check in open_at_mirror(result)),
-            *(make_open_reason(ReasonKind.SOURCE_NOT_CONFIGURED, text) for text in self.unasked_mirrors),
+            *(check for result in self.trusted_results for check in iter_pending_mirror_checks(result)),
+            *(make_open_reason(ReasonKind.SOURCE_NOT_CONFIGURED, text) for text in self.unqueried_mirrors),
         )
 
-    def platforms_of(self, hash_: Hash) -> frozenset[Platform]:
+    def get_platforms(self, hash_: Hash) -> frozenset[Platform]:
         """Return the hash's confirmed platforms or, if there are none, the claimed ones."""
-        observations = self.observations(hash_)
-        confirmed = frozenset(o.platform for o in observations if o.platform is not None and self.counts(hash_, o))
+        observations = self.get_observations(hash_)
+        confirmed = frozenset(
+            o.platform for o in observations if o.platform is not None and self.is_sufficient(hash_, o)
+        )
         return confirmed or frozenset(o.platform for o in observations if o.platform is not None)

@@ -6,9 +6,9 @@ from typing import Final
 
 from lockwarden.core.values.problem_codes import ProblemCode
 
-OPEN_CODES: Final = frozenset({ProblemCode.REQUIREMENT_OPEN, ProblemCode.LOCK_FILE_NOT_LOOKED_AT})
+INCOMPLETE_REMOVAL_CODES: Final = frozenset({ProblemCode.REQUIREMENT_OPEN, ProblemCode.LOCK_FILE_NOT_LOOKED_AT})
 """A removed entry or lock file could not be checked."""
-OPEN_STANDARDS: Final = frozenset(
+INCOMPLETE_CONTEXT_CODES: Final = frozenset(
     {
         ProblemCode.POLICY_OF_ANOTHER_USER,
         ProblemCode.BASE_STANDARDS_UNREADABLE,
@@ -16,7 +16,7 @@ OPEN_STANDARDS: Final = frozenset(
     }
 )
 """The applicable policy or approvals could not be determined."""
-OPEN_MODULES: Final = frozenset(
+INCOMPLETE_MODULE_CODES: Final = frozenset(
     {
         ProblemCode.MODULE_UNKNOWN,
         ProblemCode.MODULE_OTHER_SOURCE,
@@ -25,4 +25,4 @@ OPEN_MODULES: Final = frozenset(
         ProblemCode.MODULE_LOCK_UNCHECKED,
     }
 )
-OPEN_METADATA: Final = frozenset({ProblemCode.METADATA_SAMPLE_OPEN})
+INCOMPLETE_METADATA_CODES: Final = frozenset({ProblemCode.METADATA_SAMPLE_OPEN})

@@ -20,7 +20,7 @@ from lockwarden.core.evidence.observations import (
     ReportedByTrustedMirror,
     SignedBy,
 )
-from lockwarden.core.evidence.seen_signatures import signature_evidence, signature_in_words
+from lockwarden.core.evidence.seen_signatures import describe_other_signature, list_signature_evidence
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signing_keys import SignatureState
@@ -103,27 +103,29 @@ def make_open_reason(
     return Reason(kind=kind, tone=Tone.OPEN, text=text, source=source, platform=platform, cause=cause)
 
 
-def fingerprint_groups(fingerprint: str) -> str:
+def format_fingerprint(fingerprint: str) -> str:
     """Split a fingerprint into groups of four digits, as GnuPG does."""
     return " ".join(fingerprint[start : start + 4] for start in range(0, len(fingerprint), 4))
 
 
-def describe(hash_: Hash, observation: Observation, *, counts: bool, contradiction: str, rule: str = "") -> Reason:
+def describe_observation(
+    hash_: Hash, observation: Observation, *, sufficient: bool, contradiction: str, rule: str = ""
+) -> Reason:
     """Convert an observation to a reason.
 
     `sufficient` is whether it confirms the hash by itself. `rule` is the policy rule that trusts it, if any.
     """
-    tone = Tone.FOR if counts else Tone.AGAINST if contradiction or observation.refused else Tone.NOTE
+    tone = Tone.FOR if sufficient else Tone.AGAINST if contradiction or observation.refused else Tone.NOTE
     caveat = contradiction or observation.refused
-    text, evidence = _tell(hash_, observation)
+    text, evidence = _describe(hash_, observation)
     if rule:
-        text = f"{text} ({rule} {_trusts(observation)})"
+        text = f"{text} ({rule} {_describe_trust(observation)})"
     return Reason(
         kind=ReasonKind.OBSERVATION, tone=tone, text=f"{text}, but {caveat}" if caveat else text, evidence=evidence
     )
 
 
-def _trusts(observation: Observation) -> str:
+def _describe_trust(observation: Observation) -> str:
     match observation:
         case SignedBy():
             return "trusts this key"
@@ -133,28 +135,28 @@ def _trusts(observation: Observation) -> str:
             return "trusts this mirror"
 
 
-def _tell(hash_: Hash, observation: Observation) -> tuple[str, tuple[str, ...]]:
+def _describe(hash_: Hash, observation: Observation) -> tuple[str, tuple[str, ...]]:
     match observation:
         case SignedBy():
-            return _tell_signed(observation)
+            return _describe_gpg_signature(observation)
         case ReportedByRegistry():
-            return _tell_reported(hash_, observation)
+            return _describe_registry_listing(hash_, observation)
         case ReportedByTrustedMirror():
-            return f"listed by the trusted mirror {observation.source}", (_document(observation.document),)
+            return f"listed by the trusted mirror {observation.source}", (_format_document(observation.document),)
         case ListedByMirror():
             suffix = f" for {observation.platform}" if observation.platform else ""
             return f"listed by {observation.source}{suffix} (not proof of authenticity)", (
-                _document(observation.document),
+                _format_document(observation.document),
             )
         case ComputedLocally():
-            return _tell_computed(observation)
+            return _describe_computed(observation)
         case OtherSignature():
-            return _tell_other(observation)
+            return _describe_non_gpg_signature(observation)
         case _:
             assert_never(observation)
 
 
-def _tell_signed(observation: SignedBy) -> tuple[str, tuple[str, ...]]:
+def _describe_gpg_signature(observation: SignedBy) -> tuple[str, tuple[str, ...]]:
     date = f" on {observation.signed_at:%Y-%m-%d}" if observation.signed_at else ""
     match observation.state:
         case SignatureState.GOOD:
@@ -163,30 +165,35 @@ def _tell_signed(observation: SignedBy) -> tuple[str, tuple[str, ...]]:
             state = f"{observation.state.label}, valid at signing time"
         case _:
             state = observation.state.label
-    text = f"{_place(observation.document, observation.line)} was signed by {observation.key_id}{date}: {state}"
-    evidence = [f"key {fingerprint_groups(observation.fingerprint)}"]
+    text = (
+        f"{_format_location(observation.document, observation.line)} was signed by {observation.key_id}{date}: {state}"
+    )
+    evidence = [f"key {format_fingerprint(observation.fingerprint)}"]
     if observation.signing_fingerprint not in {"", observation.fingerprint}:
-        evidence.append(f"signing subkey {fingerprint_groups(observation.signing_fingerprint)}")
-    evidence.append(_document(observation.document))
+        evidence.append(f"signing subkey {format_fingerprint(observation.signing_fingerprint)}")
+    evidence.append(_format_document(observation.document))
     return text, tuple(evidence)
 
 
-def _tell_other(observation: OtherSignature) -> tuple[str, tuple[str, ...]]:
+def _describe_non_gpg_signature(observation: OtherSignature) -> tuple[str, tuple[str, ...]]:
     signature = observation.signature
-    return f"{signature_in_words(signature)} (from {observation.source})", signature_evidence(signature)
+    return f"{describe_other_signature(signature)} (from {observation.source})", list_signature_evidence(signature)
 
 
-def _tell_reported(hash_: Hash, observation: ReportedByRegistry) -> tuple[str, tuple[str, ...]]:
-    evidence = (_document(observation.document),)
+def _describe_registry_listing(hash_: Hash, observation: ReportedByRegistry) -> tuple[str, tuple[str, ...]]:
+    evidence = (_format_document(observation.document),)
     if observation.shape is ListShape.SUMS:
         name = f" as {observation.file_name}" if observation.file_name else ""
-        return f"listed by the origin registry in {_place(observation.document, observation.line)}{name}", evidence
+        return (
+            f"listed by the origin registry in {_format_location(observation.document, observation.line)}{name}",
+            evidence,
+        )
     suffix = f" for {observation.platform}" if observation.platform else ""
     unsigned = " (unsigned)" if hash_.scheme == "h1" else ""
     return f"reported by the origin registry{suffix} in its “{observation.shape}” metadata{unsigned}", evidence
 
 
-def _tell_computed(observation: ComputedLocally) -> tuple[str, tuple[str, ...]]:
+def _describe_computed(observation: ComputedLocally) -> tuple[str, tuple[str, ...]]:
     basis = "directory" if observation.basis is Basis.DIRECTORY else "package"
     text = f"computed locally from the {observation.platform} {basis} (source: {observation.source})"
     if observation.recorded:
@@ -207,9 +214,9 @@ def _tell_computed(observation: ComputedLocally) -> tuple[str, tuple[str, ...]]:
     return text, tuple(evidence)
 
 
-def _place(document: Document, line: int | None) -> str:
+def _format_location(document: Document, line: int | None) -> str:
     return document.name if line is None else f"{document.name} line {line}"
 
 
-def _document(document: Document) -> str:
+def _format_document(document: Document) -> str:
     return f"{document.name} sha256 {document.sha256}, {document.url}"

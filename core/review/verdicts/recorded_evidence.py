@@ -21,25 +21,25 @@ from lockwarden.core.evidence.source_answers import (
     HashList,
     Outcome,
     PackageFacts,
-    SourceAnswer,
     SourceKind,
     SourceRef,
+    SourceResult,
 )
 from lockwarden.core.policy.model import OtherKey, Policy
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
-_REFUSED: Final = "the evidence bundle is not signed by a trusted key"
-HOW_TO_VOUCH: Final = Hint(
+_UNTRUSTED_OBSERVATION: Final = "the evidence bundle is not signed by a trusted key"
+TRUST_BUNDLE_HINT: Final = Hint(
     "have the bundle's author sign it and pass their key with `--evidence-signers`, or pin the providers' "
     "keys in the policy",
     Action.TRUST_EVIDENCE_SIGNER,
 )
-_PACKAGE: Final = "its hashes come from an evidence bundle that is not signed by a trusted key"
+_UNTRUSTED_PACKAGE: Final = "its hashes come from an evidence bundle that is not signed by a trusted key"
 
 
-def as_recorded(audit: Audit, recorded: RecordedEvidence) -> Audit:
+def mark_as_recorded(audit: Audit, recorded: RecordedEvidence) -> Audit:
     """Mark an audit as replayed from a bundle, so that no hash appears to be computed locally."""
 
     def mark(observation: Observation) -> Observation:
@@ -54,7 +54,7 @@ def as_recorded(audit: Audit, recorded: RecordedEvidence) -> Audit:
     return replace(audit, source_answers=tuple(results), recorded=recorded)
 
 
-def limited(audit: Audit, policy: Policy, now: datetime) -> Audit:
+def restrict_untrusted_bundle(audit: Audit, policy: Policy, now: datetime) -> Audit:
     """Reject the evidence that an untrusted bundle cannot prove. Key expiry is checked at `now`.
 
     Live audits and trusted bundles keep all of their evidence.
@@ -62,15 +62,15 @@ def limited(audit: Audit, policy: Policy, now: datetime) -> Audit:
     recorded = audit.recorded
     if recorded is None or recorded.vouched:
         return audit
-    if (key := _signer(recorded, policy, audit, now)) is not None:
+    if (key := _find_bundle_signer(recorded, policy, audit, now)) is not None:
         signer = f"{key.owner or 'a trusted key'} ({key.rule})"
         return replace(audit, recorded=replace(recorded, signer=signer, doubt=""))
     pinned = frozenset(trusted_key.fingerprint for trusted_key in policy.keys_for(audit.address))
-    results = tuple(_limited(result, pinned, recorded) for result in audit.source_answers)
-    return replace(audit, source_answers=(*results, *_left_out(audit, recorded)))
+    results = tuple(_restrict_result(result, pinned, recorded) for result in audit.source_answers)
+    return replace(audit, source_answers=(*results, *_report_missing_origin(audit, recorded)))
 
 
-def _left_out(audit: Audit, recorded: RecordedEvidence) -> Iterator[SourceAnswer]:
+def _report_missing_origin(audit: Audit, recorded: RecordedEvidence) -> Iterator[SourceResult]:
     """Yield a failed origin result if the bundle has none.
 
     Otherwise an untrusted author could omit the origin to make a mirror's packages confirm hashes.
@@ -79,15 +79,15 @@ def _left_out(audit: Audit, recorded: RecordedEvidence) -> Iterator[SourceAnswer
         source_ids = {result.source.id for result in audit.source_answers}
         name = next(candidate for candidate in (DIRECT, f"{DIRECT} (not recorded)") if candidate not in source_ids)
         source = SourceRef(id=name, kind=SourceKind.DIRECT, location="origin registries")
-        yield SourceAnswer(
+        yield SourceResult(
             source=source,
             outcome=Outcome.NO_ANSWER,
             detail=f"it is missing from the evidence bundle, which is not trusted because {recorded.doubt}",
-            hint=HOW_TO_VOUCH,
+            hint=TRUST_BUNDLE_HINT,
         )
 
 
-def _signer(recorded: RecordedEvidence, policy: Policy, audit: Audit, now: datetime) -> OtherKey | None:
+def _find_bundle_signer(recorded: RecordedEvidence, policy: Policy, audit: Audit, now: datetime) -> OtherKey | None:
     """Return the policy key that signed the bundle, if it is valid and trusted for the provider."""
     for key in policy.other_keys_for(audit.address):
         signed = key.scheme is SignatureScheme.SSHSIG and key.fingerprint == recorded.fingerprint
@@ -96,17 +96,19 @@ def _signer(recorded: RecordedEvidence, policy: Policy, audit: Audit, now: datet
     return None
 
 
-def _limited(answer: SourceAnswer, pinned: Collection[str], recorded: RecordedEvidence) -> SourceAnswer:
-    observations = tuple((hash_, _marked(observation, pinned)) for hash_, observation in answer.observations)
+def _restrict_result(result: SourceResult, pinned: Collection[str], recorded: RecordedEvidence) -> SourceResult:
+    observations = tuple(
+        (hash_, _restrict_observation(observation, pinned)) for hash_, observation in result.observations
+    )
     if not any(observation.vouches for _, observation in observations):
-        unavailable = answer.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}
+        unavailable = result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}
         return replace(
-            answer,
-            outcome=answer.outcome if unavailable else Outcome.NO_ANSWER,
-            detail=answer.detail if unavailable else f"the evidence bundle is not trusted because {recorded.doubt}",
-            hint=answer.hint if unavailable else HOW_TO_VOUCH,
+            result,
+            outcome=result.outcome if unavailable else Outcome.NO_ANSWER,
+            detail=result.detail if unavailable else f"the evidence bundle is not trusted because {recorded.doubt}",
+            hint=result.hint if unavailable else TRUST_BUNDLE_HINT,
             observations=observations,
-            packages=tuple(map(_unproven, answer.packages)),
+            packages=tuple(map(_discard_package_hashes, result.packages)),
             lists=(),
             absent=frozenset(),
             unlisted=None,
@@ -117,47 +119,51 @@ def _limited(answer: SourceAnswer, pinned: Collection[str], recorded: RecordedEv
         if isinstance(observation, SignedBy) and observation.vouches
     )
     return replace(
-        answer,
+        result,
         observations=observations,
-        packages=tuple(map(_unproven, answer.packages)),
-        lists=tuple(_lists(answer.lists, pinned, signed)),
+        packages=tuple(map(_discard_package_hashes, result.packages)),
+        lists=tuple(_filter_signed_lists(result.lists, pinned, signed)),
         absent=frozenset(),
     )
 
 
-def _marked(seen: Observation, pinned: Collection[str]) -> Observation:
+def _restrict_observation(observation: Observation, pinned: Collection[str]) -> Observation:
     """Mark the observation as refused unless it is an accepted signature by a pinned key."""
-    if seen.refused or (isinstance(seen, SignedBy) and seen.vouches and seen.fingerprint in pinned):
-        return seen
+    if observation.refused or (
+        isinstance(observation, SignedBy) and observation.vouches and observation.fingerprint in pinned
+    ):
+        return observation
     if isinstance(
-        seen, OtherSignature
+        observation, OtherSignature
     ):  # verified again with the policy's keys, and never sufficient without the origin
-        return seen
-    return replace(seen, refused=_REFUSED)
+        return observation
+    return replace(observation, refused=_UNTRUSTED_OBSERVATION)
 
 
-def _unproven(package: PackageFacts) -> PackageFacts:
+def _discard_package_hashes(package: PackageFacts) -> PackageFacts:
     if package.outcome is not Outcome.ANSWERED:
         return package
     return PackageFacts(
         platform=package.platform,
         outcome=Outcome.NO_ANSWER,
         location=package.location,
-        detail=_PACKAGE,
-        hint=HOW_TO_VOUCH,
+        detail=_UNTRUSTED_PACKAGE,
+        hint=TRUST_BUNDLE_HINT,
     )
 
 
-def _lists(lists: Iterable[HashList], pinned: Collection[str], signed: Collection[str]) -> Iterator[HashList]:
+def _filter_signed_lists(
+    lists: Iterable[HashList], pinned: Collection[str], signed: Collection[str]
+) -> Iterator[HashList]:
     """Yield the lists whose documents are all signed by a pinned key."""
     for hash_list in lists:
         if hash_list.documents and all(document.sha256 in signed for document in hash_list.documents):
             yield replace(hash_list, signers=hash_list.signers & frozenset(pinned))
 
 
-def resting_on(recorded: RecordedEvidence, counted: Collection[Observation]) -> Reason:
+def describe_bundle_provenance(recorded: RecordedEvidence, accepted: Collection[Observation]) -> Reason:
     """Build the note that a verdict comes from a bundle. `accepted` are the confirming observations."""
-    signed = any(isinstance(observation, SignedBy | OtherSignature) for observation in counted)
+    signed = any(isinstance(observation, SignedBy | OtherSignature) for observation in accepted)
     suffix = ". The signature on this hash was verified again locally" if signed else ""
     return Reason(
         kind=ReasonKind.FROM_BUNDLE, tone=Tone.NOTE, text=f"recorded by {recorded.maker} on {recorded.when}{suffix}"

@@ -13,11 +13,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ReportedByRegistry
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.review.verdicts.disowned import is_disowned, why_disowned
+from lockwarden.core.review.verdicts.disowned import explain_disowned, is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.pending_checks import open_questions, what_settles
-from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone, describe
-from lockwarden.core.review.verdicts.recorded_evidence import resting_on
+from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, suggest_next_check
+from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone, describe_observation
+from lockwarden.core.review.verdicts.recorded_evidence import describe_bundle_provenance
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
 
 
@@ -37,81 +37,83 @@ class Verdict(StrEnum):
         return self in {Verdict.DISOWNED, Verdict.UNEXPLAINED}
 
 
-class Judgement(Struct, frozen=True, kw_only=True):
+class Evaluation(Struct, frozen=True, kw_only=True):
     """A verdict and its reasons, most decisive first."""
 
     verdict: Verdict
     reasons: tuple[Reason, ...]
-    beyond_the_client: bool = False
+    policy_signer_only: bool = False
     """Whether the hash is `new` only because of a trusted signature that Terraform and OpenTofu do not read."""
 
 
-def judge_locked(hash_: Hash, evidence: Evidence) -> Judgement:
+def evaluate_locked_hash(hash_: Hash, evidence: Evidence) -> Evaluation:
     """Return the verdict for a hash in the lock file.
 
     `confirmed` means that a source authenticates the hash. It does not prove that the package is safe.
     """
-    evaluation = _judged_locked(hash_, evidence)
-    return _with_record(evaluation, hash_, evidence)
+    evaluation = _evaluate_locked(hash_, evidence)
+    return _add_bundle_note(evaluation, hash_, evidence)
 
 
-def _judged_locked(hash_: Hash, evidence: Evidence) -> Judgement:
+def _evaluate_locked(hash_: Hash, evidence: Evidence) -> Evaluation:
     if hash_.flaw:
-        return _never_matches(hash_, evidence)
-    observed = _told(hash_, evidence)
+        return _evaluate_unusable(hash_, evidence)
+    observed = _describe_observations(hash_, evidence)
     if evidence.confirms(hash_):
-        return Judgement(verdict=Verdict.CONFIRMED, reasons=observed)
+        return Evaluation(verdict=Verdict.CONFIRMED, reasons=observed)
     if is_disowned(hash_, evidence):
-        return Judgement(
-            verdict=Verdict.DISOWNED, reasons=(why_disowned(hash_, evidence), *observed, _advice(hash_, evidence))
+        return Evaluation(
+            verdict=Verdict.DISOWNED,
+            reasons=(explain_disowned(hash_, evidence), *observed, _build_hint(hash_, evidence)),
         )
-    pending = open_questions(hash_, evidence)
+    pending = find_pending_checks(hash_, evidence)
     if pending:
-        hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=what_settles(hash_, evidence))
-        return Judgement(verdict=Verdict.UNCHECKED, reasons=(*observed, *pending, hint))
-    no_evidence = Reason(kind=ReasonKind.NO_EVIDENCE, tone=Tone.AGAINST, text=_nobody(hash_, evidence))
-    return Judgement(verdict=Verdict.UNEXPLAINED, reasons=(no_evidence, *observed, _advice(hash_, evidence)))
+        hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=suggest_next_check(hash_, evidence))
+        return Evaluation(verdict=Verdict.UNCHECKED, reasons=(*observed, *pending, hint))
+    no_evidence = Reason(kind=ReasonKind.NO_EVIDENCE, tone=Tone.AGAINST, text=_explain_no_evidence(hash_, evidence))
+    return Evaluation(verdict=Verdict.UNEXPLAINED, reasons=(no_evidence, *observed, _build_hint(hash_, evidence)))
 
 
-def _with_record(judgement: Judgement, hash_: Hash, evidence: Evidence) -> Judgement:
+def _add_bundle_note(evaluation: Evaluation, hash_: Hash, evidence: Evidence) -> Evaluation:
     """Append the evidence bundle's author and age, if the audit came from one."""
     recorded = evidence.audit.recorded
     if recorded is None:
-        return judgement
-    note = resting_on(
-        recorded, [observation for observation in evidence.observations(hash_) if evidence.counts(hash_, observation)]
+        return evaluation
+    note = describe_bundle_provenance(
+        recorded,
+        [observation for observation in evidence.get_observations(hash_) if evidence.is_sufficient(hash_, observation)],
     )
-    return replace(judgement, reasons=(*judgement.reasons, note))
+    return replace(evaluation, reasons=(*evaluation.reasons, note))
 
 
-def _never_matches(hash_: Hash, evidence: Evidence) -> Judgement:
+def _evaluate_unusable(hash_: Hash, evidence: Evidence) -> Evaluation:
     """A malformed `h1` or `zh` is unexplained. An unknown scheme is unchecked, since a newer client may use it."""
     is_known_scheme = hash_.scheme in PREFERRED_SCHEMES
     action = "remove this hash" if is_known_scheme else "remove this hash unless a newer Terraform or OpenTofu needs it"
     flaw = Reason(kind=ReasonKind.MALFORMED_HASH, tone=Tone.AGAINST if is_known_scheme else Tone.OPEN, text=hash_.flaw)
-    return Judgement(
+    return Evaluation(
         verdict=Verdict.UNEXPLAINED if is_known_scheme else Verdict.UNCHECKED,
         reasons=(
             flaw,
-            *_told(hash_, evidence),
+            *_describe_observations(hash_, evidence),
             Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=f"{action}. It provides no protection"),
         ),
     )
 
 
-def judge_unlocked(hash_: Hash, evidence: Evidence, *, recorded: str) -> Judgement:
+def evaluate_unlocked_hash(hash_: Hash, evidence: Evidence, *, recorded: str) -> Evaluation:
     """Return the verdict for an observed hash that is not in the lock file.
 
     `recorded` is why the client would record the hash, or empty if it would not.
     """
-    return _with_record(_judged_unlocked(hash_, evidence, recorded), hash_, evidence)
+    return _add_bundle_note(_evaluate_unlocked(hash_, evidence, recorded), hash_, evidence)
 
 
-def _judged_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Judgement:
-    observed = _told(hash_, evidence)
-    blocker = _objection(hash_, evidence)
+def _evaluate_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Evaluation:
+    observed = _describe_observations(hash_, evidence)
+    blocker = _find_blocker(hash_, evidence)
     if recorded and not blocker:
-        return Judgement(
+        return Evaluation(
             verdict=Verdict.NEW,
             reasons=(
                 Reason(
@@ -123,7 +125,7 @@ def _judged_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Judgemen
             ),
         )
     if recorded:
-        return Judgement(
+        return Evaluation(
             verdict=Verdict.OFFERED,
             reasons=(
                 Reason(
@@ -134,48 +136,48 @@ def _judged_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Judgemen
                 *observed,
             ),
         )
-    signature = None if blocker else evidence.signed_beyond_the_client(hash_)
+    signature = None if blocker else evidence.find_policy_signature(hash_)
     if signature is not None:
         verified = signature.signature
         text = (
             f"signed by {verified.signer.name}, which {verified.rule} trusts. Terraform and OpenTofu do not read this "
             "signature"
         )
-        return Judgement(
+        return Evaluation(
             verdict=Verdict.NEW,
             reasons=(Reason(kind=ReasonKind.TRUSTED_SIGNER, tone=Tone.FOR, text=text), *observed),
-            beyond_the_client=True,
+            policy_signer_only=True,
         )
     reason = (
         blocker
         or "not added automatically: `providers lock` would not add this hash for the selected platforms and sources"
     )
     tone = Tone.AGAINST if blocker else Tone.NOTE
-    return Judgement(
+    return Evaluation(
         verdict=Verdict.OFFERED, reasons=(Reason(kind=ReasonKind.NOT_SELECTED, tone=tone, text=reason), *observed)
     )
 
 
-def _told(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
+def _describe_observations(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
     reasons = [
-        describe(
+        describe_observation(
             hash_,
             observation,
-            counts=evidence.counts(hash_, observation),
-            contradiction=evidence.contradiction(hash_, observation),
-            rule=evidence.rule_for(observation),
+            sufficient=evidence.is_sufficient(hash_, observation),
+            contradiction=evidence.find_contradiction(hash_, observation),
+            rule=evidence.find_trust_rule(observation),
         )
-        for observation in evidence.observations(hash_)
+        for observation in evidence.get_observations(hash_)
     ]
     order = (Tone.FOR, Tone.AGAINST, Tone.OPEN, Tone.NOTE)
     return tuple(sorted(reasons, key=lambda reason: order.index(reason.tone)))
 
 
-def _objection(hash_: Hash, evidence: Evidence) -> str:
+def _find_blocker(hash_: Hash, evidence: Evidence) -> str:
     """Return why an unlocked hash must not be added automatically, even if a client would add it."""
     if hash_.flaw:
         return hash_.flaw
-    observations = evidence.observations(hash_)
+    observations = evidence.get_observations(hash_)
     if evidence.confirms(hash_):
         return ""
     reports = [
@@ -183,35 +185,35 @@ def _objection(hash_: Hash, evidence: Evidence) -> str:
     ]
     # A mirror must not discredit the registry's report, or its outage would improve the verdict.
     for observation in reports or observations:
-        if contradiction := evidence.contradiction(hash_, observation):
+        if contradiction := evidence.find_contradiction(hash_, observation):
             return contradiction
     if is_disowned(hash_, evidence):
         return f"it is not in the signed checksums from {evidence.origin_name}"
     if reports and hash_.scheme == ZH:
         return f"it is not in any checksum list from {evidence.origin_name}"
     if reports:
-        return evidence.report_doubt
-    if rejections := _refusals(hash_, evidence):
+        return evidence.h1_distrust_reason
+    if rejections := _format_rejections(hash_, evidence):
         return f"its evidence was rejected: {rejections}"
-    if evidence.decided:
+    if evidence.has_authority:
         return f"it is not confirmed by {' or '.join(evidence.authorities) or 'the trusted mirror'}"
     return ""
 
 
-def _refusals(hash_: Hash, evidence: Evidence) -> str:
+def _format_rejections(hash_: Hash, evidence: Evidence) -> str:
     return "; ".join(
-        dict.fromkeys(observation.refused for observation in evidence.observations(hash_) if observation.refused)
+        dict.fromkeys(observation.refused for observation in evidence.get_observations(hash_) if observation.refused)
     )
 
 
-def _nobody(hash_: Hash, evidence: Evidence) -> str:
-    if rejections := _refusals(hash_, evidence):
+def _explain_no_evidence(hash_: Hash, evidence: Evidence) -> str:
+    if rejections := _format_rejections(hash_, evidence):
         return f"the evidence for this hash was rejected: {rejections}"
-    if evidence.mirror_answered:
+    if evidence.mirror_has_release:
         first, *others = evidence.authorities
         subject = f"neither {' nor '.join([first, *others])} has a" if others else f"{first} has no"
         return f"{subject} package with this hash for {evidence.release}"
-    if not evidence.origin_decides:
+    if not evidence.origin_is_authority:
         return f"{evidence.origin_name} does not have {evidence.release}, and no other source has a matching package"
     if evidence.trusted_keys and hash_.scheme == H1:
         return f"all packages of {evidence.release} signed by a pinned key were hashed, and none matches this h1"
@@ -225,11 +227,11 @@ def _nobody(hash_: Hash, evidence: Evidence) -> str:
     return f"this hash is not among the unsigned checksums that {evidence.origin_name} publishes for {evidence.release}"
 
 
-def _advice(hash_: Hash, evidence: Evidence) -> Reason:
+def _build_hint(hash_: Hash, evidence: Evidence) -> Reason:
     mirrors = sorted(
         {
             observation.source
-            for observation in evidence.observations(hash_)
+            for observation in evidence.get_observations(hash_)
             if evidence.origin is None or observation.source != evidence.origin.source.id
         }
     )

@@ -5,33 +5,33 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import Platform, by_popularity
 
 
-def open_at_mirror(answer: SourceAnswer) -> Iterator[Reason]:
+def iter_pending_mirror_checks(result: SourceResult) -> Iterator[Reason]:
     """Yield the mirror's incomplete checks. A "not found" response is conclusive and yields none."""
-    if answer.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
-        yield not_heard(answer.source.id, answer)
-    elif answer.outcome is Outcome.ANSWERED:
-        yield from unsettled(answer)
+    if result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
+        yield explain_unavailable_source(result.source.id, result)
+    elif result.outcome is Outcome.ANSWERED:
+        yield from explain_unchecked_packages(result)
 
 
-def not_heard(name: str, answer: SourceAnswer) -> Reason:
-    state = "was not queried" if answer.outcome is Outcome.NOT_ASKED else "could not be checked"
-    kind = ReasonKind.SOURCE_NOT_QUERIED if answer.outcome is Outcome.NOT_ASKED else ReasonKind.SOURCE_FAILED
-    text = f"{name} {state}: {answer.detail}" if answer.detail else f"{name} {state}"
-    return make_open_reason(kind, text, source=name, cause=answer.cause)
+def explain_unavailable_source(name: str, result: SourceResult) -> Reason:
+    state = "was not queried" if result.outcome is Outcome.NOT_ASKED else "could not be checked"
+    kind = ReasonKind.SOURCE_NOT_QUERIED if result.outcome is Outcome.NOT_ASKED else ReasonKind.SOURCE_FAILED
+    text = f"{name} {state}: {result.detail}" if result.detail else f"{name} {state}"
+    return make_open_reason(kind, text, source=name, cause=result.cause)
 
 
-def unsettled(answer: SourceAnswer, hopeless: frozenset[Platform] = frozenset()) -> Iterator[Reason]:
-    if answer.platforms is None:
+def explain_unchecked_packages(result: SourceResult, excluded: frozenset[Platform] = frozenset()) -> Iterator[Reason]:
+    if result.platforms is None:
         yield make_open_reason(
-            ReasonKind.PLATFORMS_UNKNOWN, f"{answer.source.id} does not list the release's platforms"
+            ReasonKind.PLATFORMS_UNKNOWN, f"{result.source.id} does not list the release's platforms"
         )
-    for platform, package in open_packages(answer, hopeless):
+    for platform, package in list_unchecked_packages(result, excluded):
         if package is None or package.outcome is Outcome.NOT_ASKED:
             yield make_open_reason(
                 ReasonKind.PACKAGE_NOT_DOWNLOADED, f"the {platform} package was not downloaded", platform=platform
@@ -51,24 +51,24 @@ def unsettled(answer: SourceAnswer, hopeless: frozenset[Platform] = frozenset())
             )
 
 
-def open_packages(
-    answer: SourceAnswer, hopeless: frozenset[Platform] = frozenset()
+def list_unchecked_packages(
+    result: SourceResult, excluded: frozenset[Platform] = frozenset()
 ) -> tuple[tuple[Platform, PackageFacts | None], ...]:
     """Return the platforms that were not hashed and are neither absent nor `excluded`, most popular first.
 
     "Not found" is inconclusive for a listed package, because servers also use it to hide private files.
     """
-    done = hopeless | answer.absent
+    done = excluded | result.absent
     done |= {
         observation.platform
-        for _, observation in answer.observations
+        for _, observation in result.observations
         if isinstance(observation, ComputedLocally) and observation.vouches
     }
-    remaining = sorted((answer.platforms or frozenset()) - done, key=by_popularity)
-    return tuple((platform, answer.package(platform)) for platform in remaining)
+    remaining = sorted((result.platforms or frozenset()) - done, key=by_popularity)
+    return tuple((platform, result.package(platform)) for platform in remaining)
 
 
-def hopeless(audit: Audit) -> frozenset[Platform]:
+def find_unsigned_platforms(audit: Audit) -> frozenset[Platform]:
     """Return the platforms whose archives the origin lists without an accepted signature.
 
     With pinned keys, downloading these packages cannot confirm any hash.

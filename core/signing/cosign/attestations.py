@@ -13,18 +13,18 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ListShape, Observation, OtherSignature, ReportedByRegistry, SignedBy
-from lockwarden.core.evidence.source_answers import SourceAnswer
-from lockwarden.core.signing.cosign.parsing import MAX_BUNDLE, from_bundle
-from lockwarden.core.signing.cosign.strict_json import EvidenceError, any_base64, read_object
+from lockwarden.core.evidence.source_answers import SourceResult
+from lockwarden.core.signing.cosign.parsing import MAX_BUNDLE_BYTES, parse_sigstore_bundle
+from lockwarden.core.signing.cosign.strict_json import EvidenceError, decode_any_base64, read_object
 from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import SignedDocument, SignedKind
 
 MAX_BUNDLES: Final = 256
-_SHA256: Final = 64
+_SHA256_HEX_LENGTH: Final = 64
 
 
-class GivenBundle(Struct, frozen=True, kw_only=True):
+class AttestationBundle(Struct, frozen=True, kw_only=True):
     """A Sigstore bundle read from a local file."""
 
     name: str
@@ -34,12 +34,12 @@ class GivenBundle(Struct, frozen=True, kw_only=True):
     """The SHA-256 digests of the bundle's claimed subjects, in lower-case hex."""
 
 
-def bundles_in(data: bytes, name: str) -> tuple[GivenBundle, ...]:
+def parse_attestation_bundles(data: bytes, name: str) -> tuple[AttestationBundle, ...]:
     """Parse a single bundle, JSON Lines, or an attestations API response. Raises EvidenceError."""
-    return tuple(_given(document, name) for document in _documents(data))
+    return tuple(_parse_bundle(document, name) for document in _split_bundles(data))
 
 
-def _documents(data: bytes) -> Iterator[bytes]:
+def _split_bundles(data: bytes) -> Iterator[bytes]:
     try:
         document = read_object(data)
     except EvidenceError:
@@ -59,73 +59,77 @@ def _documents(data: bytes) -> Iterator[bytes]:
         yield json.dumps(bundle).encode()
 
 
-def _given(data: bytes, name: str) -> GivenBundle:
-    if len(data) > MAX_BUNDLE:
-        raise EvidenceError(f"contains a bundle larger than {MAX_BUNDLE} bytes")
+def _parse_bundle(data: bytes, name: str) -> AttestationBundle:
+    if len(data) > MAX_BUNDLE_BYTES:
+        raise EvidenceError(f"contains a bundle larger than {MAX_BUNDLE_BYTES} bytes")
     bundle = read_object(data)
-    return GivenBundle(name=name, data=data, digests=frozenset(_digests(bundle)))
+    return AttestationBundle(name=name, data=data, digests=frozenset(_read_subject_digests(bundle)))
 
 
-def _digests(bundle: dict[str, Any]) -> Iterator[str]:
+def _read_subject_digests(bundle: dict[str, Any]) -> Iterator[str]:
     message_signature, envelope = bundle.get("messageSignature"), bundle.get("dsseEnvelope")
     if isinstance(message_signature, dict):
         message_digest = message_signature.get("messageDigest")
-        yield any_base64(
+        yield decode_any_base64(
             message_digest.get("digest") if isinstance(message_digest, dict) else None, "message digest"
         ).hex()
         return
     if not isinstance(envelope, dict):
         raise EvidenceError("is not a Sigstore bundle")
-    subjects = read_object(any_base64(envelope.get("payload"), "payload")).get("subject")
+    subjects = read_object(decode_any_base64(envelope.get("payload"), "payload")).get("subject")
     for subject in subjects if isinstance(subjects, list) else ():
         digests = subject.get("digest") if isinstance(subject, dict) else None
         digest = digests.get("sha256") if isinstance(digests, dict) else None
-        if isinstance(digest, str) and len(digest) == _SHA256:
+        if isinstance(digest, str) and len(digest) == _SHA256_HEX_LENGTH:
             yield digest
 
 
-class _About(Struct, frozen=True, kw_only=True):
+class _Subject(Struct, frozen=True, kw_only=True):
     """A document that a bundle can attest to, and the packages it covers."""
 
     document: SignedDocument
     packages: tuple[tuple[Hash, Platform | None], ...]
 
 
-def with_given(answer: SourceAnswer, bundles: tuple[GivenBundle, ...]) -> SourceAnswer:
+def attach_attestations(result: SourceResult, bundles: tuple[AttestationBundle, ...]) -> SourceResult:
     """Add the signature of each bundle whose SHA-256 matches a package or checksum file in the result.
 
     The signatures are verified later, against the policy.
     """
     if not bundles:
-        return answer
-    subjects = dict(_documents_of(answer))
+        return result
+    subjects = dict(_collect_subjects(result))
     signatures = []
     observations: list[tuple[Hash, Observation]] = []
     for bundle in bundles:
         for digest in sorted(bundle.digests & subjects.keys()):
             subject = subjects[digest]
-            signature = from_bundle(bundle.data, subject.document, signed=None, found_at=f"the file {bundle.name}")
+            signature = parse_sigstore_bundle(
+                bundle.data, subject.document, signed=None, found_at=f"the file {bundle.name}"
+            )
             signatures.append(signature)
             if signature.material is not None:
                 observations += [
-                    (hash_, OtherSignature(source=answer.source.id, platform=platform, signature=signature))
+                    (hash_, OtherSignature(source=result.source.id, platform=platform, signature=signature))
                     for hash_, platform in subject.packages
                 ]
     return replace(
-        answer,
-        observations=(*answer.observations, *observations),
-        other_signatures=(*answer.other_signatures, *signatures),
+        result,
+        observations=(*result.observations, *observations),
+        other_signatures=(*result.other_signatures, *signatures),
     )
 
 
-def _documents_of(answer: SourceAnswer) -> Iterator[tuple[str, _About]]:
+def _collect_subjects(result: SourceResult) -> Iterator[tuple[str, _Subject]]:
     """Yield each package archive and checksum file with its digest."""
     checksum_files: dict[str, dict[Hash, Platform | None]] = {}
-    for hash_, observation in answer.observations:
+    for hash_, observation in result.observations:
         if hash_.scheme == ZH and hash_.usable:
             digest = hash_.text.partition(":")[2]
-            document = SignedDocument(kind=SignedKind.PACKAGE, digest=f"sha256:{digest}", name=_named(observation))
-            yield digest, _About(document=document, packages=((hash_, observation.platform),))
+            document = SignedDocument(
+                kind=SignedKind.PACKAGE, digest=f"sha256:{digest}", name=_describe_package(observation)
+            )
+            yield digest, _Subject(document=document, packages=((hash_, observation.platform),))
         listed = isinstance(observation, SignedBy) or (
             isinstance(observation, ReportedByRegistry) and observation.shape is ListShape.SUMS
         )
@@ -133,8 +137,8 @@ def _documents_of(answer: SourceAnswer) -> Iterator[tuple[str, _About]]:
             checksum_files.setdefault(observation.document.sha256, {}).setdefault(hash_, observation.platform)
     for digest, hashes in checksum_files.items():
         document = SignedDocument(kind=SignedKind.SHA256SUMS, digest=f"sha256:{digest}", name="the SHA256SUMS file")
-        yield digest, _About(document=document, packages=tuple(hashes.items()))
+        yield digest, _Subject(document=document, packages=tuple(hashes.items()))
 
 
-def _named(seen: Observation) -> str:
-    return "a package" if seen.platform is None else f"the package for {seen.platform}"
+def _describe_package(observation: Observation) -> str:
+    return "a package" if observation.platform is None else f"the package for {observation.platform}"

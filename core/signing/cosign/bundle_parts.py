@@ -9,14 +9,14 @@ from typing import Any, Final
 
 from msgspec import Struct
 
-from lockwarden.core.signing.cosign.strict_json import EvidenceError, any_base64
+from lockwarden.core.signing.cosign.strict_json import EvidenceError, decode_any_base64
 
-MAX_PROOF: Final = 64
+MAX_PROOF_HASHES: Final = 64
 """Maximum hashes in an inclusion proof. A log with a billion entries needs 30."""
-MAX_TOKENS: Final = 32
+MAX_TIMESTAMPS: Final = 32
 _KINDS: Final = frozenset({("hashedrekord", "0.0.1"), ("hashedrekord", "0.0.2"), ("dsse", "0.0.1")})
-_LATEST: Final = 2**40
-_LARGEST: Final = 2**63
+_MAX_UNIX_TIME: Final = 2**40
+_MAX_INDEX: Final = 2**63
 
 
 class BundleParts(Struct, frozen=True, kw_only=True):
@@ -25,34 +25,36 @@ class BundleParts(Struct, frozen=True, kw_only=True):
     certificate: bytes = b""
     """The DER-encoded leaf certificate."""
     log_id: bytes = b""
-    promised_at: int | None = None
+    integrated_time: int | None = None
     """The Unix time in the log's inclusion promise. Untrusted until the promise is verified."""
-    tokens: int = 0
-    unsupported: str = ""
-    unproven: str = ""
+    timestamp_count: int = 0
+    unsupported_reason: str = ""
+    unproven_reason: str = ""
     """Why inclusion in a transparency log cannot be proven."""
 
 
-def bundle_parts(bundle: dict[str, Any]) -> BundleParts:
+def parse_bundle_parts(bundle: dict[str, Any]) -> BundleParts:
     """Extract the verification material of a bundle whose signature has been parsed. Raises EvidenceError."""
     material = bundle["verificationMaterial"]
-    certificate = _leaf(material)
+    certificate = _read_leaf_certificate(material)
     timestamp_data = material.get("timestampVerificationData")
     timestamps = timestamp_data.get("rfc3161Timestamps") if isinstance(timestamp_data, dict) else None
     count = len(timestamps) if isinstance(timestamps, list) else 0
-    if count > MAX_TOKENS:
-        raise EvidenceError(f"has {count} timestamps (the limit is {MAX_TOKENS})")
+    if count > MAX_TIMESTAMPS:
+        raise EvidenceError(f"has {count} timestamps (the limit is {MAX_TIMESTAMPS})")
     entries = material.get("tlogEntries")
     if not entries:
-        return BundleParts(certificate=certificate, unproven="the bundle has no transparency log entry")
+        return BundleParts(certificate=certificate, unproven_reason="the bundle has no transparency log entry")
     if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
         raise EvidenceError("has transparency log entries that are not JSON objects")
     if len(entries) > 1:
-        return BundleParts(certificate=certificate, unsupported="the bundle has more than one transparency log entry")
-    return _with_entry(certificate, entries[0], count)
+        return BundleParts(
+            certificate=certificate, unsupported_reason="the bundle has more than one transparency log entry"
+        )
+    return _parse_log_entry(certificate, entries[0], count)
 
 
-def _leaf(material: dict[str, Any]) -> bytes:
+def _read_leaf_certificate(material: dict[str, Any]) -> bytes:
     """Return the signing certificate. The rest of a chain is untrusted and ignored."""
     leaf = material.get("certificate")
     if leaf is None:
@@ -61,42 +63,45 @@ def _leaf(material: dict[str, Any]) -> bytes:
         leaf = certificates[0] if isinstance(certificates, list) and certificates else None
     if not isinstance(leaf, dict):
         raise EvidenceError("has an invalid certificate")
-    return any_base64(leaf.get("rawBytes"), "certificate")
+    return decode_any_base64(leaf.get("rawBytes"), "certificate")
 
 
-def _with_entry(certificate: bytes, entry: dict[str, Any], tokens: int) -> BundleParts:
+def _parse_log_entry(certificate: bytes, entry: dict[str, Any], timestamp_count: int) -> BundleParts:
     kind = entry.get("kindVersion")
     kind_version = (kind.get("kind"), kind.get("version")) if isinstance(kind, dict) else (None, None)
     if kind_version not in _KINDS:
         return BundleParts(
             certificate=certificate,
-            unsupported=f"unknown transparency log entry type {kind_version[0]} {kind_version[1]}",
+            unsupported_reason=f"unknown transparency log entry type {kind_version[0]} {kind_version[1]}",
         )
     log = entry.get("logId")
-    log_id = any_base64(log.get("keyId") if isinstance(log, dict) else None, "log ID")
-    _number(entry, "logIndex", _LARGEST)
-    integrated_time = _number(entry, "integratedTime", _LATEST)
+    log_id = decode_any_base64(log.get("keyId") if isinstance(log, dict) else None, "log ID")
+    _read_integer(entry, "logIndex", _MAX_INDEX)
+    integrated_time = _read_integer(entry, "integratedTime", _MAX_UNIX_TIME)
     proof, promise = entry.get("inclusionProof"), entry.get("inclusionPromise")
     if not isinstance(proof, dict):
-        return BundleParts(certificate=certificate, unproven="the transparency log entry has no inclusion proof")
+        return BundleParts(certificate=certificate, unproven_reason="the transparency log entry has no inclusion proof")
     for name in ("logIndex", "treeSize"):
-        _number(proof, name, _LARGEST)
+        _read_integer(proof, name, _MAX_INDEX)
     hashes = proof.get("hashes")
-    if isinstance(hashes, list) and len(hashes) > MAX_PROOF:
-        raise EvidenceError(f"has an inclusion proof with {len(hashes)} hashes (the limit is {MAX_PROOF})")
-    if not promise and not tokens:
+    if isinstance(hashes, list) and len(hashes) > MAX_PROOF_HASHES:
+        raise EvidenceError(f"has an inclusion proof with {len(hashes)} hashes (the limit is {MAX_PROOF_HASHES})")
+    if not promise and not timestamp_count:
         return BundleParts(
             certificate=certificate,
-            unproven="the bundle has no signed timestamp from a transparency log or timestamp authority",
+            unproven_reason="the bundle has no signed timestamp from a transparency log or timestamp authority",
         )
     return BundleParts(
-        certificate=certificate, log_id=log_id, promised_at=integrated_time if promise else None, tokens=tokens
+        certificate=certificate,
+        log_id=log_id,
+        integrated_time=integrated_time if promise else None,
+        timestamp_count=timestamp_count,
     )
 
 
-def _number(holder: dict[str, Any], name: str, limit: int) -> int:
+def _read_integer(parent: dict[str, Any], name: str, limit: int) -> int:
     """Read an integer, which protobuf JSON encodes as a string and omits when zero."""
-    value = holder.get(name, 0)
+    value = parent.get(name, 0)
     if isinstance(value, str) and value.isascii() and value.isdigit() and len(value) < 20:
         value = int(value)
     if type(value) is not int or not 0 <= value < limit:

@@ -14,15 +14,15 @@ from lockwarden.core.values.signature_schemes import SignatureScheme, Signer
 if TYPE_CHECKING:
     from cryptography.x509 import Certificate
 
-_ARC: Final = "1.3.6.1.4.1.57264.1"
+_FULCIO_OID: Final = "1.3.6.1.4.1.57264.1"
 _ISSUER, _OTHER_NAME, _REPOSITORY, _REF = 8, 7, 12, 14
-_UTF8: Final = 0x0C
-_LONG: Final = 0x80
-_LONGEST: Final = 2_048
+_UTF8_STRING_TAG: Final = 0x0C
+_LONG_LENGTH_FLAG: Final = 0x80
+_MAX_STRING_LENGTH: Final = 2_048
 
 
 @lru_cache(maxsize=256)
-def named_signer(der: bytes) -> Signer:
+def read_certificate_identity(der: bytes) -> Signer:
     """Return a certificate's unverified identity.
 
     Raises EvidenceError if the certificate is invalid or does not have exactly one identity.
@@ -31,16 +31,16 @@ def named_signer(der: bytes) -> Signer:
 
     try:
         certificate = x509.load_der_x509_certificate(der)
-        names = _names(certificate)
+        names = _read_alternative_names(certificate)
         extensions = {extension.oid.dotted_string: extension.value for extension in certificate.extensions}
     except Exception as error:  # malformed DER can raise many exception types
         raise EvidenceError("has a certificate that cannot be read") from error
     if len(names) != 1:
         raise EvidenceError(f"has a certificate with {len(names)} identities instead of one")
     texts = {
-        number: _text(custom.value)
+        number: _decode_utf8_string(custom.value)
         for number in (_ISSUER, _REPOSITORY, _REF)
-        if isinstance(custom := extensions.get(f"{_ARC}.{number}"), x509.UnrecognizedExtension)
+        if isinstance(custom := extensions.get(f"{_FULCIO_OID}.{number}"), x509.UnrecognizedExtension)
     }
     return Signer(
         scheme=SignatureScheme.SIGSTORE,
@@ -51,7 +51,7 @@ def named_signer(der: bytes) -> Signer:
     )
 
 
-def _names(certificate: Certificate) -> list[str]:
+def _read_alternative_names(certificate: Certificate) -> list[str]:
     from cryptography import x509
 
     alternative_names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
@@ -59,24 +59,24 @@ def _names(certificate: Certificate) -> list[str]:
     for name in alternative_names:
         if isinstance(name, x509.RFC822Name | x509.UniformResourceIdentifier):
             identities.append(name.value)
-        elif isinstance(name, x509.OtherName) and name.type_id.dotted_string == f"{_ARC}.{_OTHER_NAME}":
-            identities.append(_text(name.value))
+        elif isinstance(name, x509.OtherName) and name.type_id.dotted_string == f"{_FULCIO_OID}.{_OTHER_NAME}":
+            identities.append(_decode_utf8_string(name.value))
         else:
             identities.append("")
-    if not all(0 < len(identity) <= _LONGEST for identity in identities):
+    if not all(0 < len(identity) <= _MAX_STRING_LENGTH for identity in identities):
         raise EvidenceError("has a certificate with an unsupported subject alternative name")
     return identities
 
 
-def _text(der: bytes) -> str:
+def _decode_utf8_string(der: bytes) -> str:
     """Decode a DER UTF8String. Raises EvidenceError for anything else."""
-    if len(der) < 2 or der[0] != _UTF8:
+    if len(der) < 2 or der[0] != _UTF8_STRING_TAG:
         raise EvidenceError("has a certificate field that is not a string")
     length, start = der[1], 2
-    if length & _LONG:
-        count = length & ~_LONG
+    if length & _LONG_LENGTH_FLAG:
+        count = length & ~_LONG_LENGTH_FLAG
         length, start = int.from_bytes(der[2 : 2 + count]), 2 + count
-    if not 0 < length <= _LONGEST or len(der) != start + length:
+    if not 0 < length <= _MAX_STRING_LENGTH or len(der) != start + length:
         raise EvidenceError("has a certificate field with an invalid length")
     try:
         return der[start:].decode("utf-8")

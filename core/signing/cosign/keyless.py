@@ -17,14 +17,14 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.seen_signatures import SeenSignature, SignatureMaterial
-from lockwarden.core.signing.cosign.bundle_parts import BundleParts, bundle_parts
-from lockwarden.core.signing.cosign.certificates import named_signer
-from lockwarden.core.signing.cosign.strict_json import EvidenceError, any_base64, read_object
+from lockwarden.core.signing.cosign.bundle_parts import BundleParts, parse_bundle_parts
+from lockwarden.core.signing.cosign.certificates import read_certificate_identity
+from lockwarden.core.signing.cosign.strict_json import EvidenceError, decode_any_base64, read_object
 from lockwarden.core.values.signature_schemes import EvidenceState, LogState
 
-HOW_TO_INSTALL: Final = "install the `lockwarden[sigstore]` extra to verify keyless signatures"
+SIGSTORE_INSTALL_HINT: Final = "install the `lockwarden[sigstore]` extra to verify keyless signatures"
 ROOT_TYPE: Final = "application/vnd.dev.sigstore.trustedroot+json;version=0.1"
-_LONGEST: Final = 200
+_MAX_ERROR_LENGTH: Final = 200
 
 
 class IdentityOutcome(Struct, frozen=True, kw_only=True):
@@ -35,26 +35,26 @@ class IdentityOutcome(Struct, frozen=True, kw_only=True):
     signed_at: datetime | None = None
 
 
-def claiming(seen: SeenSignature, material: SignatureMaterial) -> SeenSignature:
+def attach_claimed_identity(signature: SeenSignature, material: SignatureMaterial) -> SeenSignature:
     """Attach the identity from the certificate. It is not verified and may be forged."""
     try:
-        parts = bundle_parts(read_object(material.signed))
-        return replace(seen, signer=named_signer(parts.certificate), material=material)
+        parts = parse_bundle_parts(read_object(material.signed))
+        return replace(signature, signer=read_certificate_identity(parts.certificate), material=material)
     except EvidenceError as error:
-        return replace(seen, state=EvidenceState.MALFORMED, detail=f"the bundle {error}")
+        return replace(signature, state=EvidenceState.MALFORMED, detail=f"the bundle {error}")
 
 
-def by_identity(seen: SeenSignature, material: SignatureMaterial, root: bytes) -> SeenSignature:
+def verify_keyless(signature: SeenSignature, material: SignatureMaterial, root: bytes) -> SeenSignature:
     """Verify a keyless signature against a trusted root.
 
     A good result proves that an authority in the root issued the certificate and that it was valid at signing time.
     Whether the signer is authorised is up to the policy.
     """
-    outcome = _verified(material.signed, root, seen.document.digest)
+    outcome = _verify_bundle(material.signed, root, signature.document.digest)
     if outcome.state is not EvidenceState.GOOD:
-        return replace(seen, state=outcome.state, detail=outcome.detail)
+        return replace(signature, state=outcome.state, detail=outcome.detail)
     return replace(
-        seen,
+        signature,
         state=material.after,
         detail=material.after_detail,
         signed_at=outcome.signed_at,
@@ -62,14 +62,14 @@ def by_identity(seen: SeenSignature, material: SignatureMaterial, root: bytes) -
     )
 
 
-def installed() -> bool:
+def is_sigstore_installed() -> bool:
     return find_spec("sigstore") is not None
 
 
 @lru_cache(maxsize=1_024)
-def _verified(data: bytes, root: bytes, digest: str) -> IdentityOutcome:
-    if not installed():
-        return IdentityOutcome(state=EvidenceState.UNSUPPORTED, detail=HOW_TO_INSTALL)
+def _verify_bundle(data: bytes, root: bytes, digest: str) -> IdentityOutcome:
+    if not is_sigstore_installed():
+        return IdentityOutcome(state=EvidenceState.UNSUPPORTED, detail=SIGSTORE_INSTALL_HINT)
     try:
         trusted = read_object(root)
     except EvidenceError as error:
@@ -78,17 +78,19 @@ def _verified(data: bytes, root: bytes, digest: str) -> IdentityOutcome:
         return IdentityOutcome(
             state=EvidenceState.UNSUPPORTED, detail="the trusted root has an unsupported format version"
         )
-    parts = bundle_parts(read_object(data))
-    log = _log(trusted, parts.log_id)
+    parts = parse_bundle_parts(read_object(data))
+    log = _find_log(trusted, parts.log_id)
     if log is None:
         detail = "the signature's transparency log is not in the trusted root, which may be out of date"
         return IdentityOutcome(state=EvidenceState.LOG_UNKNOWN, detail=detail)
-    return _by_library(data, root, trusted, parts, digest)
+    return _verify_at_signing_time(data, root, trusted, parts, digest)
 
 
-def _by_library(data: bytes, root: bytes, trusted: dict[str, Any], parts: BundleParts, digest: str) -> IdentityOutcome:
+def _verify_at_signing_time(
+    data: bytes, root: bytes, trusted: dict[str, Any], parts: BundleParts, digest: str
+) -> IdentityOutcome:
     """Verify the bundle, then verify it again with only the logs and authorities valid at signing time."""
-    outcome = _asked(data, root, digest, parts)
+    outcome = _run_sigstore(data, root, digest, parts)
     if outcome.state is not EvidenceState.GOOD:
         return outcome
     if outcome.signed_at is None:
@@ -96,10 +98,10 @@ def _by_library(data: bytes, root: bytes, trusted: dict[str, Any], parts: Bundle
             state=EvidenceState.UNSUPPORTED,
             detail="the bundle has multiple timestamps and no inclusion promise from the transparency log",
         )
-    active_root = _living_at(trusted, outcome.signed_at)
+    active_root = _filter_trusted_root(trusted, outcome.signed_at)
     if active_root == trusted:
         return outcome
-    active_outcome = _asked(data, json.dumps(active_root).encode(), digest, parts)
+    active_outcome = _run_sigstore(data, json.dumps(active_root).encode(), digest, parts)
     if active_outcome.state is EvidenceState.GOOD:
         return active_outcome
     return IdentityOutcome(
@@ -108,7 +110,7 @@ def _by_library(data: bytes, root: bytes, trusted: dict[str, Any], parts: Bundle
     )
 
 
-def _asked(data: bytes, root: bytes, digest: str, parts: BundleParts) -> IdentityOutcome:
+def _run_sigstore(data: bytes, root: bytes, digest: str, parts: BundleParts) -> IdentityOutcome:
     from cryptography.hazmat.primitives.asymmetric.ec import EllipticCurvePublicKey
     from sigstore.errors import CertValidationError, VerificationError
     from sigstore.hashes import Hashed
@@ -125,84 +127,84 @@ def _asked(data: bytes, root: bytes, digest: str, parts: BundleParts) -> Identit
                 state=EvidenceState.UNSUPPORTED, detail="only certificates with ECDSA keys are supported"
             )
         if bundle._dsse_envelope is not None:
-            verifier.verify_dsse(bundle, _Anybody())
+            verifier.verify_dsse(bundle, _AcceptAnyIdentity())
         else:
             hashed = Hashed(digest=bytes.fromhex(digest.partition(":")[2]), algorithm=HashAlgorithm.SHA2_256)
-            verifier.verify_artifact(hashed, bundle, _Anybody())
-        return IdentityOutcome(state=EvidenceState.GOOD, signed_at=_proven_time(bundle, parts))
+            verifier.verify_artifact(hashed, bundle, _AcceptAnyIdentity())
+        return IdentityOutcome(state=EvidenceState.GOOD, signed_at=_get_signing_time(bundle, parts))
     except InvalidBundle as error:
-        return IdentityOutcome(state=EvidenceState.MALFORMED, detail=_shown(error))
+        return IdentityOutcome(state=EvidenceState.MALFORMED, detail=_format_error(error))
     except CertValidationError as error:
-        return IdentityOutcome(state=EvidenceState.CERTIFICATE_NOT_VALID, detail=_shown(error))
+        return IdentityOutcome(state=EvidenceState.CERTIFICATE_NOT_VALID, detail=_format_error(error))
     except VerificationError as error:
-        return IdentityOutcome(state=_state_of(str(error)), detail=_shown(error))
+        return IdentityOutcome(state=_classify_error(str(error)), detail=_format_error(error))
     except Exception as error:  # sigstore leaks exceptions from its dependencies; treat them all as failures
-        return IdentityOutcome(state=EvidenceState.MALFORMED, detail=_shown(error))
+        return IdentityOutcome(state=EvidenceState.MALFORMED, detail=_format_error(error))
 
 
-class _Anybody:
+class _AcceptAnyIdentity:
     """A sigstore policy that defers identity checks to Lockwarden's own policy."""
 
     def verify(self, cert: object) -> None:
         """Accept any certificate."""
 
 
-def _state_of(said: str) -> EvidenceState:
+def _classify_error(message: str) -> EvidenceState:
     """Map a sigstore error message to a state. An unrecognised error is a bad signature."""
-    if "expired at time of signing" in said:
+    if "expired at time of signing" in message:
         return EvidenceState.CERTIFICATE_NOT_VALID
-    if "Invalid Timestamp Response" in said:
+    if "Invalid Timestamp Response" in message:
         return EvidenceState.MALFORMED
-    if "not enough sources of verified time" in said:
+    if "not enough sources of verified time" in message:
         return EvidenceState.LOG_PROOF_MISSING
-    if "no Timestamp Authorities have been provided" in said:
+    if "no Timestamp Authorities have been provided" in message:
         return EvidenceState.LOG_UNKNOWN
     return EvidenceState.BAD
 
 
-def _proven_time(bundle: Any, parts: BundleParts) -> datetime | None:
+def _get_signing_time(bundle: Any, parts: BundleParts) -> datetime | None:
     """Return the time from a verified bundle's inclusion promise or its only timestamp."""
-    if parts.promised_at is not None:
-        return datetime.fromtimestamp(parts.promised_at, tz=UTC)
+    if parts.integrated_time is not None:
+        return datetime.fromtimestamp(parts.integrated_time, tz=UTC)
     timestamps = bundle.verification_material.timestamp_verification_data.rfc3161_timestamps
     times: list[datetime] = [timestamp.tst_info.gen_time for timestamp in timestamps]
     return times[0] if len(times) == 1 else None
 
 
-def _log(trusted: dict[str, Any], log_id: bytes) -> dict[str, Any] | None:
-    for log in _listed(trusted, "tlogs"):
+def _find_log(trusted: dict[str, Any], log_id: bytes) -> dict[str, Any] | None:
+    for log in _get_objects(trusted, "tlogs"):
         identifier = log.get("logId")
         try:
-            if isinstance(identifier, dict) and any_base64(identifier.get("keyId"), "log ID") == log_id:
+            if isinstance(identifier, dict) and decode_any_base64(identifier.get("keyId"), "log ID") == log_id:
                 return log
         except EvidenceError:
             continue
     return None
 
 
-def _living_at(trusted: dict[str, Any], when: datetime) -> dict[str, Any]:
+def _filter_trusted_root(trusted: dict[str, Any], when: datetime) -> dict[str, Any]:
     """Remove the authorities and logs that were not valid at `when`."""
     active: dict[str, Any] = {
-        name: [party for party in _listed(trusted, name) if _in_force(party, when)]
+        name: [party for party in _get_objects(trusted, name) if _is_valid_at(party, when)]
         for name in ("certificateAuthorities", "tlogs", "ctlogs", "timestampAuthorities")
         if name in trusted
     }
     return {**trusted, **active}
 
 
-def _in_force(party: dict[str, Any], when: datetime) -> bool:
+def _is_valid_at(party: dict[str, Any], when: datetime) -> bool:
     key = party.get("publicKey")
     period = party.get("validFor", key.get("validFor") if isinstance(key, dict) else None)
     if not isinstance(period, dict):
         return True
     try:
-        start, end = (_time(period.get(name)) for name in ("start", "end"))
+        start, end = (_parse_time(period.get(name)) for name in ("start", "end"))
     except ValueError:
         return False
     return (start is None or start <= when) and (end is None or when <= end)
 
 
-def _time(text: Any) -> datetime | None:
+def _parse_time(text: Any) -> datetime | None:
     """Parse a validity bound, where None means unbounded. Raises ValueError."""
     if text is None:
         return None
@@ -210,11 +212,11 @@ def _time(text: Any) -> datetime | None:
     return timestamp if timestamp.tzinfo else timestamp.replace(tzinfo=UTC)
 
 
-def _listed(trusted: dict[str, Any], name: str) -> list[dict[str, Any]]:
+def _get_objects(trusted: dict[str, Any], name: str) -> list[dict[str, Any]]:
     entries = trusted.get(name)
     return [entry for entry in entries if isinstance(entry, dict)] if isinstance(entries, list) else []
 
 
-def _shown(error: Exception) -> str:
+def _format_error(error: Exception) -> str:
     message = " ".join(str(error).split()) or type(error).__name__
-    return message if len(message) <= _LONGEST else f"{message[:_LONGEST]}…"
+    return message if len(message) <= _MAX_ERROR_LENGTH else f"{message[:_MAX_ERROR_LENGTH]}…"

@@ -15,14 +15,14 @@ from lockwarden.core.values.errors import InputError
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.types import PublicKeyTypes
 
-SMALLEST_RSA: Final = 2_048
+MIN_RSA_BITS: Final = 2_048
 """Shorter keys are too weak to trust."""
-LARGEST_RSA: Final = 16_384
+MAX_RSA_BITS: Final = 16_384
 """Longer keys are too slow to verify."""
-_SUPPORTED: Final = "use an ECDSA (P-256, P-384 or P-521), RSA (2048 to 16384 bits) or Ed25519 key"
+_SUPPORTED_KEYS_HINT: Final = "use an ECDSA (P-256, P-384 or P-521), RSA (2048 to 16384 bits) or Ed25519 key"
 
 
-class Verified(Enum):
+class VerificationResult(Enum):
     """The result of verifying a signature with one key."""
 
     GOOD = auto()
@@ -43,25 +43,25 @@ def load_key(spki: bytes) -> PublicKeyTypes:
     try:
         key = load_der_public_key(spki)
     except (ValueError, UnsupportedAlgorithm) as error:
-        raise InputError("no usable public key found", hint=_SUPPORTED) from error
+        raise InputError("no usable public key found", hint=_SUPPORTED_KEYS_HINT) from error
     match key:
         case EllipticCurvePublicKey():
             if isinstance(key.curve, SECP256R1 | SECP384R1 | SECP521R1):
                 return key
             key_type = f"ECDSA with curve {key.curve.name}"
         case RSAPublicKey():
-            if SMALLEST_RSA <= key.key_size <= LARGEST_RSA:
+            if MIN_RSA_BITS <= key.key_size <= MAX_RSA_BITS:
                 return key
             key_type = f"{key.key_size}-bit RSA"
         case Ed25519PublicKey():
             return key
         case _:
             key_type = "not ECDSA, RSA or Ed25519"
-    raise InputError(f"unsupported key type ({key_type})", hint=_SUPPORTED)
+    raise InputError(f"unsupported key type ({key_type})", hint=_SUPPORTED_KEYS_HINT)
 
 
 @lru_cache(maxsize=4_096)
-def verified(spki: bytes, signed: bytes, signature: bytes) -> Verified:
+def verify_cosign_signature(spki: bytes, signed: bytes, signature: bytes) -> VerificationResult:
     """Verify a signature over `signed`. Raises InputError for an unsupported key."""
     from cryptography.exceptions import InvalidSignature
     from cryptography.hazmat.primitives.asymmetric.ec import ECDSA, EllipticCurvePublicKey
@@ -81,5 +81,5 @@ def verified(spki: bytes, signed: bytes, signature: bytes) -> Verified:
             assert isinstance(key, Ed25519PublicKey)  # noqa: S101
             key.verify(signature, signed)
     except InvalidSignature:
-        return Verified.NOT_AS_PURE_ED25519 if isinstance(key, Ed25519PublicKey) else Verified.WRONG
-    return Verified.GOOD
+        return VerificationResult.NOT_AS_PURE_ED25519 if isinstance(key, Ed25519PublicKey) else VerificationResult.WRONG
+    return VerificationResult.GOOD

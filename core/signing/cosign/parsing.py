@@ -12,9 +12,14 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.seen_signatures import MaterialKind, SeenSignature, SignatureMaterial
-from lockwarden.core.signing.cosign.bundle_parts import bundle_parts
-from lockwarden.core.signing.cosign.statements import Stated, simple_signing, statement
-from lockwarden.core.signing.cosign.strict_json import EvidenceError, any_base64, read_object, standard_base64
+from lockwarden.core.signing.cosign.bundle_parts import parse_bundle_parts
+from lockwarden.core.signing.cosign.statements import PayloadResult, check_simple_signing, check_statement
+from lockwarden.core.signing.cosign.strict_json import (
+    EvidenceError,
+    decode_any_base64,
+    decode_standard_base64,
+    read_object,
+)
 from lockwarden.core.values.signature_schemes import (
     EvidenceState,
     LogState,
@@ -26,11 +31,11 @@ from lockwarden.core.values.signature_schemes import (
 SIMPLE_SIGNING: Final = "application/vnd.dev.cosign.simplesigning.v1+json"
 BUNDLE: Final = "application/vnd.dev.sigstore.bundle.v0.3+json"
 BUNDLES: Final = frozenset({BUNDLE, *(f"application/vnd.dev.sigstore.bundle+json;version=0.{n}" for n in (1, 2, 3))})
-MAX_BUNDLE: Final = 1024 * 1024
+MAX_BUNDLE_BYTES: Final = 1024 * 1024
 SIGNATURE_ANNOTATION: Final = "dev.cosignproject.cosign/signature"
-_OLD: Final = "dev.sigstore.cosign/"
-_LONGEST_SIGNATURE: Final = 8 * 1024
-_SHA256: Final = 32
+_LEGACY_ANNOTATION_PREFIX: Final = "dev.sigstore.cosign/"
+_MAX_SIGNATURE_BYTES: Final = 8 * 1024
+_SHA256_BYTES: Final = 32
 
 
 def is_bundle(media_type: str) -> bool:
@@ -38,14 +43,14 @@ def is_bundle(media_type: str) -> bool:
     return media_type.replace(" ", "") in BUNDLES
 
 
-def from_layer(
+def parse_signature_layer(
     payload: bytes, annotations: Mapping[str, str], document: SignedDocument, *, found_at: str
 ) -> SeenSignature:
     """Parse a legacy layer. The signature is in its annotations, which are not authenticated."""
-    record = _nobody_known(SignatureScheme.COSIGN_KEY, document, found_at)
-    log = LogState.NOT_CHECKED if annotations.get(f"{_OLD}bundle") else LogState.NONE
+    record = _build_unverified(SignatureScheme.COSIGN_KEY, document, found_at)
+    log = LogState.NOT_CHECKED if annotations.get(f"{_LEGACY_ANNOTATION_PREFIX}bundle") else LogState.NONE
     record = replace(record, log=log)
-    if annotations.get(f"{_OLD}certificate"):
+    if annotations.get(f"{_LEGACY_ANNOTATION_PREFIX}certificate"):
         return replace(
             record,
             scheme=SignatureScheme.SIGSTORE,
@@ -55,24 +60,26 @@ def from_layer(
             "writes a bundle",
         )
     try:
-        signature = _signature(standard_base64(annotations.get(SIGNATURE_ANNOTATION), "signature"))
+        signature = _check_signature_size(decode_standard_base64(annotations.get(SIGNATURE_ANNOTATION), "signature"))
     except EvidenceError as error:
-        return _malformed(record, f"the layer {error}")
-    return _with_key_material(record, payload, signature, simple_signing(payload, document.digest))
+        return _mark_malformed(record, f"the layer {error}")
+    return _attach_key_material(record, payload, signature, check_simple_signing(payload, document.digest))
 
 
-def from_bundle(data: bytes, document: SignedDocument, *, signed: bytes | None, found_at: str) -> SeenSignature:
+def parse_sigstore_bundle(
+    data: bytes, document: SignedDocument, *, signed: bytes | None, found_at: str
+) -> SeenSignature:
     """Parse a Sigstore bundle for `document`. `signed` is the document's content, if available."""
-    record = _nobody_known(SignatureScheme.COSIGN_KEY, document, found_at)
+    record = _build_unverified(SignatureScheme.COSIGN_KEY, document, found_at)
     try:
-        if len(data) > MAX_BUNDLE:
-            raise EvidenceError(f"is larger than {MAX_BUNDLE} bytes")
-        return _from_bundle(read_object(data), data, record, signed)
+        if len(data) > MAX_BUNDLE_BYTES:
+            raise EvidenceError(f"is larger than {MAX_BUNDLE_BYTES} bytes")
+        return _parse_bundle(read_object(data), data, record, signed)
     except EvidenceError as error:
-        return _malformed(record, f"the bundle {error}")
+        return _mark_malformed(record, f"the bundle {error}")
 
 
-def _from_bundle(bundle: dict[str, Any], data: bytes, seen: SeenSignature, signed: bytes | None) -> SeenSignature:
+def _parse_bundle(bundle: dict[str, Any], data: bytes, record: SeenSignature, signed: bytes | None) -> SeenSignature:
     media_type = bundle.get("mediaType")
     envelope, message_signature = bundle.get("dsseEnvelope"), bundle.get("messageSignature")
     if (envelope is None) == (message_signature is None):
@@ -85,122 +92,122 @@ def _from_bundle(bundle: dict[str, Any], data: bytes, seen: SeenSignature, signe
     if (key is None) is not bool(certificate_fields) or len(certificate_fields) > 1:
         raise EvidenceError("must have exactly one public key hint or certificate")
     if certificate_fields:
-        seen = replace(seen, scheme=SignatureScheme.SIGSTORE, signer=Signer(scheme=SignatureScheme.SIGSTORE))
+        record = replace(record, scheme=SignatureScheme.SIGSTORE, signer=Signer(scheme=SignatureScheme.SIGSTORE))
     if not isinstance(media_type, str) or not is_bundle(media_type):
-        return replace(seen, state=EvidenceState.UNSUPPORTED, detail="unknown Sigstore bundle version")
-    seen = replace(seen, log=LogState.NOT_CHECKED if material.get("tlogEntries") else LogState.NONE)
-    signature, signed_bytes, checked = _signed_by(
-        envelope, message_signature, seen.document, signed, provenance=bool(certificate_fields)
+        return replace(record, state=EvidenceState.UNSUPPORTED, detail="unknown Sigstore bundle version")
+    record = replace(record, log=LogState.NOT_CHECKED if material.get("tlogEntries") else LogState.NONE)
+    signature, signed_bytes, checked = _extract_signature(
+        envelope, message_signature, record.document, signed, provenance=bool(certificate_fields)
     )
     if certificate_fields:
-        return _with_identity_material(seen, data, signature, checked, bundle)
+        return _attach_identity_material(record, data, signature, checked, bundle)
     if signed_bytes is None:
         return replace(
-            seen, state=EvidenceState.UNSUPPORTED, detail="the signed content is not available for verification"
+            record, state=EvidenceState.UNSUPPORTED, detail="the signed content is not available for verification"
         )
     if not isinstance(key, dict):
         raise EvidenceError("has a public key that is not a JSON object")
-    return _with_key_material(seen, signed_bytes, signature, checked, hint=_hint(key.get("hint")))
+    return _attach_key_material(record, signed_bytes, signature, checked, hint=_parse_key_hint(key.get("hint")))
 
 
-def _signed_by(
-    envelope: Any, bare: Any, document: SignedDocument, signed: bytes | None, *, provenance: bool
-) -> tuple[bytes, bytes | None, Stated]:
+def _extract_signature(
+    envelope: Any, message_signature: Any, document: SignedDocument, signed: bytes | None, *, provenance: bool
+) -> tuple[bytes, bytes | None, PayloadResult]:
     """Return the signature, the exact bytes it covers, and the result of checking its subject."""
     if envelope is not None:
-        return _of_envelope(envelope, document, provenance=provenance)
-    if not isinstance(bare, dict):
+        return _parse_envelope(envelope, document, provenance=provenance)
+    if not isinstance(message_signature, dict):
         raise EvidenceError("has a message signature that is not a JSON object")
-    signature = _signature(any_base64(bare.get("signature"), "signature"))
-    message_digest = bare.get("messageDigest")
-    checked = Stated(state=EvidenceState.GOOD)
+    signature = _check_signature_size(decode_any_base64(message_signature.get("signature"), "signature"))
+    message_digest = message_signature.get("messageDigest")
+    checked = PayloadResult(state=EvidenceState.GOOD)
     if isinstance(message_digest, dict) and message_digest.get("digest") is not None:
-        digest = any_base64(message_digest["digest"], "message digest").hex()
+        digest = decode_any_base64(message_digest["digest"], "message digest").hex()
         if digest != document.digest.removeprefix("sha256:"):
-            checked = Stated(
+            checked = PayloadResult(
                 state=EvidenceState.SOMETHING_ELSE, detail=f"the signature is for a different digest: {digest}"
             )
     return signature, signed, checked
 
 
-def _of_envelope(envelope: Any, document: SignedDocument, *, provenance: bool) -> tuple[bytes, bytes, Stated]:
+def _parse_envelope(envelope: Any, document: SignedDocument, *, provenance: bool) -> tuple[bytes, bytes, PayloadResult]:
     if not isinstance(envelope, dict):
         raise EvidenceError("has a DSSE envelope that is not a JSON object")
-    payload = any_base64(envelope.get("payload"), "payload")
+    payload = decode_any_base64(envelope.get("payload"), "payload")
     payload_type = envelope.get("payloadType")
     signatures = envelope.get("signatures")
     if not isinstance(payload_type, str):
         raise EvidenceError("has a payload without a type")
     if not isinstance(signatures, list) or len(signatures) != 1 or not isinstance(signatures[0], dict):
         raise EvidenceError("must have exactly one signature in its DSSE envelope")
-    signature = _signature(any_base64(signatures[0].get("sig"), "signature"))
-    checked = statement(payload, payload_type, document.digest, provenance=provenance)
-    return signature, pre_authentication(payload_type, payload), checked
+    signature = _check_signature_size(decode_any_base64(signatures[0].get("sig"), "signature"))
+    checked = check_statement(payload, payload_type, document.digest, provenance=provenance)
+    return signature, encode_dsse_pae(payload_type, payload), checked
 
 
-def pre_authentication(payload_type: str, payload: bytes) -> bytes:
+def encode_dsse_pae(payload_type: str, payload: bytes) -> bytes:
     """Return the DSSE pre-authentication encoding, which is what an envelope's signature covers."""
     kind = payload_type.encode("utf-8", "surrogatepass")
     return b"DSSEv1 %d %b %d %b" % (len(kind), kind, len(payload), payload)
 
 
-def _with_key_material(
-    seen: SeenSignature, signed: bytes, signature: bytes, stated: Stated, *, hint: str = ""
+def _attach_key_material(
+    record: SeenSignature, signed: bytes, signature: bytes, checked: PayloadResult, *, hint: str = ""
 ) -> SeenSignature:
-    if stated.state is EvidenceState.MALFORMED:
-        return _malformed(seen, stated.detail)
+    if checked.state is EvidenceState.MALFORMED:
+        return _mark_malformed(record, checked.detail)
     return replace(
-        seen,
-        signer=replace(seen.signer, fingerprint=hint),
-        claims=stated.claims,
+        record,
+        signer=replace(record.signer, fingerprint=hint),
+        claims=checked.claims,
         material=SignatureMaterial(
             kind=MaterialKind.KEY,
             signed=signed,
             signature=signature,
             hint=hint,
-            after=stated.state,
-            after_detail=stated.detail,
+            after=checked.state,
+            after_detail=checked.detail,
         ),
     )
 
 
-def _with_identity_material(
-    seen: SeenSignature, data: bytes, signature: bytes, stated: Stated, bundle: dict[str, Any]
+def _attach_identity_material(
+    record: SeenSignature, data: bytes, signature: bytes, checked: PayloadResult, bundle: dict[str, Any]
 ) -> SeenSignature:
     """Attach a keyless bundle for later verification, unless it is malformed, unsupported or lacks a log proof."""
-    if stated.state is EvidenceState.MALFORMED:
-        return _malformed(seen, stated.detail)
-    parts = bundle_parts(bundle)
-    if parts.unsupported:
-        return replace(seen, state=EvidenceState.UNSUPPORTED, detail=parts.unsupported)
-    if parts.unproven:
-        return replace(seen, state=EvidenceState.LOG_PROOF_MISSING, detail=parts.unproven)
+    if checked.state is EvidenceState.MALFORMED:
+        return _mark_malformed(record, checked.detail)
+    parts = parse_bundle_parts(bundle)
+    if parts.unsupported_reason:
+        return replace(record, state=EvidenceState.UNSUPPORTED, detail=parts.unsupported_reason)
+    if parts.unproven_reason:
+        return replace(record, state=EvidenceState.LOG_PROOF_MISSING, detail=parts.unproven_reason)
     material = SignatureMaterial(
         kind=MaterialKind.IDENTITY_BUNDLE,
         signed=data,
         signature=signature,
-        after=stated.state,
-        after_detail=stated.detail,
+        after=checked.state,
+        after_detail=checked.detail,
     )
-    return replace(seen, claims=stated.claims, material=material)
+    return replace(record, claims=checked.claims, material=material)
 
 
-def _hint(text: Any) -> str:
+def _parse_key_hint(text: Any) -> str:
     """Convert a key hint to a fingerprint. An invalid hint is ignored, since hints are not trusted."""
     try:
-        digest = any_base64(text, "hint")
+        digest = decode_any_base64(text, "hint")
     except EvidenceError:
         return ""
-    return f"sha256:{digest.hex()}" if len(digest) == _SHA256 else ""
+    return f"sha256:{digest.hex()}" if len(digest) == _SHA256_BYTES else ""
 
 
-def _signature(signature: bytes) -> bytes:
-    if not 0 < len(signature) <= _LONGEST_SIGNATURE:
+def _check_signature_size(signature: bytes) -> bytes:
+    if not 0 < len(signature) <= _MAX_SIGNATURE_BYTES:
         raise EvidenceError("has a signature that is empty or too long")
     return signature
 
 
-def _nobody_known(scheme: SignatureScheme, document: SignedDocument, found_at: str) -> SeenSignature:
+def _build_unverified(scheme: SignatureScheme, document: SignedDocument, found_at: str) -> SeenSignature:
     return SeenSignature(
         scheme=scheme,
         signer=Signer(scheme=scheme),
@@ -210,5 +217,5 @@ def _nobody_known(scheme: SignatureScheme, document: SignedDocument, found_at: s
     )
 
 
-def _malformed(seen: SeenSignature, detail: str) -> SeenSignature:
-    return replace(seen, state=EvidenceState.MALFORMED, detail=detail)
+def _mark_malformed(record: SeenSignature, detail: str) -> SeenSignature:
+    return replace(record, state=EvidenceState.MALFORMED, detail=detail)

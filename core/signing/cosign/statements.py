@@ -10,21 +10,21 @@ from typing import Any, Final
 
 from msgspec import Struct
 
-from lockwarden.core.signing.cosign.strict_json import EvidenceError, member, object_in, read_object
+from lockwarden.core.signing.cosign.strict_json import EvidenceError, get_member, get_object_member, read_object
 from lockwarden.core.values.signature_schemes import EvidenceState
 
-MAX_PAYLOAD: Final = 64 * 1024
+MAX_PAYLOAD_BYTES: Final = 64 * 1024
 IN_TOTO: Final = "application/vnd.in-toto+json"
 SIGNATURE_PREDICATE: Final = "https://sigstore.dev/cosign/sign/v1"
 PROVENANCE: Final = frozenset({"https://slsa.dev/provenance/v1", "https://slsa.dev/provenance/v0.2"})
 """SLSA provenance types. The certificate identifies the attester, but the build claims are not verified."""
 _STATEMENTS: Final = frozenset({"https://in-toto.io/Statement/v1", "https://in-toto.io/Statement/v0.1"})
 _SIMPLE_TYPE: Final = "cosign container image signature"
-_MOST_CLAIMS: Final = 16
-_LONGEST_CLAIM: Final = 256
+_MAX_CLAIMS: Final = 16
+_MAX_CLAIM_LENGTH: Final = 256
 
 
-class Stated(Struct, frozen=True, kw_only=True):
+class PayloadResult(Struct, frozen=True, kw_only=True):
     """The state that a signature gets from its payload, provided that it verifies."""
 
     state: EvidenceState
@@ -33,68 +33,68 @@ class Stated(Struct, frozen=True, kw_only=True):
     """Additional unverified claims by the signer."""
 
 
-def simple_signing(payload: bytes, digest: str) -> Stated:
+def check_simple_signing(payload: bytes, digest: str) -> PayloadResult:
     """Check that a simple signing payload refers to `digest` (`sha256:HEX`)."""
     try:
-        return _simple_signing(read_object(_bounded(payload)), digest)
+        return _check_simple_signing(read_object(_check_size(payload)), digest)
     except EvidenceError as error:
-        return Stated(state=EvidenceState.MALFORMED, detail=f"the signed payload {error}")
+        return PayloadResult(state=EvidenceState.MALFORMED, detail=f"the signed payload {error}")
 
 
-def _simple_signing(payload: dict[str, Any], digest: str) -> Stated:
-    critical = object_in(payload, "critical")
-    image = object_in(critical, "image")
-    claims = tuple(_simple_claims(payload, critical))
-    signed_digest = member(image, "docker-manifest-digest")
+def _check_simple_signing(payload: dict[str, Any], digest: str) -> PayloadResult:
+    critical = get_object_member(payload, "critical")
+    image = get_object_member(critical, "image")
+    claims = tuple(_read_simple_claims(payload, critical))
+    signed_digest = get_member(image, "docker-manifest-digest")
     if not isinstance(signed_digest, str):
         raise EvidenceError("has no manifest digest")
-    kind = member(critical, "type")
+    kind = get_member(critical, "type")
     if signed_digest != digest:
-        return _else(f"the signature is for a different digest: {_shown(signed_digest)}", claims)
+        return _build_mismatch(f"the signature is for a different digest: {_quote(signed_digest)}", claims)
     if kind != _SIMPLE_TYPE:
-        return _else(f"the payload type is {_shown(kind)}, expected “{_SIMPLE_TYPE}”", claims)
-    return Stated(state=EvidenceState.GOOD, claims=claims)
+        return _build_mismatch(f"the payload type is {_quote(kind)}, expected “{_SIMPLE_TYPE}”", claims)
+    return PayloadResult(state=EvidenceState.GOOD, claims=claims)
 
 
-def _simple_claims(payload: dict[str, Any], critical: dict[str, Any]) -> list[tuple[str, str]]:
-    identity = member(critical, "identity")
-    reference = member(identity, "docker-reference") if isinstance(identity, dict) else None
-    optional = member(payload, "optional")
+def _read_simple_claims(payload: dict[str, Any], critical: dict[str, Any]) -> list[tuple[str, str]]:
+    identity = get_member(critical, "identity")
+    reference = get_member(identity, "docker-reference") if isinstance(identity, dict) else None
+    optional = get_member(payload, "optional")
     claims = [("repository", reference)] if isinstance(reference, str) and reference else []
     claims += list(optional.items()) if isinstance(optional, dict) else []
-    return [(name[:_LONGEST_CLAIM], _text(value)) for name, value in claims[:_MOST_CLAIMS]]
+    return [(name[:_MAX_CLAIM_LENGTH], _format_claim(value)) for name, value in claims[:_MAX_CLAIMS]]
 
 
-def statement(payload: bytes, payload_type: str, digest: str, *, provenance: bool = False) -> Stated:
+def check_statement(payload: bytes, payload_type: str, digest: str, *, provenance: bool = False) -> PayloadResult:
     """Check that an in-toto statement signs `digest`. With `provenance`, also accept SLSA provenance."""
     if payload_type != IN_TOTO:
-        return _else(f"the payload type is {_shown(payload_type)}, expected an in-toto statement")
+        return _build_mismatch(f"the payload type is {_quote(payload_type)}, expected an in-toto statement")
     try:
         predicates = PROVENANCE if provenance else frozenset()
-        return _statement(read_object(_bounded(payload)), digest, predicates | {SIGNATURE_PREDICATE})
+        return _check_statement(read_object(_check_size(payload)), digest, predicates | {SIGNATURE_PREDICATE})
     except EvidenceError as error:
-        return Stated(state=EvidenceState.MALFORMED, detail=f"the signed payload {error}")
+        return PayloadResult(state=EvidenceState.MALFORMED, detail=f"the signed payload {error}")
 
 
-def _statement(said: dict[str, Any], digest: str, predicates: frozenset[str]) -> Stated:
-    if said.get("_type") not in _STATEMENTS:
-        return _else(f"the statement type is {_shown(said.get('_type'))}, expected an in-toto statement")
-    predicate = said.get("predicateType")
+def _check_statement(document: dict[str, Any], digest: str, predicates: frozenset[str]) -> PayloadResult:
+    if document.get("_type") not in _STATEMENTS:
+        return _build_mismatch(f"the statement type is {_quote(document.get('_type'))}, expected an in-toto statement")
+    predicate = document.get("predicateType")
     if not isinstance(predicate, str) or predicate not in predicates:
-        return _else(f"the attestation is not a signature: its predicate type is {_shown(predicate)}")
-    subject = subject_with(said, digest.removeprefix("sha256:"))
+        return _build_mismatch(f"the attestation is not a signature: its predicate type is {_quote(predicate)}")
+    subject = find_subject(document, digest.removeprefix("sha256:"))
     if subject is None:
-        return _else("none of the statement's subjects has the expected digest")
+        return _build_mismatch("none of the statement's subjects has the expected digest")
     attested = (("attests", predicate),) if predicate != SIGNATURE_PREDICATE else ()
     annotations = subject.get("annotations")
     claims = list(annotations.items()) if isinstance(annotations, dict) else []
-    formatted = tuple((name[:_LONGEST_CLAIM], _text(value)) for name, value in claims[:_MOST_CLAIMS])
-    return Stated(state=EvidenceState.GOOD, claims=(*attested, *formatted))
+    formatted = tuple((name[:_MAX_CLAIM_LENGTH], _format_claim(value)) for name, value in claims[:_MAX_CLAIMS])
+    return PayloadResult(state=EvidenceState.GOOD, claims=(*attested, *formatted))
 
 
-def subject_with(said: dict[str, Any], sha256: str) -> dict[str, Any] | None:
+def find_subject(document: dict[str, Any], sha256: str) -> dict[str, Any] | None:
     """Find the subject with this lower-case SHA-256. Names and other digest algorithms are ignored."""
-    subjects = said.get("subject")
+    subjects = document.get("subject")
     for subject in subjects if isinstance(subjects, list) else ():
         fields: dict[str, Any] = subject if isinstance(subject, dict) else {}
         digests = fields.get("digest")
@@ -103,19 +103,19 @@ def subject_with(said: dict[str, Any], sha256: str) -> dict[str, Any] | None:
     return None
 
 
-def _bounded(payload: bytes) -> bytes:
-    if len(payload) > MAX_PAYLOAD:
-        raise EvidenceError(f"is larger than {MAX_PAYLOAD} bytes")
+def _check_size(payload: bytes) -> bytes:
+    if len(payload) > MAX_PAYLOAD_BYTES:
+        raise EvidenceError(f"is larger than {MAX_PAYLOAD_BYTES} bytes")
     return payload
 
 
-def _else(detail: str, claims: tuple[tuple[str, str], ...] = ()) -> Stated:
-    return Stated(state=EvidenceState.SOMETHING_ELSE, detail=detail, claims=claims)
+def _build_mismatch(detail: str, claims: tuple[tuple[str, str], ...] = ()) -> PayloadResult:
+    return PayloadResult(state=EvidenceState.SOMETHING_ELSE, detail=detail, claims=claims)
 
 
-def _text(value: object) -> str:
-    return (value if isinstance(value, str) else json.dumps(value))[:_LONGEST_CLAIM]
+def _format_claim(value: object) -> str:
+    return (value if isinstance(value, str) else json.dumps(value))[:_MAX_CLAIM_LENGTH]
 
 
-def _shown(value: object) -> str:
-    return f"“{value[:_LONGEST_CLAIM]}”" if isinstance(value, str) else "missing or invalid"
+def _quote(value: object) -> str:
+    return f"“{value[:_MAX_CLAIM_LENGTH]}”" if isinstance(value, str) else "missing or invalid"

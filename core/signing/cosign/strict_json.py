@@ -15,7 +15,7 @@ from typing import Any, Final, NoReturn
 MAX_DEPTH: Final = 32
 MAX_VALUES: Final = 20_000
 """Estimated by counting commas and opening brackets."""
-_STANDARD: Final = re.compile(r"[A-Za-z0-9+/]*={0,2}")
+_STANDARD_BASE64: Final = re.compile(r"[A-Za-z0-9+/]*={0,2}")
 
 
 class EvidenceError(ValueError):
@@ -31,7 +31,7 @@ def read_object(data: bytes) -> dict[str, Any]:
     if sum(text.count(delimiter) for delimiter in ",[{") > MAX_VALUES:
         raise EvidenceError(f"has more than {MAX_VALUES} JSON values")
     try:
-        value = json.loads(text, object_pairs_hook=_once, parse_constant=_no_number)
+        value = json.loads(text, object_pairs_hook=_reject_duplicate_keys, parse_constant=_reject_constant)
     except EvidenceError:
         raise
     except RecursionError as error:
@@ -44,14 +44,14 @@ def read_object(data: bytes) -> dict[str, Any]:
     return value
 
 
-def _once(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+def _reject_duplicate_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     members = dict(pairs)
     if len(members) != len(pairs):
         raise EvidenceError("has a duplicate key in a JSON object")
     return members
 
 
-def _no_number(name: str) -> NoReturn:
+def _reject_constant(name: str) -> NoReturn:
     raise EvidenceError(f"contains {name}, which is not a valid JSON number")
 
 
@@ -62,36 +62,36 @@ def _check_depth(value: Any, depth: int = 1) -> None:
         _check_depth(child, depth + 1)
 
 
-def member(holder: dict[str, Any], name: str) -> Any:
+def get_member(parent: dict[str, Any], name: str) -> Any:
     """Look up a key case-insensitively, as Go does. Returns None if it is missing.
 
     Raises EvidenceError if more than one key matches.
     """
-    values = [value for key, value in holder.items() if key.lower() == name]
+    values = [value for key, value in parent.items() if key.lower() == name]
     if len(values) > 1:
         raise EvidenceError(f"has duplicate “{name}” keys that differ only in case")
     return values[0] if values else None
 
 
-def object_in(holder: dict[str, Any], name: str) -> dict[str, Any]:
+def get_object_member(parent: dict[str, Any], name: str) -> dict[str, Any]:
     """Look up a required object. Raises EvidenceError."""
-    value = member(holder, name)
+    value = get_member(parent, name)
     if not isinstance(value, dict):
         raise EvidenceError(f"has no “{name}” object")
     return value
 
 
-def standard_base64(text: Any, what: str) -> bytes:
+def decode_standard_base64(text: Any, field: str) -> bytes:
     """Decode padded standard base64. Raises EvidenceError."""
-    if isinstance(text, str) and _STANDARD.fullmatch(text):
+    if isinstance(text, str) and _STANDARD_BASE64.fullmatch(text):
         try:
             return base64.b64decode(text, validate=True)
         except binascii.Error:
             pass
-    raise EvidenceError(f"has a {what} that is not valid standard base64")
+    raise EvidenceError(f"has a {field} that is not valid standard base64")
 
 
-def any_base64(text: Any, what: str) -> bytes:
+def decode_any_base64(text: Any, field: str) -> bytes:
     """Decode standard or URL-safe base64 with optional padding, as protobuf JSON and DSSE allow.
 
     Raises EvidenceError.
@@ -100,6 +100,6 @@ def any_base64(text: Any, what: str) -> bytes:
         standard = text.translate({ord("-"): "+", ord("_"): "/"})
         unpadded = standard.rstrip("=")
         padded = unpadded + "=" * (-len(unpadded) % 4)
-        if _STANDARD.fullmatch(padded) and standard in {unpadded, padded}:
+        if _STANDARD_BASE64.fullmatch(padded) and standard in {unpadded, padded}:
             return base64.b64decode(padded, validate=True)
-    raise EvidenceError(f"has a {what} that is not valid base64")
+    raise EvidenceError(f"has a {field} that is not valid base64")

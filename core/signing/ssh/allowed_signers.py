@@ -15,18 +15,18 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.signing.ssh.errors import MalformedError
-from lockwarden.core.signing.ssh.ssh_keys import SshKey, read_key_words
+from lockwarden.core.signing.ssh.ssh_keys import SshKey, parse_ssh_key_fields
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
 MAX_BYTES: Final = 256 * 1024
 """Maximum file size. A typical entry has a few hundred bytes."""
-_LINE: Final = LatePattern(r'(?P<principals>"[^"]*"|[^\s"]\S*)[ \t]+(?P<rest>.*)')
-_OPTION: Final = LatePattern(r'(?P<name>[A-Za-z-]+)(?:="(?P<value>(?:[^"\\]|\\.)*)")?(?P<after>,|[ \t]+|$)')
-_KEY: Final = LatePattern(r"(?P<kind>[a-z][a-z0-9@.-]+)[ \t]+(?P<blob>[A-Za-z0-9+/=]+)(?:[ \t].*)?")
-_TIME: Final = LatePattern(r"([0-9]{8})([0-9]{4})?([0-9]{2})?(Z?)")
-_SHOWN: Final = 40
-_WITH_VALUE: Final = frozenset({"namespaces", "valid-after", "valid-before"})
+_LINE: Final = LazyPattern(r'(?P<principals>"[^"]*"|[^\s"]\S*)[ \t]+(?P<rest>.*)')
+_OPTION: Final = LazyPattern(r'(?P<name>[A-Za-z-]+)(?:="(?P<value>(?:[^"\\]|\\.)*)")?(?P<after>,|[ \t]+|$)')
+_KEY: Final = LazyPattern(r"(?P<kind>[a-z][a-z0-9@.-]+)[ \t]+(?P<blob>[A-Za-z0-9+/=]+)(?:[ \t].*)?")
+_TIME: Final = LazyPattern(r"([0-9]{8})([0-9]{4})?([0-9]{2})?(Z?)")
+_MAX_DISPLAY_LENGTH: Final = 40
+_SUPPORTED_OPTIONS: Final = frozenset({"namespaces", "valid-after", "valid-before"})
 
 
 class AllowedSigner(Struct, frozen=True, kw_only=True):
@@ -41,33 +41,33 @@ class AllowedSigner(Struct, frozen=True, kw_only=True):
     valid_after: datetime | None = None
     valid_before: datetime | None = None
 
-    def names(self, principal: str) -> bool:
-        return matches(principal, self.principals)
+    def matches_principal(self, principal: str) -> bool:
+        return matches_patterns(principal, self.principals)
 
-    def serves(self, namespace: str) -> bool:
-        return matches(namespace, self.namespaces)
+    def allows_namespace(self, namespace: str) -> bool:
+        return matches_patterns(namespace, self.namespaces)
 
-    def begins_later(self, now: datetime) -> bool:
+    def is_not_yet_valid(self, now: datetime) -> bool:
         return self.valid_after is not None and now < self.valid_after
 
-    def has_ended(self, now: datetime) -> bool:
+    def has_expired(self, now: datetime) -> bool:
         return self.valid_before is not None and now > self.valid_before
 
 
-class VoidLine(Struct, frozen=True):
+class IgnoredLine(Struct, frozen=True):
     """An invalid or unsupported line, which authorises nothing."""
 
     line: int
-    why: str
+    reason: str
 
 
 class AllowedSigners(Struct, frozen=True, kw_only=True):
     path: str = ""
     """The path to display in messages."""
     signers: tuple[AllowedSigner, ...] = ()
-    void: tuple[VoidLine, ...] = ()
+    ignored: tuple[IgnoredLine, ...] = ()
 
-    def of(self, key: SshKey) -> tuple[AllowedSigner, ...]:
+    def find_by_key(self, key: SshKey) -> tuple[AllowedSigner, ...]:
         """Return the entries for a key, regardless of principal."""
         return tuple(signer for signer in self.signers if signer.key.blob == key.blob)
 
@@ -87,19 +87,19 @@ def read_allowed_signers(data: bytes, *, path: str, zone: tzinfo | None = None) 
     except UnicodeDecodeError as error:
         raise MalformedError(f"{path} is not valid UTF-8") from error
     signers: list[AllowedSigner] = []
-    ignored: list[VoidLine] = []
+    ignored: list[IgnoredLine] = []
     for number, line in enumerate(text.split("\n"), 1):
         stripped = line.strip(" \t\r")
         if not stripped or stripped.startswith("#"):
             continue
         try:
-            signers.append(_signer(stripped, number, zone))
+            signers.append(_parse_signer(stripped, number, zone))
         except InputError as error:
-            ignored.append(VoidLine(number, error.message))
-    return AllowedSigners(path=path, signers=tuple(signers), void=tuple(ignored))
+            ignored.append(IgnoredLine(number, error.message))
+    return AllowedSigners(path=path, signers=tuple(signers), ignored=tuple(ignored))
 
 
-def matches(text: str, patterns: Iterable[str]) -> bool:
+def matches_patterns(text: str, patterns: Iterable[str]) -> bool:
     """Check that at least one pattern matches and no negated pattern does.
 
     As in OpenSSH, the only wildcards are `*` and `?`.
@@ -107,7 +107,7 @@ def matches(text: str, patterns: Iterable[str]) -> bool:
     matched = False
     for pattern in patterns:
         glob = pattern.removeprefix("!")
-        if not _matches_one(text, glob):
+        if not _matches_glob(text, glob):
             continue
         if glob != pattern:
             return False
@@ -115,28 +115,37 @@ def matches(text: str, patterns: Iterable[str]) -> bool:
     return matched
 
 
-def _matches_one(text: str, pattern: str) -> bool:
+def _matches_glob(text: str, pattern: str) -> bool:
     """Match the segments between asterisks from left to right, avoiding exponential backtracking."""
     first, *others = pattern.split("*")
     if not others:
-        return len(text) == len(pattern) and _fits(text, 0, pattern)
+        return len(text) == len(pattern) and _matches_at(text, 0, pattern)
     *middle, last = others
-    if len(text) < len(first) + len(last) or not _fits(text, 0, first) or not _fits(text, len(text) - len(last), last):
+    if (
+        len(text) < len(first) + len(last)
+        or not _matches_at(text, 0, first)
+        or not _matches_at(text, len(text) - len(last), last)
+    ):
         return False
     start, end = len(first), len(text) - len(last)
     for segment in middle:
-        offset = next((index for index in range(start, end - len(segment) + 1) if _fits(text, index, segment)), None)
+        offset = next(
+            (index for index in range(start, end - len(segment) + 1) if _matches_at(text, index, segment)), None
+        )
         if offset is None:
             return False
         start = offset + len(segment)
     return True
 
 
-def _fits(text: str, at: int, piece: str) -> bool:
-    return all(expected in ("?", actual) for expected, actual in zip(piece, text[at : at + len(piece)], strict=True))
+def _matches_at(text: str, offset: int, segment: str) -> bool:
+    return all(
+        expected in ("?", actual)
+        for expected, actual in zip(segment, text[offset : offset + len(segment)], strict=True)
+    )
 
 
-def _signer(line: str, number: int, zone: tzinfo | None) -> AllowedSigner:
+def _parse_signer(line: str, number: int, zone: tzinfo | None) -> AllowedSigner:
     match = _LINE.fullmatch(line)
     if match is None:
         raise MalformedError("the entry has no public key")
@@ -145,17 +154,17 @@ def _signer(line: str, number: int, zone: tzinfo | None) -> AllowedSigner:
     key = _KEY.fullmatch(rest)
     options: dict[str, str] = {}
     if key is None or not _is_key_type(key["kind"]):
-        options, rest = _options(rest)
+        options, rest = _parse_options(rest)
         key = _KEY.fullmatch(rest)
     if key is None:
         raise MalformedError("the entry has no public key")
-    after, before = (_time(options.get(name), zone) for name in ("valid-after", "valid-before"))
+    after, before = (_parse_time(options.get(name), zone) for name in ("valid-after", "valid-before"))
     if after is not None and before is not None and before <= after:
         raise MalformedError("`valid-before` must be later than `valid-after`")
     return AllowedSigner(
         line=number,
         principals=principals,
-        key=read_key_words(key["kind"], key["blob"]),
+        key=parse_ssh_key_fields(key["kind"], key["blob"]),
         namespaces=tuple(options["namespaces"].split(",")) if "namespaces" in options else (),
         valid_after=after,
         valid_before=before,
@@ -166,17 +175,17 @@ def _is_key_type(word: str) -> bool:
     return word.startswith(("ssh-", "ecdsa-", "sk-", "rsa-", "webauthn-"))
 
 
-def _options(text: str) -> tuple[dict[str, str], str]:
+def _parse_options(text: str) -> tuple[dict[str, str], str]:
     """Return the leading options and the remaining text."""
     options: dict[str, str] = {}
     end = 0
-    for match in _each_option(text):
+    for match in _scan_options(text):
         name, value = match["name"].lower(), match["value"]
         if name == "cert-authority":
             raise MalformedError(
                 "`cert-authority` is not supported, because Lockwarden does not verify SSH certificates"
             )
-        if name not in _WITH_VALUE or value is None:
+        if name not in _SUPPORTED_OPTIONS or value is None:
             raise MalformedError(f"option `{name}` is unknown or has no value")
         if name in options:
             raise MalformedError(f"duplicate option `{name}`")
@@ -185,7 +194,7 @@ def _options(text: str) -> tuple[dict[str, str], str]:
     return options, text[end:]
 
 
-def _each_option(text: str) -> Iterator[re.Match[str]]:
+def _scan_options(text: str) -> Iterator[re.Match[str]]:
     offset = 0
     while (match := _OPTION.match(text, offset)) is not None:
         yield match
@@ -195,7 +204,7 @@ def _each_option(text: str) -> Iterator[re.Match[str]]:
     raise MalformedError("invalid option syntax")
 
 
-def _time(text: str | None, zone: tzinfo | None) -> datetime | None:
+def _parse_time(text: str | None, zone: tzinfo | None) -> datetime | None:
     match = None if text is None else _TIME.fullmatch(text)
     if text is None:
         return None
@@ -206,4 +215,4 @@ def _time(text: str | None, zone: tzinfo | None) -> datetime | None:
             return naive.replace(tzinfo=UTC if utc else zone).astimezone(UTC)
     except (ValueError, OverflowError):
         pass
-    raise MalformedError(f"invalid timestamp “{text[:_SHOWN]}”: expected YYYYMMDDHHMMSSZ")
+    raise MalformedError(f"invalid timestamp “{text[:_MAX_DISPLAY_LENGTH]}”: expected YYYYMMDDHHMMSSZ")

@@ -8,12 +8,12 @@ import binascii
 from lockwarden.core.signing.ssh.errors import MalformedError
 
 
-def decoded(text: str, what: str) -> bytes:
+def decode_canonical_base64(text: str, subject: str) -> bytes:
     """Decode base64. Raises MalformedError, naming `subject`, unless the encoding is canonical."""
     try:
         data = base64.b64decode(text.encode("ascii"), validate=True)
     except (UnicodeEncodeError, binascii.Error) as error:
-        raise MalformedError(f"{what} is not valid base64") from error
+        raise MalformedError(f"{subject} is not valid base64") from error
     if base64.b64encode(data).decode("ascii") != text:
-        raise MalformedError(f"{what} uses a non-canonical base64 encoding")
+        raise MalformedError(f"{subject} uses a non-canonical base64 encoding")
     return data

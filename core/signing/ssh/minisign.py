@@ -10,20 +10,20 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.signing.ssh.base64_text import decoded
+from lockwarden.core.signing.ssh.base64_text import decode_canonical_base64
 from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
 UNTRUSTED: Final = "untrusted comment: "
 _TRUSTED: Final = "trusted comment: "
-_LINES: Final = LatePattern(
+_LINES: Final = LazyPattern(
     rf"{UNTRUSTED}[^\n]*\n(?P<signature>[^\n]+)(?:\n{_TRUSTED}(?P<comment>[^\n]*)\n(?P<over_comment>[^\n]+))?\n?"
 )
 _PLAIN, _HASHED = b"Ed", b"ED"
-_ID: Final = 8
-_KEY: Final = 32
-_SIGNATURE: Final = 64
-_WHAT: Final = "the signature"
+_ID_BYTES: Final = 8
+_KEY_BYTES: Final = 32
+_SIGNATURE_BYTES: Final = 64
+_SUBJECT: Final = "the signature"
 
 
 class MinisignKey(Struct, frozen=True):
@@ -31,7 +31,7 @@ class MinisignKey(Struct, frozen=True):
     point: bytes
 
     @property
-    def number(self) -> str:
+    def display_id(self) -> str:
         """The key ID as minisign prints it. It can be forged."""
         return self.id[::-1].hex().upper()
 
@@ -46,49 +46,51 @@ class MinisignSignature(Struct, frozen=True, kw_only=True):
     raw: bytes
     comment: str | None
     """The trusted comment; None for signify, which has none."""
-    over_comment: bytes
+    comment_signature: bytes
     """Covers the main signature and the trusted comment."""
 
     @property
     def scheme(self) -> str:
         return "signify" if self.comment is None else "minisign"
 
-    def signed(self, document: bytes) -> bytes:
+    def build_signed_data(self, document: bytes) -> bytes:
         return hashlib.blake2b(document).digest() if self.hashed else document
 
 
 def read_minisign_key(text: str) -> MinisignKey:
     """Parse a base64-encoded public key. Raises MalformedError or UnsupportedError."""
-    data = decoded(text, "the key")
-    if len(data) != len(_PLAIN) + _ID + _KEY:
+    data = decode_canonical_base64(text, "the key")
+    if len(data) != len(_PLAIN) + _ID_BYTES + _KEY_BYTES:
         raise MalformedError(
             "not a minisign or signify public key", hint="copy the base64 line from the public key file"
         )
     if not data.startswith(_PLAIN):
         raise UnsupportedError("only Ed25519 keys are supported")
-    return MinisignKey(data[len(_PLAIN) : len(_PLAIN) + _ID], data[len(_PLAIN) + _ID :])
+    return MinisignKey(data[len(_PLAIN) : len(_PLAIN) + _ID_BYTES], data[len(_PLAIN) + _ID_BYTES :])
 
 
 def read_minisign_signature(text: str) -> MinisignSignature:
     """Parse a signature file with an optional trusted comment. Raises MalformedError or UnsupportedError."""
     match = _LINES.fullmatch(text.replace("\r\n", "\n"))
     if match is None:
-        raise MalformedError(f"{_WHAT} is not in minisign or signify format")
-    data = decoded(match["signature"], _WHAT)
-    if len(data) != len(_PLAIN) + _ID + _SIGNATURE:
-        raise MalformedError(f"{_WHAT} has the wrong length for minisign or signify")
+        raise MalformedError(f"{_SUBJECT} is not in minisign or signify format")
+    data = decode_canonical_base64(match["signature"], _SUBJECT)
+    if len(data) != len(_PLAIN) + _ID_BYTES + _SIGNATURE_BYTES:
+        raise MalformedError(f"{_SUBJECT} has the wrong length for minisign or signify")
     kind = data[: len(_PLAIN)]
     if kind not in {_PLAIN, _HASHED} or (kind == _HASHED and match["comment"] is None):
-        raise UnsupportedError(f"{_WHAT} does not use a minisign or signify algorithm")
+        raise UnsupportedError(f"{_SUBJECT} does not use a minisign or signify algorithm")
     comment_signature = (
-        b"" if match["comment"] is None else decoded(match["over_comment"], f"{_WHAT} of the trusted comment")
+        b""
+        if match["comment"] is None
+        else decode_canonical_base64(match["over_comment"], f"{_SUBJECT} of the trusted comment")
     )
-    if match["comment"] is not None and len(comment_signature) != _SIGNATURE:
-        raise MalformedError(f"{_WHAT} of the trusted comment has the wrong length")
+    if match["comment"] is not None and len(comment_signature) != _SIGNATURE_BYTES:
+        raise MalformedError(f"{_SUBJECT} of the trusted comment has the wrong length")
     return MinisignSignature(
-        id=data[len(_PLAIN) : len(_PLAIN) + _ID],
+        id=data[len(_PLAIN) : len(_PLAIN) + _ID_BYTES],
         hashed=kind == _HASHED,
-        raw=data[len(_PLAIN) + _ID :],
+        raw=data[len(_PLAIN) + _ID_BYTES :],
         comment=match["comment"],
-        over_comment=comment_signature,
+        comment_signature=comment_signature,
     )

@@ -11,7 +11,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.signing.ssh.base64_text import decoded
+from lockwarden.core.signing.ssh.base64_text import decode_canonical_base64
 from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
 from lockwarden.core.signing.ssh.ssh_wire import WireReader
 
@@ -27,7 +27,7 @@ _UNCOMPRESSED: Final = 4
 _RSA_BITS: Final = range(2048, 16384 + 1)
 _MAX_BLOB: Final = 16 * 1024
 _CERTIFICATE: Final = "-cert-v01@openssh.com"
-_WHAT: Final = "the SSH key"
+_SUBJECT: Final = "the SSH key"
 
 
 class SshKey(Struct, frozen=True, kw_only=True):
@@ -48,36 +48,38 @@ class SshKey(Struct, frozen=True, kw_only=True):
     @property
     def fingerprint(self) -> str:
         """The fingerprint in OpenSSH format: `SHA256:` and unpadded base64."""
-        return fingerprint_of(self.blob)
+        return compute_ssh_fingerprint(self.blob)
 
     @property
-    def in_security_key(self) -> bool:
+    def is_security_key(self) -> bool:
         """Whether this is a FIDO key, whose signatures cover additional fields."""
         return self.kind in {SK_ED25519, SK_ECDSA}
 
 
-def fingerprint_of(blob: bytes) -> str:
+def compute_ssh_fingerprint(blob: bytes) -> str:
     return f"SHA256:{base64.b64encode(hashlib.sha256(blob).digest()).decode().rstrip('=')}"
 
 
-def read_key(blob: bytes) -> SshKey:
+def parse_ssh_key(blob: bytes) -> SshKey:
     """Parse a key in wire format. Raises MalformedError or UnsupportedError."""
     if len(blob) > _MAX_BLOB:
-        raise MalformedError(f"{_WHAT} is larger than {_MAX_BLOB} bytes")
-    reader = WireReader(blob, _WHAT)
-    kind = reader.name()
+        raise MalformedError(f"{_SUBJECT} is larger than {_MAX_BLOB} bytes")
+    reader = WireReader(blob, _SUBJECT)
+    kind = reader.read_name()
     if kind.endswith(_CERTIFICATE):
         raise UnsupportedError("SSH certificates are not supported", hint="sign with a plain SSH key")
     if kind == RSA:
-        key = SshKey(kind=kind, blob=blob, exponent=reader.positive(), modulus=reader.positive())
+        key = SshKey(kind=kind, blob=blob, exponent=reader.read_mpint(), modulus=reader.read_mpint())
     elif kind in {ED25519, SK_ED25519}:
-        key = SshKey(kind=kind, blob=blob, point=_ed25519(reader), application=_application(reader, kind))
+        key = SshKey(
+            kind=kind, blob=blob, point=_read_ed25519_point(reader), application=_read_application(reader, kind)
+        )
     elif kind == SK_ECDSA or kind.removeprefix(ECDSA_PREFIX) in CURVES:
-        curve, point = _ecdsa(reader, kind)
-        key = SshKey(kind=kind, blob=blob, curve=curve, point=point, application=_application(reader, kind))
+        curve, point = _read_ecdsa_point(reader, kind)
+        key = SshKey(kind=kind, blob=blob, curve=curve, point=point, application=_read_application(reader, kind))
     else:
         raise UnsupportedError(f"SSH key type {kind} is not supported", hint="sign with an Ed25519 key")
-    reader.end()
+    reader.expect_end()
     if kind == RSA and key.modulus.bit_length() not in _RSA_BITS:
         raise UnsupportedError(
             f"{key.modulus.bit_length()}-bit RSA keys are not supported", hint="sign with an Ed25519 key"
@@ -85,30 +87,30 @@ def read_key(blob: bytes) -> SshKey:
     return key
 
 
-def read_key_words(kind: str, text: str) -> SshKey:
+def parse_ssh_key_fields(kind: str, text: str) -> SshKey:
     """Parse the type and base64 fields of a `.pub` file. Raises MalformedError or UnsupportedError."""
-    key = read_key(decoded(text, _WHAT))
+    key = parse_ssh_key(decode_canonical_base64(text, _SUBJECT))
     if key.kind != kind:
-        raise MalformedError(f"{_WHAT} is labelled {kind}, but its type is {key.kind}")
+        raise MalformedError(f"{_SUBJECT} is labelled {kind}, but its type is {key.kind}")
     return key
 
 
-def _ed25519(reader: WireReader) -> bytes:
-    point = reader.string()
+def _read_ed25519_point(reader: WireReader) -> bytes:
+    point = reader.read_string()
     if len(point) != _ED25519_BYTES:
-        raise MalformedError(f"{_WHAT} must be {_ED25519_BYTES} bytes long")
+        raise MalformedError(f"{_SUBJECT} must be {_ED25519_BYTES} bytes long")
     return point
 
 
-def _ecdsa(reader: WireReader, kind: str) -> tuple[str, bytes]:
-    curve, point = reader.name(), reader.string()
+def _read_ecdsa_point(reader: WireReader, kind: str) -> tuple[str, bytes]:
+    curve, point = reader.read_name(), reader.read_string()
     expected = "nistp256" if kind == SK_ECDSA else kind.removeprefix(ECDSA_PREFIX)
     if curve != expected:
-        raise MalformedError(f"{_WHAT} uses curve {curve}, which does not match its type {kind}")
+        raise MalformedError(f"{_SUBJECT} uses curve {curve}, which does not match its type {kind}")
     if len(point) != CURVES[curve] or point[0] != _UNCOMPRESSED:
-        raise MalformedError(f"{_WHAT} does not contain a valid {curve} point")
+        raise MalformedError(f"{_SUBJECT} does not contain a valid {curve} point")
     return curve, point
 
 
-def _application(reader: WireReader, kind: str) -> bytes:
-    return reader.string() if kind in {SK_ED25519, SK_ECDSA} else b""
+def _read_application(reader: WireReader, kind: str) -> bytes:
+    return reader.read_string() if kind in {SK_ED25519, SK_ECDSA} else b""

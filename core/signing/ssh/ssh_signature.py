@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.signing.ssh.base64_text import decoded
+from lockwarden.core.signing.ssh.base64_text import decode_canonical_base64
 from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
 from lockwarden.core.signing.ssh.ssh_keys import (
     ECDSA_PREFIX,
@@ -16,20 +16,20 @@ from lockwarden.core.signing.ssh.ssh_keys import (
     SK_ECDSA,
     SK_ED25519,
     SshKey,
-    read_key,
+    parse_ssh_key,
 )
-from lockwarden.core.signing.ssh.ssh_wire import WireReader, string
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.signing.ssh.ssh_wire import WireReader, encode_ssh_string
+from lockwarden.core.values.late_patterns import LazyPattern
 
 NAMESPACE: Final = "approved-hashes@lockwarden"
 """Prevents a signature on a Git commit, file or email from being reused as a hash approval."""
 BEGIN: Final = "-----BEGIN SSH SIGNATURE-----"
-_ARMOR: Final = LatePattern(rf"{BEGIN}\n((?:[A-Za-z0-9+/=]{{1,100}}\n)+)-----END SSH SIGNATURE-----\n?")
+_ARMOR: Final = LazyPattern(rf"{BEGIN}\n((?:[A-Za-z0-9+/=]{{1,100}}\n)+)-----END SSH SIGNATURE-----\n?")
 _MAGIC: Final = b"SSHSIG"
 _HASHES: Final = frozenset({"sha256", "sha512"})
 _RSA_ALGORITHMS: Final = frozenset({"rsa-sha2-256", "rsa-sha2-512"})
 _ED25519_BYTES: Final = 64
-_WHAT: Final = "the SSH signature"
+_SUBJECT: Final = "the SSH signature"
 
 
 class SshSignature(Struct, frozen=True, kw_only=True):
@@ -48,11 +48,11 @@ class SshSignature(Struct, frozen=True, kw_only=True):
     counter: int = 0
     """`flags` and `counter` are set only by security keys."""
 
-    def signed(self, document: bytes) -> bytes:
+    def build_signed_data(self, document: bytes) -> bytes:
         """Return the data that is signed for a document. A security key wraps it in additional fields."""
         digest = hashlib.new(self.hash_name, document).digest()
         fields = (self.namespace.encode("ascii"), b"", self.hash_name.encode("ascii"), digest)
-        return _MAGIC + b"".join(map(string, fields))
+        return _MAGIC + b"".join(map(encode_ssh_string, fields))
 
 
 def read_ssh_signature(text: str) -> SshSignature:
@@ -63,52 +63,52 @@ def read_ssh_signature(text: str) -> SshSignature:
     match = _ARMOR.fullmatch(text.replace("\r\n", "\n"))
     if match is None:
         raise MalformedError(
-            f"{_WHAT} has incomplete or invalid ASCII armour",
+            f"{_SUBJECT} has incomplete or invalid ASCII armour",
             hint="use the signature file exactly as `ssh-keygen` wrote it",
         )
-    return read_ssh_blob(decoded(match[1].replace("\n", ""), _WHAT))
+    return read_ssh_blob(decode_canonical_base64(match[1].replace("\n", ""), _SUBJECT))
 
 
 def read_ssh_blob(blob: bytes) -> SshSignature:
     """Parse a binary signature. Raises MalformedError or UnsupportedError."""
-    reader = WireReader(blob, _WHAT)
-    if reader.raw(len(_MAGIC)) != _MAGIC:
-        raise MalformedError(f"{_WHAT} does not start with SSHSIG")
-    if (version := reader.number()) != 1:
-        raise UnsupportedError(f"{_WHAT} has version {version}, but only version 1 is supported")
-    key_blob = reader.string()
-    namespace, reserved, hash_name = reader.name(), reader.string(), reader.name()
-    signature = reader.string()
-    reader.end()
+    reader = WireReader(blob, _SUBJECT)
+    if reader.read_bytes(len(_MAGIC)) != _MAGIC:
+        raise MalformedError(f"{_SUBJECT} does not start with SSHSIG")
+    if (version := reader.read_uint32()) != 1:
+        raise UnsupportedError(f"{_SUBJECT} has version {version}, but only version 1 is supported")
+    key_blob = reader.read_string()
+    namespace, reserved, hash_name = reader.read_name(), reader.read_string(), reader.read_name()
+    signature = reader.read_string()
+    reader.expect_end()
     if reserved:
-        raise MalformedError(f"{_WHAT} has data in its reserved field")
+        raise MalformedError(f"{_SUBJECT} has data in its reserved field")
     if hash_name not in _HASHES:
-        raise MalformedError(f"{_WHAT} uses invalid hash algorithm {hash_name}")
-    return _with_signature(read_key(key_blob), namespace, hash_name, WireReader(signature, _WHAT))
+        raise MalformedError(f"{_SUBJECT} uses invalid hash algorithm {hash_name}")
+    return _read_signature_value(parse_ssh_key(key_blob), namespace, hash_name, WireReader(signature, _SUBJECT))
 
 
-def _with_signature(key: SshKey, namespace: str, hash_name: str, reader: WireReader) -> SshSignature:
-    algorithm = reader.name()
+def _read_signature_value(key: SshKey, namespace: str, hash_name: str, reader: WireReader) -> SshSignature:
+    algorithm = reader.read_name()
     if key.kind == RSA and algorithm == RSA:
         raise UnsupportedError(
-            f"{_WHAT} uses SHA-1, which is not accepted", hint="sign with a newer version of `ssh-keygen`"
+            f"{_SUBJECT} uses SHA-1, which is not accepted", hint="sign with a newer version of `ssh-keygen`"
         )
     allowed = _RSA_ALGORITHMS if key.kind == RSA else {key.kind}
     if algorithm not in allowed:
-        raise UnsupportedError(f"{_WHAT} uses algorithm {algorithm}, which is not supported for {key.kind} keys")
+        raise UnsupportedError(f"{_SUBJECT} uses algorithm {algorithm}, which is not supported for {key.kind} keys")
     raw, numbers, flags, counter = b"", None, 0, 0
-    inner = reader.string()
+    inner = reader.read_string()
     if key.kind.startswith(ECDSA_PREFIX) or key.kind == SK_ECDSA:
-        parts = WireReader(inner, _WHAT)
-        numbers = (parts.positive(), parts.positive())
-        parts.end()
+        parts = WireReader(inner, _SUBJECT)
+        numbers = (parts.read_mpint(), parts.read_mpint())
+        parts.expect_end()
     else:
         raw = inner
     if key.kind in {ED25519, SK_ED25519} and len(raw) != _ED25519_BYTES:
-        raise MalformedError(f"{_WHAT} must be {_ED25519_BYTES} bytes long")
-    if key.in_security_key:
-        flags, counter = reader.raw(1)[0], reader.number()
-    reader.end()
+        raise MalformedError(f"{_SUBJECT} must be {_ED25519_BYTES} bytes long")
+    if key.is_security_key:
+        flags, counter = reader.read_bytes(1)[0], reader.read_uint32()
+    reader.expect_end()
     return SshSignature(
         key=key,
         namespace=namespace,

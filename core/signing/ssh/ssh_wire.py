@@ -4,50 +4,50 @@ from __future__ import annotations
 
 from lockwarden.core.signing.ssh.errors import MalformedError
 
-_NUMBER = 4
+_UINT32_BYTES = 4
 _HIGH_BIT = 0x80
 
 
 class WireReader:
     """Reads consecutive values. Raises MalformedError, naming `subject`, for truncated or invalid data."""
 
-    def __init__(self, data: bytes, what: str) -> None:
-        self._data, self._at, self._what = data, 0, what
+    def __init__(self, data: bytes, subject: str) -> None:
+        self._data, self._offset, self._subject = data, 0, subject
 
-    def raw(self, length: int) -> bytes:
-        end = self._at + length
+    def read_bytes(self, length: int) -> bytes:
+        end = self._offset + length
         if end > len(self._data):
-            raise MalformedError(f"{self._what} is truncated")
-        data, self._at = self._data[self._at : end], end
+            raise MalformedError(f"{self._subject} is truncated")
+        data, self._offset = self._data[self._offset : end], end
         return data
 
-    def number(self) -> int:
-        return int.from_bytes(self.raw(_NUMBER))
+    def read_uint32(self) -> int:
+        return int.from_bytes(self.read_bytes(_UINT32_BYTES))
 
-    def string(self) -> bytes:
+    def read_string(self) -> bytes:
         """Read a length-prefixed byte string."""
-        return self.raw(self.number())
+        return self.read_bytes(self.read_uint32())
 
-    def name(self) -> str:
+    def read_name(self) -> str:
         """Read a string of visible ASCII characters, such as an algorithm name."""
-        data = self.string()
+        data = self.read_string()
         if not data or not data.isascii() or not data.decode("ascii").isprintable() or b" " in data:
-            raise MalformedError(f"{self._what} contains an invalid name field")
+            raise MalformedError(f"{self._subject} contains an invalid name field")
         return data.decode("ascii")
 
-    def positive(self) -> int:
+    def read_mpint(self) -> int:
         """Read a positive, minimally encoded multiprecision integer."""
-        data = self.string()
+        data = self.read_string()
         if not data or data[0] & _HIGH_BIT or not any(data):
-            raise MalformedError(f"{self._what} contains an integer that is not positive")
+            raise MalformedError(f"{self._subject} contains an integer that is not positive")
         if len(data) > 1 and not data[0] and not data[1] & _HIGH_BIT:
-            raise MalformedError(f"{self._what} contains an integer with redundant leading zeros")
+            raise MalformedError(f"{self._subject} contains an integer with redundant leading zeros")
         return int.from_bytes(data)
 
-    def end(self) -> None:
-        if self._at != len(self._data):
-            raise MalformedError(f"{self._what} has trailing data")
+    def expect_end(self) -> None:
+        if self._offset != len(self._data):
+            raise MalformedError(f"{self._subject} has trailing data")
 
 
-def string(value: bytes) -> bytes:
-    return len(value).to_bytes(_NUMBER) + value
+def encode_ssh_string(value: bytes) -> bytes:
+    return len(value).to_bytes(_UINT32_BYTES) + value

@@ -9,12 +9,12 @@ from lockwarden.core.signing.ssh.minisign import MinisignKey, MinisignSignature
 from lockwarden.core.signing.ssh.ssh_keys import ED25519, RSA, SK_ED25519, SshKey
 from lockwarden.core.signing.ssh.ssh_signature import SshSignature
 
-_TOUCHED: Final = 1
+_USER_PRESENT_FLAG: Final = 1
 
 
-def touched(signature: SshSignature) -> bool:
+def has_user_presence(signature: SshSignature) -> bool:
     """Check that the user touched the security key. Always true for other key types."""
-    return not signature.key.in_security_key or bool(signature.flags & _TOUCHED)
+    return not signature.key.is_security_key or bool(signature.flags & _USER_PRESENT_FLAG)
 
 
 def is_good_ssh(signature: SshSignature, document: bytes) -> bool:
@@ -24,10 +24,10 @@ def is_good_ssh(signature: SshSignature, document: bytes) -> bool:
     """
     from cryptography.exceptions import InvalidSignature
 
-    signed = signature.signed(document)
-    if signature.key.in_security_key:
+    signed = signature.build_signed_data(document)
+    if signature.key.is_security_key:
         fields = bytes([signature.flags]) + signature.counter.to_bytes(4)
-        signed = _digest(signature.key.application) + fields + _digest(signed)
+        signed = _sha256(signature.key.application) + fields + _sha256(signed)
     try:
         _verify(signature, signed)
     except (InvalidSignature, ValueError):  # ValueError: invalid curve point or RSA exponent
@@ -37,10 +37,10 @@ def is_good_ssh(signature: SshSignature, document: bytes) -> bool:
 
 def is_good_minisign(signature: MinisignSignature, document: bytes, key: MinisignKey) -> bool:
     """Verify the signatures on the document and, if present, the trusted comment."""
-    if not _is_good_ed25519(key.point, signature.raw, signature.signed(document)):
+    if not _is_good_ed25519(key.point, signature.raw, signature.build_signed_data(document)):
         return False
     return signature.comment is None or _is_good_ed25519(
-        key.point, signature.over_comment, signature.raw + signature.comment.encode("utf-8", "surrogateescape")
+        key.point, signature.comment_signature, signature.raw + signature.comment.encode("utf-8", "surrogateescape")
     )
 
 
@@ -92,5 +92,5 @@ def _is_good_ed25519(point: bytes, raw: bytes, signed: bytes) -> bool:
     return True
 
 
-def _digest(data: bytes) -> bytes:
+def _sha256(data: bytes) -> bytes:
     return hashlib.sha256(data).digest()

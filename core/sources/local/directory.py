@@ -9,59 +9,66 @@ from lockwarden.core.evidence.events import LookupStarted, Report
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider
-from lockwarden.core.sources.local.reading import FolderReading
-from lockwarden.core.sources.local.release import ExaminedFolder, LocalRelease, first_of_each, layout_problems
+from lockwarden.core.sources.local.reading import DirectoryReader
+from lockwarden.core.sources.local.release import (
+    LocalPackageCheck,
+    LocalRelease,
+    find_layout_problems,
+    select_first_per_platform,
+)
 from lockwarden.core.sources.missing_release import AbsentRelease
-from lockwarden.core.sources.single_flight import Once
+from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import NotThereError, SourceError
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
 
-class LocalFolder:
+class PackageDirectory:
     """A package directory that is scanned once per provider."""
 
-    def __init__(self, reading: FolderReading, source: SourceRef, *, packed: bool) -> None:
-        self._reading = reading
+    def __init__(self, reader: DirectoryReader, source: SourceRef, *, packed: bool) -> None:
+        self._reader = reader
         self._source = source
         self._packed = packed
-        self._found: Once[ProviderAddress, LocalProvider] = Once()
+        self._providers: SingleFlight[ProviderAddress, LocalProvider] = SingleFlight()
 
     async def open(
         self,
         address: ProviderAddress,
         version: Version,
         *,
-        examine: Callable[[LocalPackage], Awaitable[ExaminedFolder]],
+        examine: Callable[[LocalPackage], Awaitable[LocalPackageCheck]],
         report: Report,
     ) -> OpenRelease:
         """Find the packages of one version. `examine` hashes them on demand."""
         report(LookupStarted(address=address, version=version, source=self._source.id))
         try:
-            provider = await self._found.get(address, lambda: asyncio.to_thread(self._search, address))
+            provider = await self._providers.get(address, lambda: asyncio.to_thread(self._search, address))
         except SourceError as error:
-            return AbsentRelease.of_error(
-                self._source, error, self._in_its_place(error), address=address, version=version
+            return AbsentRelease.from_error(
+                self._source, error, self._warn_if_not_directory(error), address=address, version=version
             )
-        problems = layout_problems(provider, version, self._reading.base, self._source)
-        packages = provider.of_version(version)
+        problems = find_layout_problems(provider, version, self._reader.base, self._source)
+        packages = provider.select_version(version)
         if not packages:
-            return AbsentRelease(self._source, Outcome.NOT_THERE, self._absent(address, version, provider), problems)
+            return AbsentRelease(
+                self._source, Outcome.NOT_THERE, self._describe_missing(address, version, provider), problems
+            )
         return LocalRelease(
             source=self._source,
             address=address,
             version=version,
-            found=first_of_each(packages),
+            packages=select_first_per_platform(packages),
             examine=examine,
             report=report,
             problems=problems,
         )
 
     def _search(self, address: ProviderAddress) -> LocalProvider:
-        return self._reading.search(address, packed=self._packed)
+        return self._reader.search(address, packed=self._packed)
 
-    def _in_its_place(self, error: SourceError) -> tuple[Problem, ...]:
+    def _warn_if_not_directory(self, error: SourceError) -> tuple[Problem, ...]:
         """Warn if the path is not a directory, which a "not found" result alone would hide."""
         if not isinstance(error, NotThereError) or error.code is None:
             return ()
@@ -74,7 +81,7 @@ class LocalFolder:
         )
         return (problem,)
 
-    def _absent(self, address: ProviderAddress, version: Version, found: LocalProvider) -> str:
-        if not found.packages:
+    def _describe_missing(self, address: ProviderAddress, version: Version, provider: LocalProvider) -> str:
+        if not provider.packages:
             return f"{self._source.id} has no packages for {address}"
         return f"{self._source.id} has {address}, but not version {version}"

@@ -34,27 +34,27 @@ MAX_ENTRIES: Final = 100_000
 """Maximum entries scanned per provider. The largest mirrors have a few thousand."""
 
 _SUFFIX: Final = ".zip"
-_LINK: Final = "symlinks are not followed at this level"
-_NAME: Final = "invalid version or platform in the name"
+_SYMLINK_REASON: Final = "symlinks are not followed at this level"
+_INVALID_NAME_REASON: Final = "invalid version or platform in the name"
 
 
 class _Kind(Enum):
     """The type of a directory entry."""
 
-    FOLDER = auto()
-    LINK_TO_FOLDER = auto()
+    DIRECTORY = auto()
+    SYMLINK_TO_DIRECTORY = auto()
     FILE = auto()
     """Any other existing entry, after following symlinks."""
-    NOTHING = auto()
+    INACCESSIBLE = auto()
     """A broken symlink, or an entry that cannot be accessed."""
 
 
-def _kind(path: Path) -> _Kind:
+def _classify(path: Path) -> _Kind:
     try:
         if stat.S_ISDIR(path.stat().st_mode):
-            return _Kind.LINK_TO_FOLDER if path.is_symlink() else _Kind.FOLDER
+            return _Kind.SYMLINK_TO_DIRECTORY if path.is_symlink() else _Kind.DIRECTORY
     except OSError:
-        return _Kind.NOTHING
+        return _Kind.INACCESSIBLE
     return _Kind.FILE
 
 
@@ -78,7 +78,7 @@ class LocalProvider(Struct, frozen=True, kw_only=True):
     ignored: tuple[str, ...]
     """Relative paths that resemble packages but that Terraform ignores, each with the reason."""
 
-    def of_version(self, version: Version) -> tuple[LocalPackage, ...]:
+    def select_version(self, version: Version) -> tuple[LocalPackage, ...]:
         """Return the packages of an exact version, including build metadata, in search order."""
         return tuple(package for package in self.packages if package.version == version)
 
@@ -91,24 +91,24 @@ def find_provider(
     Raises NotThereError if `base` is not a directory, which Terraform treats as empty. Raises NoAnswerError if it is
     missing or unreadable, or if the search exceeds `limit` entries.
     """
-    if _is_no_folder(base):
-        raise _no_folder(base)
+    if _is_non_directory(base):
+        raise _make_non_directory_error(base)
     search = _Search(address, packed, limit)
     packages: list[LocalPackage] = []
     directories: list[Path] = []
-    for host in search.folders(base, search.is_host):
-        for namespace in search.folders(host, search.is_namespace):
-            for directory in search.folders(namespace, search.is_type):
+    for host in search.iter_directories(base, search.is_host):
+        for namespace in search.iter_directories(host, search.is_namespace):
+            for directory in search.iter_directories(namespace, search.is_type):
                 directories.append(directory)
-                packages += search.packages(directory)
-    ignored = tuple(f"{below(base, path)}: {reason}" for path, reason in search.ignored)
+                packages += search.iter_packages(directory)
+    ignored = tuple(f"{format_relative_path(base, path)}: {reason}" for path, reason in search.ignored)
     return LocalProvider(packages=tuple(packages), folders=tuple(directories), ignored=ignored)
 
 
-def _is_no_folder(base: Path) -> bool:
+def _is_non_directory(base: Path) -> bool:
     """Check for a file, or a symlink that does not resolve to a directory."""
     try:
-        return base.is_symlink() if _kind(base) is _Kind.NOTHING else _kind(base) is _Kind.FILE
+        return base.is_symlink() if _classify(base) is _Kind.INACCESSIBLE else _classify(base) is _Kind.FILE
     except (OSError, ValueError):
         return False
 
@@ -120,7 +120,7 @@ class _Search:
         self.address = address
         self.packed = packed
         self.limit = limit
-        self.seen = 0
+        self.entry_count = 0
         self.ignored: list[tuple[Path, str]] = []
 
     def is_host(self, name: str) -> bool:
@@ -131,63 +131,63 @@ class _Search:
 
     def is_namespace(self, name: str) -> bool:
         host = self.address.hostname.display
-        return self._same(f"{host}/{name}/{self.address.type}")
+        return self._matches_address(f"{host}/{name}/{self.address.type}")
 
     def is_type(self, name: str) -> bool:
         host = self.address.hostname.display
-        return self._same(f"{host}/{self.address.namespace}/{name}")
+        return self._matches_address(f"{host}/{self.address.namespace}/{name}")
 
-    def _same(self, text: str) -> bool:
+    def _matches_address(self, text: str) -> bool:
         try:
             return ProviderAddress.parse(text) == self.address
         except InvalidAddressError:
             return False
 
-    def folders(self, parent: Path, wanted: Callable[[str], bool]) -> Iterator[Path]:
-        for path in self._entries(parent):
-            if not wanted(path.name):
+    def iter_directories(self, parent: Path, matches: Callable[[str], bool]) -> Iterator[Path]:
+        for path in self._list_entries(parent):
+            if not matches(path.name):
                 continue
-            match _kind(path):
-                case _Kind.FOLDER:
+            match _classify(path):
+                case _Kind.DIRECTORY:
                     yield path
-                case _Kind.LINK_TO_FOLDER:
-                    self.ignored.append((path, _LINK))
+                case _Kind.SYMLINK_TO_DIRECTORY:
+                    self.ignored.append((path, _SYMLINK_REASON))
                 case _:
                     pass
 
-    def packages(self, folder: Path) -> Iterator[LocalPackage]:
-        for path in self._entries(folder):
-            match _kind(path):
-                case _Kind.FOLDER:
-                    yield from self._unpacked(path)
-                case _Kind.LINK_TO_FOLDER if _version(path.name) is not None:
-                    self.ignored.append((path, _LINK))
-                case _Kind.FILE if self.packed and self._names_an_archive(path.name):
-                    yield from self._packed(path)
+    def iter_packages(self, directory: Path) -> Iterator[LocalPackage]:
+        for path in self._list_entries(directory):
+            match _classify(path):
+                case _Kind.DIRECTORY:
+                    yield from self._iter_unpacked(path)
+                case _Kind.SYMLINK_TO_DIRECTORY if _parse_version(path.name) is not None:
+                    self.ignored.append((path, _SYMLINK_REASON))
+                case _Kind.FILE if self.packed and self._is_archive_name(path.name):
+                    yield from self._iter_packed(path)
                 case _:
                     pass
 
-    def _unpacked(self, folder: Path) -> Iterator[LocalPackage]:
-        version = _version(folder.name)
-        for path in self._entries(folder):
-            if _kind(path) not in {_Kind.FOLDER, _Kind.LINK_TO_FOLDER}:
+    def _iter_unpacked(self, directory: Path) -> Iterator[LocalPackage]:
+        version = _parse_version(directory.name)
+        for path in self._list_entries(directory):
+            if _classify(path) not in {_Kind.DIRECTORY, _Kind.SYMLINK_TO_DIRECTORY}:
                 continue
-            platform = _platform(path.name)
+            platform = _parse_platform(path.name)
             if version is None or platform is None:
-                self.ignored.append((path, _NAME))
+                self.ignored.append((path, _INVALID_NAME_REASON))
             else:
                 yield LocalPackage(version=version, platform=platform, path=path, packed=False)
 
-    def _names_an_archive(self, name: str) -> bool:
-        lowered = _lowered(name)
+    def _is_archive_name(self, name: str) -> bool:
+        lowered = _lower_like_go(name)
         return lowered.startswith(self._prefix) and lowered.endswith(_SUFFIX)
 
-    def _packed(self, path: Path) -> Iterator[LocalPackage]:
-        parts = _lowered(path.name)[len(self._prefix) : -len(_SUFFIX)].split("_")
-        version = _version(parts[0])
-        platform = _platform("_".join(parts[1:3])) if len(parts) >= 3 else None
+    def _iter_packed(self, path: Path) -> Iterator[LocalPackage]:
+        parts = _lower_like_go(path.name)[len(self._prefix) : -len(_SUFFIX)].split("_")
+        version = _parse_version(parts[0])
+        platform = _parse_platform("_".join(parts[1:3])) if len(parts) >= 3 else None
         if version is None or platform is None:
-            self.ignored.append((path, _NAME))
+            self.ignored.append((path, _INVALID_NAME_REASON))
         else:
             yield LocalPackage(version=version, platform=platform, path=path, packed=True)
 
@@ -195,29 +195,29 @@ class _Search:
     def _prefix(self) -> str:
         return f"terraform-provider-{self.address.type}_"
 
-    def _entries(self, folder: Path) -> list[Path]:
+    def _list_entries(self, directory: Path) -> list[Path]:
         """List a directory in byte order, as Terraform does."""
         names: list[str] = []
         try:
-            with os.scandir(folder) as scan:
+            with os.scandir(directory) as scan:
                 for entry in scan:
-                    self.seen += 1
-                    if self.seen > self.limit:
-                        raise _too_many(folder, self.limit)
+                    self.entry_count += 1
+                    if self.entry_count > self.limit:
+                        raise _make_limit_error(directory, self.limit)
                     names.append(entry.name)
         except (OSError, ValueError) as error:
-            raise _unreadable(folder, error) from error
-        return [folder / name for name in sorted(names, key=os.fsencode)]
+            raise _make_read_error(directory, error) from error
+        return [directory / name for name in sorted(names, key=os.fsencode)]
 
 
-def _version(text: str) -> Version | None:
+def _parse_version(text: str) -> Version | None:
     try:
         return Version.parse(text)
     except InvalidVersionError:
         return None
 
 
-def _platform(text: str) -> Platform | None:
+def _parse_platform(text: str) -> Platform | None:
     # An unprintable name cannot be a requested platform or be written to a report.
     if not text.isprintable():
         return None
@@ -227,27 +227,27 @@ def _platform(text: str) -> Platform | None:
         return None
 
 
-def below(base: Path, path: Path) -> str:
+def format_relative_path(base: Path, path: Path) -> str:
     """Return `path` relative to `base`, escaping undecodable bytes."""
     return str(path.relative_to(base)).encode("utf-8", "backslashreplace").decode()
 
 
-def _lowered(name: str) -> str:
+def _lower_like_go(name: str) -> str:
     """Lower-case each character independently, without expanding any into two."""
     return "".join(char.lower()[0] for char in name)
 
 
-def _unreadable(folder: Path, error: OSError | ValueError) -> NoAnswerError:
+def _make_read_error(directory: Path, error: OSError | ValueError) -> NoAnswerError:
     reason = error.strerror if isinstance(error, OSError) else "invalid path"
     return NoAnswerError(
-        f"cannot read directory {folder}: {reason or error}",
+        f"cannot read directory {directory}: {reason or error}",
         stage=Stage.FOLDER,
         code=ProblemCode.FOLDER_UNREADABLE,
         hint="check that the directory exists and is readable",
     )
 
 
-def _no_folder(base: Path) -> NotThereError:
+def _make_non_directory_error(base: Path) -> NotThereError:
     description = "a symlink that does not point to a directory" if base.is_symlink() else "not a directory"
     return NotThereError(
         f"{base} is {description}, so `init` will find no providers there",
@@ -257,9 +257,9 @@ def _no_folder(base: Path) -> NotThereError:
     )
 
 
-def _too_many(folder: Path, limit: int) -> NoAnswerError:
+def _make_limit_error(directory: Path, limit: int) -> NoAnswerError:
     return NoAnswerError(
-        f"stopped searching {folder}: more than {limit} entries were scanned for one provider",
+        f"stopped searching {directory}: more than {limit} entries were scanned for one provider",
         stage=Stage.FOLDER,
         code=ProblemCode.FOLDER_TOO_LARGE,
         hint="use the mirror's root directory, which has subdirectories such as `registry.terraform.io`",

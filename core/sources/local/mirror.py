@@ -6,17 +6,22 @@ from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceKind, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
-from lockwarden.core.sources.local.directory import LocalFolder
+from lockwarden.core.sources.local.directory import PackageDirectory
 from lockwarden.core.sources.local.layout import LocalPackage
-from lockwarden.core.sources.local.reading import FolderReading, OnDisk
-from lockwarden.core.sources.local.release import ExaminedFolder, examine_folder
-from lockwarden.core.sources.package_content import archive_observations, stored_problems, stored_refusal, unhashable
+from lockwarden.core.sources.local.reading import DirectoryReader, DiskDirectoryReader
+from lockwarden.core.sources.local.release import LocalPackageCheck, check_unpacked_package
+from lockwarden.core.sources.package_content import (
+    explain_missing_h1,
+    find_package_problems,
+    find_package_rejection,
+    iter_archive_observations,
+)
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import NoAnswerError, SourceError
 from lockwarden.core.values.platforms import Platform
@@ -30,17 +35,17 @@ class FilesystemMirrorSource:
 
     def __init__(
         self,
-        folder: Path,
+        directory: Path,
         store: PackageStore,
         *,
         id: str = "",  # noqa: A002 - matches SourceRef.id
-        reading: FolderReading | None = None,
+        reader: DirectoryReader | None = None,
     ) -> None:
         """`id` defaults to the directory's name, and `reader` to reading from disk."""
-        location = str(folder)
-        self.ref = SourceRef(id=id or folder.name or location, kind=SourceKind.FILESYSTEM_MIRROR, location=location)
-        self._reading = reading or OnDisk(folder, store)
-        self._folder = LocalFolder(self._reading, self.ref, packed=True)
+        location = str(directory)
+        self.ref = SourceRef(id=id or directory.name or location, kind=SourceKind.FILESYSTEM_MIRROR, location=location)
+        self._reader = reader or DiskDirectoryReader(directory, store)
+        self._directory = PackageDirectory(self._reader, self.ref, packed=True)
 
     async def open(
         self,
@@ -51,21 +56,23 @@ class FilesystemMirrorSource:
         report: Report,
     ) -> OpenRelease:
         examine = partial(self._examine, provider_type=address.type)
-        return await self._folder.open(address, version, examine=examine, report=report)
+        return await self._directory.open(address, version, examine=examine, report=report)
 
-    async def _examine(self, package: LocalPackage, *, provider_type: str) -> ExaminedFolder:
+    async def _examine(self, package: LocalPackage, *, provider_type: str) -> LocalPackageCheck:
         if not package.packed:
-            return await examine_folder(package, self._reading, source=self.ref, provider_type=provider_type)
+            return await check_unpacked_package(package, self._reader, source=self.ref, provider_type=provider_type)
         try:
-            stored = await self._reading.archive(package)
+            stored = await self._reader.inspect_archive(package)
         except SourceError as error:
-            return _unread(package, error, self.ref)
-        return _examined(package, stored, source=self.ref, provider_type=provider_type)
+            return _build_failed_result(package, error, self.ref)
+        return _build_archive_result(package, stored, source=self.ref, provider_type=provider_type)
 
 
-def _examined(package: LocalPackage, stored: KnownPackage, *, source: SourceRef, provider_type: str) -> ExaminedFolder:
+def _build_archive_result(
+    package: LocalPackage, stored: InspectedPackage, *, source: SourceRef, provider_type: str
+) -> LocalPackageCheck:
     metadata, location, platform = stored.facts, str(package.path), package.platform
-    return ExaminedFolder(
+    return LocalPackageCheck(
         package=PackageFacts(
             platform=platform,
             outcome=Outcome.ANSWERED,
@@ -74,11 +81,11 @@ def _examined(package: LocalPackage, stored: KnownPackage, *, source: SourceRef,
             zh=stored.zh,
             h1_archive=None if metadata is None else metadata.h1_archive,
             h1_directory=None if metadata is None else metadata.h1_directory,
-            client_refusal=stored_refusal(stored, provider_type),
-            detail=unhashable(stored),
+            client_refusal=find_package_rejection(stored, provider_type),
+            detail=explain_missing_h1(stored),
         ),
         observations=tuple(
-            archive_observations(
+            iter_archive_observations(
                 stored.zh,
                 metadata,
                 source=source.id,
@@ -87,14 +94,14 @@ def _examined(package: LocalPackage, stored: KnownPackage, *, source: SourceRef,
                 computed_on=stored.computed_on,
             )
         ),
-        problems=tuple(stored_problems(stored, provider_type, platform=platform, source=source.id)),
+        problems=tuple(find_package_problems(stored, provider_type, platform=platform, source=source.id)),
     )
 
 
-def _unread(package: LocalPackage, error: SourceError, source: SourceRef) -> ExaminedFolder:
+def _build_failed_result(package: LocalPackage, error: SourceError, source: SourceRef) -> LocalPackageCheck:
     is_unreadable = isinstance(error, NoAnswerError)
     cause = Cause(code=error.code or ProblemCode.PACKAGE_FAILED, source=source.id, subject=str(package.path))
-    return ExaminedFolder(
+    return LocalPackageCheck(
         package=PackageFacts(
             platform=package.platform,
             outcome=Outcome.NO_ANSWER if is_unreadable else Outcome.ANSWERED,

@@ -5,15 +5,15 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Protocol
 
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.cache.unpacked_packages import FolderFacts, inspect_folder
+from lockwarden.core.cache.unpacked_packages import DirectoryMetadata, inspect_directory
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, find_provider
-from lockwarden.core.system.blocking import stoppable
+from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.values.addresses import ProviderAddress
 
 
-class FolderReading(Protocol):
+class DirectoryReader(Protocol):
     """Finds and inspects the packages in a directory."""
 
     @property
@@ -25,29 +25,29 @@ class FolderReading(Protocol):
         """Search like `find_provider`. May block. Raises NotThereError or NoAnswerError."""
         ...
 
-    async def archive(self, package: LocalPackage) -> KnownPackage:
+    async def inspect_archive(self, package: LocalPackage) -> InspectedPackage:
         """Inspect a packed package. Raises like `PackageStore.inspect_path`."""
         ...
 
-    async def unpacked(self, package: LocalPackage) -> FolderFacts:
+    async def inspect_unpacked(self, package: LocalPackage) -> DirectoryMetadata:
         """Inspect an unpacked package. Raises like `inspect_directory`."""
         ...
 
 
-class OnDisk:
+class DiskDirectoryReader:
     """Reads from disk. Inspecting archives requires a `store`."""
 
-    def __init__(self, folder: Path, store: PackageStore | None = None) -> None:
-        self.base = folder
+    def __init__(self, directory: Path, store: PackageStore | None = None) -> None:
+        self.base = directory
         self._store = store
 
     def search(self, address: ProviderAddress, *, packed: bool) -> LocalProvider:
         return find_provider(self.base, address, packed=packed)
 
-    async def archive(self, package: LocalPackage) -> KnownPackage:
+    async def inspect_archive(self, package: LocalPackage) -> InspectedPackage:
         if self._store is None:
             raise RuntimeError("cannot inspect an archive without a package store")
-        return await self._store.adopt(package.path)
+        return await self._store.inspect_path(package.path)
 
-    async def unpacked(self, package: LocalPackage) -> FolderFacts:
-        return await stoppable(lambda stop: inspect_folder(package.path, stop=stop))
+    async def inspect_unpacked(self, package: LocalPackage) -> DirectoryMetadata:
+        return await run_stoppable(lambda stop: inspect_directory(package.path, stop=stop))

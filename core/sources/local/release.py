@@ -17,11 +17,11 @@ from msgspec import Struct
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.observations import Basis, ComputedLocally, Observation
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer, SourceRef
-from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReports
-from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, below
-from lockwarden.core.sources.local.reading import FolderReading
-from lockwarden.core.sources.package_content import executable_problem, no_executable
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult
+from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
+from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, format_relative_path
+from lockwarden.core.sources.local.reading import DirectoryReader
+from lockwarden.core.sources.package_content import describe_missing_executable, find_executable_problem
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.archive_faults import ArchiveFault, package_code
 from lockwarden.core.values.errors import ArchiveError
@@ -31,13 +31,13 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
-_NOTHING: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
-_SHOWN: Final = 5
-_OUR_LIMITS: Final = frozenset({ArchiveFault.TOO_MANY_FILES, ArchiveFault.TOO_LARGE, ArchiveFault.SPECIAL_FILE})
+_NO_CLAIMS: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
+_MAX_EXAMPLES: Final = 5
+_LOCKWARDEN_LIMITS: Final = frozenset({ArchiveFault.TOO_MANY_FILES, ArchiveFault.TOO_LARGE, ArchiveFault.SPECIAL_FILE})
 """Errors that stop Lockwarden from hashing a directory but would not stop Terraform."""
 
 
-class ExaminedFolder(Struct, frozen=True, kw_only=True):
+class LocalPackageCheck(Struct, frozen=True, kw_only=True):
     """The result of checking one package."""
 
     package: PackageFacts
@@ -52,41 +52,41 @@ class LocalRelease:
     source: SourceRef
     address: ProviderAddress
     version: Version
-    found: Mapping[Platform, LocalPackage]
+    packages: Mapping[Platform, LocalPackage]
     """The package that Terraform would use for each platform."""
-    examine: Callable[[LocalPackage], Awaitable[ExaminedFolder]]
+    examine: Callable[[LocalPackage], Awaitable[LocalPackageCheck]]
     """Inspects one package, returning failures in the result."""
     report: Report
     problems: tuple[Problem, ...] = ()
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
-        return frozenset(self.found)
+        return frozenset(self.packages)
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
         """Always empty, because a directory lists no hashes."""
-        return _NOTHING
+        return _NO_CLAIMS
 
     @cached_property
-    def _packages(self) -> CheckedPackages[ExaminedFolder]:
-        reports = PackageReports(address=self.address, version=self.version, source=self.source.id, report=self.report)
-        return CheckedPackages(reports, self._look_at)
+    def _packages(self) -> CheckedPackages[LocalPackageCheck]:
+        reports = PackageReporter(address=self.address, version=self.version, source=self.source.id, report=self.report)
+        return CheckedPackages(reports, self._inspect)
 
     async def check(self, platform: Platform) -> None:
         """Hash a platform's package at most once."""
         await self._packages.check(platform)
 
-    async def _look_at(self, platform: Platform) -> ExaminedFolder:
-        package = self.found.get(platform)
+    async def _inspect(self, platform: Platform) -> LocalPackageCheck:
+        package = self.packages.get(platform)
         if package is None:
-            return ExaminedFolder(package=self._packages.missing(platform))
+            return LocalPackageCheck(package=self._packages.describe_missing(platform))
         return await self.examine(package)
 
-    def source_answer(self) -> SourceAnswer:
+    def build_result(self) -> SourceResult:
         """Return the results so far, sorted by platform."""
-        results = self._packages.in_order
-        return SourceAnswer(
+        results = self._packages.sorted_results
+        return SourceResult(
             source=self.source,
             outcome=Outcome.ANSWERED,
             observations=tuple(observation for examined in results for observation in examined.observations),
@@ -96,16 +96,16 @@ class LocalRelease:
         )
 
 
-async def examine_folder(
-    package: LocalPackage, reading: FolderReading, *, source: SourceRef, provider_type: str
-) -> ExaminedFolder:
+async def check_unpacked_package(
+    package: LocalPackage, reading: DirectoryReader, *, source: SourceRef, provider_type: str
+) -> LocalPackageCheck:
     """Compute an unpacked package's `h1`. The directory may change afterwards."""
     location = str(package.path)
     try:
-        metadata = await reading.unpacked(package)
+        metadata = await reading.inspect_unpacked(package)
     except ArchiveError as error:
-        return _unhashable(package, error, source)
-    problem = executable_problem(metadata.executables, provider_type, platform=package.platform, source=source.id)
+        return _build_failed_result(package, error, source)
+    problem = find_executable_problem(metadata.executables, provider_type, platform=package.platform, source=source.id)
     computed = ComputedLocally(
         source=source.id,
         platform=package.platform,
@@ -113,21 +113,21 @@ async def examine_folder(
         location=location,
         package_zh=None,
     )
-    return ExaminedFolder(
+    return LocalPackageCheck(
         package=PackageFacts(
             platform=package.platform,
             outcome=Outcome.ANSWERED,
             location=location,
             basis=Basis.DIRECTORY,
             h1_directory=metadata.h1,
-            client_refusal="" if problem is None else no_executable(provider_type),
+            client_refusal="" if problem is None else describe_missing_executable(provider_type),
         ),
         observations=((metadata.h1, computed),),
         problems=() if problem is None else (problem,),
     )
 
 
-def _unhashable(package: LocalPackage, error: ArchiveError, source: SourceRef) -> ExaminedFolder:
+def _build_failed_result(package: LocalPackage, error: ArchiveError, source: SourceRef) -> LocalPackageCheck:
     is_unreadable = error.code in {
         ArchiveFault.UNREADABLE,
         ArchiveFault.NOT_A_FOLDER,
@@ -135,8 +135,10 @@ def _unhashable(package: LocalPackage, error: ArchiveError, source: SourceRef) -
         ArchiveFault.STOPPED,
     }
     cause = Cause(code=package_code(error.code), source=source.id, subject=str(package.path))
-    rejection = "" if is_unreadable or error.code in _OUR_LIMITS else f"its content cannot be hashed: {error.message}"
-    return ExaminedFolder(
+    rejection = (
+        "" if is_unreadable or error.code in _LOCKWARDEN_LIMITS else f"its content cannot be hashed: {error.message}"
+    )
+    return LocalPackageCheck(
         package=PackageFacts(
             platform=package.platform,
             outcome=Outcome.NO_ANSWER if is_unreadable else Outcome.ANSWERED,
@@ -159,7 +161,7 @@ def _unhashable(package: LocalPackage, error: ArchiveError, source: SourceRef) -
     )
 
 
-def first_of_each(packages: Sequence[LocalPackage]) -> dict[Platform, LocalPackage]:
+def select_first_per_platform(packages: Sequence[LocalPackage]) -> dict[Platform, LocalPackage]:
     """Select the package that Terraform would use for each platform."""
     first: dict[Platform, LocalPackage] = {}
     for package in packages:
@@ -167,43 +169,49 @@ def first_of_each(packages: Sequence[LocalPackage]) -> dict[Platform, LocalPacka
     return first
 
 
-def layout_problems(found: LocalProvider, version: Version, base: Path, source: SourceRef) -> tuple[Problem, ...]:
+def find_layout_problems(
+    provider: LocalProvider, version: Version, base: Path, source: SourceRef
+) -> tuple[Problem, ...]:
     """Report duplicate directories, duplicate packages and entries that Terraform ignores."""
     findings: list[tuple[ProblemCode, Severity, str, str]] = []
-    if len(found.folders) > 1:
-        names = ", ".join(f"“{below(base, directory)}”" for directory in found.folders[:_SHOWN])
+    if len(provider.folders) > 1:
+        names = ", ".join(
+            f"“{format_relative_path(base, directory)}”" for directory in provider.folders[:_MAX_EXAMPLES]
+        )
         findings.append(
             (
                 ProblemCode.TWIN_FOLDERS,
                 Severity.WARNING,
-                f"{source.id} has {len(found.folders)} directories for the same provider: {names}",
+                f"{source.id} has {len(provider.folders)} directories for the same provider: {names}",
                 "keep only one. The names differ only in case or Unicode normalisation, so `init` may use either",
             )
         )
-    packages = found.of_version(version)
-    for platform, used in first_of_each(packages).items():
+    packages = provider.select_version(version)
+    for platform, used in select_first_per_platform(packages).items():
         duplicates = [package for package in packages if package.platform == platform and package != used]
         if duplicates:
-            names = ", ".join(f"“{below(base, duplicate.path)}”" for duplicate in duplicates[:_SHOWN])
+            names = ", ".join(
+                f"“{format_relative_path(base, duplicate.path)}”" for duplicate in duplicates[:_MAX_EXAMPLES]
+            )
             findings.append(
                 (
                     ProblemCode.SEVERAL_COPIES,
                     Severity.WARNING,
                     (
                         f"{source.id} has more than one {platform} package for version {version}. `init` "
-                        f"uses “{below(base, used.path)}” and ignores {names}"
+                        f"uses “{format_relative_path(base, used.path)}” and ignores {names}"
                     ),
                     "remove the duplicates, because their contents may differ",
                 )
             )
-    if found.ignored:
-        rest = len(found.ignored) - _SHOWN
+    if provider.ignored:
+        rest = len(provider.ignored) - _MAX_EXAMPLES
         more = f", and {rest} more" if rest > 0 else ""
         findings.append(
             (
                 ProblemCode.ENTRIES_PASSED_OVER,
                 Severity.NOTE,
-                f"`init` ignores these entries in {source.id}: {'; '.join(found.ignored[:_SHOWN])}{more}",
+                f"`init` ignores these entries in {source.id}: {'; '.join(provider.ignored[:_MAX_EXAMPLES])}{more}",
                 "rename the entries, or replace symlinks with directories, if `init` should use them",
             )
         )

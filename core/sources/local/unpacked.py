@@ -13,9 +13,9 @@ from pathlib import Path
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
-from lockwarden.core.sources.local.directory import LocalFolder
-from lockwarden.core.sources.local.reading import FolderReading, OnDisk
-from lockwarden.core.sources.local.release import examine_folder
+from lockwarden.core.sources.local.directory import PackageDirectory
+from lockwarden.core.sources.local.reading import DirectoryReader, DiskDirectoryReader
+from lockwarden.core.sources.local.release import check_unpacked_package
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
@@ -26,18 +26,18 @@ class UnpackedProvidersSource:
 
     def __init__(
         self,
-        folder: Path,
+        directory: Path,
         *,
         kind: SourceKind = SourceKind.PLUGIN_CACHE,
         id: str = "",  # noqa: A002 - matches SourceRef.id
-        reading: FolderReading | None = None,
+        reader: DirectoryReader | None = None,
     ) -> None:
         """`id` defaults to the last part of the path, or the last two if INSTALLED. `reader` defaults to the disk."""
-        location = str(folder)
-        name = "/".join(folder.parts[-2:]) if kind is SourceKind.INSTALLED else folder.name
+        location = str(directory)
+        name = "/".join(directory.parts[-2:]) if kind is SourceKind.INSTALLED else directory.name
         self.ref = SourceRef(id=id or name or location, kind=kind, location=location)
-        self._reading = reading or OnDisk(folder)
-        self._folder = LocalFolder(self._reading, self.ref, packed=False)
+        self._reader = reader or DiskDirectoryReader(directory)
+        self._directory = PackageDirectory(self._reader, self.ref, packed=False)
 
     async def open(
         self,
@@ -47,5 +47,5 @@ class UnpackedProvidersSource:
         platforms: Sequence[Platform],  # noqa: ARG002 - the scan finds every platform
         report: Report,
     ) -> OpenRelease:
-        examine = partial(examine_folder, reading=self._reading, source=self.ref, provider_type=address.type)
-        return await self._folder.open(address, version, examine=examine, report=report)
+        examine = partial(check_unpacked_package, reading=self._reader, source=self.ref, provider_type=address.type)
+        return await self._directory.open(address, version, examine=examine, report=report)

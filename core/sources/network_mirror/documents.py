@@ -7,37 +7,37 @@ from typing import Final
 import httpx
 from msgspec import Struct
 
-from lockwarden.core.http.access_hints import how_to_give_credentials
-from lockwarden.core.http.busy_servers import phrase
+from lockwarden.core.http.access_hints import get_credentials_hint
+from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.redirect_policy import MOST_OF_A_NETWORK_MIRROR
-from lockwarden.core.http.server_messages import quoted
-from lockwarden.core.sources.protocols.discovery import PROVIDERS
+from lockwarden.core.http.redirect_policy import MAX_MIRROR_REDIRECTS
+from lockwarden.core.http.server_messages import quote_server_message
+from lockwarden.core.sources.protocols.discovery import PROVIDERS_SERVICE
 from lockwarden.core.sources.protocols.mirror_documents import (
     MirrorArchive,
     MirrorIndex,
     read_archives,
     read_mirror_index,
 )
-from lockwarden.core.sources.protocols.mirror_urls import document_url
-from lockwarden.core.sources.protocols.probing import Probes, RegistryTrace
-from lockwarden.core.sources.single_flight import Once
-from lockwarden.core.system.budget import current_allowance
+from lockwarden.core.sources.protocols.mirror_urls import build_mirror_document_url
+from lockwarden.core.sources.protocols.probing import DetectedRegistry, ProtocolProber
+from lockwarden.core.sources.single_flight import SingleFlight
+from lockwarden.core.system.budget import get_current_budget
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError, looks_like_html
-from lockwarden.core.values.mirror_locations import why_no_client_asks
+from lockwarden.core.values.mirror_locations import check_mirror_hostname
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import host_of, redacted
+from lockwarden.core.values.urls import get_url_host, redact_url
 from lockwarden.core.values.versions import Version
 
-MAX_DOCUMENT: Final = 8 * 1024 * 1024
+MAX_DOCUMENT_SIZE: Final = 8 * 1024 * 1024
 """An index of 1,000 versions takes about 20 kB."""
 
 _FORBIDDEN: Final = 403
 _JSON: Final = "application/json"
-_PAGE: Final = "returned a web page (HTML) instead of JSON"
+_HTML_RESPONSE: Final = "returned a web page (HTML) instead of JSON"
 _HINT: Final = "check the network mirror's URL, and whether a proxy or login page is intercepting the request"
 
 
@@ -51,16 +51,16 @@ class ArchiveList(Struct, frozen=True, kw_only=True):
 class MirrorDocuments:
     """Fetches documents from one mirror, sending its host's token with every request."""
 
-    def __init__(self, http: HttpClient, base_url: str, probes: Probes) -> None:
-        self.host = host_of(httpx.URL(base_url))
-        self._never_asked = why_no_client_asks(base_url)
+    def __init__(self, http: HttpClient, base_url: str, probes: ProtocolProber) -> None:
+        self.host = get_url_host(httpx.URL(base_url))
+        self._host_error = check_mirror_hostname(base_url)
         self._http = http
         self._base = base_url
         self._probes = probes
-        self._indexes: Once[ProviderAddress, MirrorIndex] = Once()
+        self._indexes: SingleFlight[ProviderAddress, MirrorIndex] = SingleFlight()
         self._is_mirror = False
 
-    async def index(self, address: ProviderAddress) -> MirrorIndex:
+    async def fetch_index(self, address: ProviderAddress) -> MirrorIndex:
         """Return a provider's versions, querying the mirror at most once.
 
         Raises NotThereError if the mirror does not or cannot serve the provider, NoAnswerError if the request fails,
@@ -74,26 +74,26 @@ class MirrorDocuments:
         return await self._indexes.get(address, lambda: self._read_index(address))
 
     async def _read_index(self, address: ProviderAddress) -> MirrorIndex:
-        if self._never_asked:
+        if self._host_error:
             raise BadAnswerError(
-                f"Terraform and OpenTofu reject this network mirror's hostname: {self._never_asked}",
+                f"Terraform and OpenTofu reject this network mirror's hostname: {self._host_error}",
                 stage=Stage.INDEX,
                 code=ProblemCode.MIRROR_HOST_UNUSABLE,
                 hint="use a hostname with only letters, digits, dots and hyphens",
             )
         try:
-            index = await self._ask_for_index(address)
+            index = await self._request_index(address)
         except (NotThereError, BadAnswerError) as error:
             if error.code not in {ProblemCode.PROVIDER_UNKNOWN, ProblemCode.HTML} or self._is_mirror:
                 raise
-            trace = await self._probes.registry_at(self._base, address)
+            trace = await self._probes.find_registry(self._base, address)
             if trace is None:
                 raise
-            raise self._not_a_mirror(error, trace) from error
+            raise self._add_registry_hint(error, trace) from error
         self._is_mirror = True
         return index
 
-    async def _ask_for_index(self, address: ProviderAddress) -> MirrorIndex:
+    async def _request_index(self, address: ProviderAddress) -> MirrorIndex:
         document = await self._get(address, "index.json", Stage.INDEX)
         if document.status == 404:
             html_note = " (the response was an HTML page)" if looks_like_html(document.body) else ""
@@ -103,11 +103,11 @@ class MirrorDocuments:
                 code=ProblemCode.PROVIDER_UNKNOWN,
             )
         try:
-            return read_mirror_index(self._body(document, Stage.INDEX))
+            return read_mirror_index(self._get_json_body(document, Stage.INDEX))
         except BodyError as error:
-            raise _unusable(document, Stage.INDEX, error) from error
+            raise _make_body_error(document, Stage.INDEX, error) from error
 
-    async def archives(self, address: ProviderAddress, version: Version) -> ArchiveList:
+    async def fetch_archives(self, address: ProviderAddress, version: Version) -> ArchiveList:
         """Return a version's archives. Raises NoAnswerError or BadAnswerError."""
         document = await self._get(address, f"{version}.json", Stage.ARCHIVES)
         if document.status == 404:
@@ -118,60 +118,63 @@ class MirrorDocuments:
                 hint="ask the mirror's administrator to add the file. `init` fails without it",
             )
         try:
-            archives = read_archives(self._body(document, Stage.ARCHIVES))
+            archives = read_archives(self._get_json_body(document, Stage.ARCHIVES))
         except BodyError as error:
-            raise _unusable(document, Stage.ARCHIVES, error) from error
-        current_allowance().charge_hashes(
+            raise _make_body_error(document, Stage.ARCHIVES, error) from error
+        get_current_budget().charge_hashes(
             [hash_ for archive in archives for hash_ in archive.hashes], stage=Stage.ARCHIVES
         )
         return ArchiveList(document=document, archives=archives)
 
     async def _get(self, address: ProviderAddress, name: str, stage: Stage) -> HttpDocument:
         return await self._http.get_document(
-            document_url(self._base, address, name),
+            build_mirror_document_url(self._base, address, name),
             stage=stage,
-            limit=MAX_DOCUMENT,
+            limit=MAX_DOCUMENT_SIZE,
             credentials_for=self.host,
-            max_redirects=MOST_OF_A_NETWORK_MIRROR,
+            max_redirects=MAX_MIRROR_REDIRECTS,
             retries=0,
         )
 
-    def _body(self, document: HttpDocument, stage: Stage) -> bytes:
+    def _get_json_body(self, document: HttpDocument, stage: Stage) -> bytes:
         """Return the body, or raise if Terraform would reject the status or content type."""
         if document.status in {401, 403}:
-            raise self._no_access(document, stage)
-        url = redacted(document.url)
+            raise self._make_access_error(document, stage)
+        url = redact_url(document.url)
         if document.status != 200:
-            status = f"{document.status} {phrase(document.status)}".rstrip() + quoted(document.said)
+            status = f"{document.status} {get_status_phrase(document.status)}".rstrip() + quote_server_message(
+                document.server_message
+            )
             error = NoAnswerError(f"{url} returned {status}", stage=stage, code=ProblemCode.HTTP_STATUS, hint=_HINT)
             raise error.with_response(status=document.status)
         if document.media_type == _JSON:
             return document.body
         if document.media_type == "text/html" or looks_like_html(document.body):
-            raise BadAnswerError(f"{url} {_PAGE}", stage=stage, code=ProblemCode.HTML, hint=_HINT)
+            raise BadAnswerError(f"{url} {_HTML_RESPONSE}", stage=stage, code=ProblemCode.HTML, hint=_HINT)
         actual_type = f"content type “{document.content_type[:100]}”" if document.content_type else "no content type"
         raise BadAnswerError(
             f"{url} returned {actual_type}, expected {_JSON}", stage=stage, code=ProblemCode.CONTENT_TYPE, hint=_HINT
         )
 
-    def _no_access(self, document: HttpDocument, stage: Stage) -> SourceError:
+    def _make_access_error(self, document: HttpDocument, stage: Stage) -> SourceError:
         if document.credentials_sent:
             return NoAnswerError(
                 f"{self.host} rejected the given authentication credentials with status "
-                f"{document.status}{quoted(document.said)}",
+                f"{document.status}{quote_server_message(document.server_message)}",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_REJECTED,
                 hint=f"renew the token for {self.host} in the CLI configuration",
             )
         return NoAnswerError(
-            f"{self.host} returned {document.status} and requires authentication credentials{quoted(document.said)}",
+            f"{self.host} returned {document.status} and requires authentication "
+            f"credentials{quote_server_message(document.server_message)}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_REQUIRED,
-            hint=(how_to_give_credentials(self.host))
+            hint=(get_credentials_hint(self.host))
             + (". A storage bucket may also return 403 for a missing file" if document.status == _FORBIDDEN else ""),
         )
 
-    def _not_a_mirror(self, error: NotThereError | BadAnswerError, trace: RegistryTrace) -> SourceError:
+    def _add_registry_hint(self, error: NotThereError | BadAnswerError, trace: DetectedRegistry) -> SourceError:
         """Extend an error to explain that the mirror URL appears to be a provider registry."""
         if trace.certain:
             explanation = "This URL uses the registry protocol, so it is an origin registry or a pull-through cache"
@@ -182,18 +185,18 @@ class MirrorDocuments:
             stage=error.stage,
             code=ProblemCode.REGISTRY_INSTEAD_OF_MIRROR if isinstance(error, NotThereError) else error.code,
             hint=f"use `--source direct` for providers on {self.host}. For other providers, add a `host` block to "
-            f"the CLI configuration that sets the `{PROVIDERS}` service to “{trace.url}”",
+            f"the CLI configuration that sets the `{PROVIDERS_SERVICE}` service to “{trace.url}”",
         )
 
 
-def _unusable(document: HttpDocument, stage: Stage, error: BodyError) -> BadAnswerError:
+def _make_body_error(document: HttpDocument, stage: Stage, error: BodyError) -> BadAnswerError:
     if isinstance(error, BodyLimitError):
-        message = f"the response from {redacted(document.url)} {error}"
+        message = f"the response from {redact_url(document.url)} {error}"
         return BadAnswerError(
             message, stage=stage, code=ProblemCode.TOO_LARGE, hint="contact the mirror's administrator"
         )
     return BadAnswerError(
-        f"the response from {redacted(document.url)} {error}",
+        f"the response from {redact_url(document.url)} {error}",
         stage=stage,
         code=ProblemCode.HTML if looks_like_html(document.body) else ProblemCode.UNUSABLE_JSON,
         hint=_HINT,

@@ -17,11 +17,11 @@ from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-_SHOWN: Final = 20
-_NAMED: Final = 5
+_MAX_PROBLEMS: Final = 20
+_MAX_EXAMPLES: Final = 5
 
 
-class GivenOut(Struct, frozen=True, kw_only=True):
+class ServedHashes(Struct, frozen=True, kw_only=True):
     """The hashes computed from a mirror's package for one platform."""
 
     zh: Hash
@@ -37,14 +37,16 @@ class GivenOut(Struct, frozen=True, kw_only=True):
         return frozenset({self.zh} if self.h1_archive is None else {self.zh, self.h1_archive})
 
 
-class Promise(Struct, frozen=True, kw_only=True):
+class ExpectedHashes(Struct, frozen=True, kw_only=True):
     """The listed hashes that Terraform checks a package against, and any malformed entries."""
 
     hashes: tuple[Hash, ...]
     malformed: tuple[str, ...]
 
     @classmethod
-    def of(cls, target: MirrorArchive, archives: Iterable[MirrorArchive], *, trust_all: bool) -> Promise:
+    def from_archives(
+        cls, target: MirrorArchive, archives: Iterable[MirrorArchive], *, trust_all: bool
+    ) -> ExpectedHashes:
         """Collect the target platform's hashes, or those of all platforms for a trusted mirror."""
         selected = tuple(archives) if trust_all else (target,)
         return cls(
@@ -52,43 +54,45 @@ class Promise(Struct, frozen=True, kw_only=True):
             malformed=tuple(text for archive in selected for text in archive.malformed),
         )
 
-    def kept(self, given: GivenOut) -> frozenset[Hash]:
-        return given.matching.intersection(self.hashes)
+    def find_matches(self, served: ServedHashes) -> frozenset[Hash]:
+        return served.matching.intersection(self.hashes)
 
-    def refusal(self, given: GivenOut) -> str:
+    def find_rejection(self, served: ServedHashes) -> str:
         """Return why Terraform would reject the package. Empty if it passes or no hashes are listed."""
         if self.malformed:
-            return f"the mirror lists “{_short(self.malformed[0])}”, which is not a valid hash"
+            return f"the mirror lists “{_truncate(self.malformed[0])}”, which is not a valid hash"
         if not self.hashes:
             return ""
         supported = [hash_ for hash_ in self.hashes if hash_.scheme in PREFERRED_SCHEMES]
         if not supported:
             return "`init` does not support any of the hash schemes that the mirror lists"
-        if given.h1_archive is None and any(hash_.scheme == H1 for hash_ in supported):
-            return f"the package cannot be checked against the listed h1: {given.unhashable}"
-        if self.kept(given):
+        if served.h1_archive is None and any(hash_.scheme == H1 for hash_ in supported):
+            return f"the package cannot be checked against the listed h1: {served.unhashable}"
+        if self.find_matches(served):
             return ""
         if len(supported) == 1:
             return f"the package does not match the listed hash {supported[0]}"
         return "the package matches none of the listed hashes"
 
 
-def wrong_for(hash_: Hash, given: GivenOut) -> str:
+def explain_hash_mismatch(hash_: Hash, served: ServedHashes) -> str:
     """Return why a listed hash is wrong. Empty if it matches or cannot be checked."""
-    if hash_ in given.matching or hash_ == given.h1_directory:
+    if hash_ in served.matching or hash_ == served.h1_directory:
         return ""
     if hash_.flaw:
         return hash_.flaw
-    if hash_.scheme == H1 and given.h1_archive is None:
+    if hash_.scheme == H1 and served.h1_archive is None:
         return ""
     return "the package on the mirror has a different hash"
 
 
-def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Problem]:
+def find_listing_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Problem]:
     """Yield the problems that need no download, at most one of each kind."""
     malformed = [(archive, text) for archive in archives for text in archive.malformed[:1]]
     if malformed:
-        examples = _some([f"“{_short(text)}” for {_short(archive.key)}" for archive, text in malformed])
+        examples = _format_examples(
+            [f"“{_truncate(text)}” for {_truncate(archive.key)}" for archive, text in malformed]
+        )
         yield Problem(
             code=ProblemCode.MIRROR_HASH_MALFORMED,
             severity=Severity.ERROR,
@@ -96,17 +100,17 @@ def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Pr
             hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. `init` rejects these packages",
             source=source,
         )
-    invalid_platforms = [f"“{_short(archive.key)}”" for archive in archives if archive.platform is None]
+    invalid_platforms = [f"“{_truncate(archive.key)}”" for archive in archives if archive.platform is None]
     if invalid_platforms:
         yield Problem(
             code=ProblemCode.MIRROR_PLATFORM_MALFORMED,
             severity=Severity.NOTE,
-            message=f"{source} lists archives under invalid platform names: {_some(invalid_platforms)}",
+            message=f"{source} lists archives under invalid platform names: {_format_examples(invalid_platforms)}",
             hint="rename or remove these entries on the mirror. `init` ignores them",
             source=source,
         )
     unsupported = [
-        _short(archive.key)
+        _truncate(archive.key)
         for archive in archives
         if archive.hashes and not any(hash_.scheme in PREFERRED_SCHEMES for hash_ in archive.hashes)
     ]
@@ -114,43 +118,46 @@ def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Pr
         yield Problem(
             code=ProblemCode.MIRROR_HASHES_UNSUPPORTED,
             severity=Severity.WARNING,
-            message=f"{source} lists only unsupported hash schemes for {_some(unsupported)}",
+            message=f"{source} lists only unsupported hash schemes for {_format_examples(unsupported)}",
             hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. `init` rejects these packages",
             source=source,
         )
     without_hashes = [
-        _short(archive.key) for archive in archives if archive.platform and not archive.hashes and not archive.malformed
+        _truncate(archive.key)
+        for archive in archives
+        if archive.platform and not archive.hashes and not archive.malformed
     ]
     if without_hashes:
         yield Problem(
             code=ProblemCode.MIRROR_OFFERS_NO_HASH,
             severity=Severity.WARNING,
-            message=f"{source} lists no hashes for {_some(without_hashes)}",
+            message=f"{source} lists no hashes for {_format_examples(without_hashes)}",
             hint="compare with the origin registry. `init` installs these packages unauthenticated",
             source=source,
         )
 
 
-def _some(texts: Sequence[str]) -> str:
-    more = f", and {len(texts) - _NAMED} more" if len(texts) > _NAMED else ""
-    return f"{', '.join(texts[:_NAMED])}{more}"
+def _format_examples(texts: Sequence[str]) -> str:
+    more = f", and {len(texts) - _MAX_EXAMPLES} more" if len(texts) > _MAX_EXAMPLES else ""
+    return f"{', '.join(texts[:_MAX_EXAMPLES])}{more}"
 
 
-def match_problems(archive: MirrorArchive, given: GivenOut, source: str) -> Iterator[Problem]:
+def find_hash_problems(archive: MirrorArchive, served: ServedHashes, source: str) -> Iterator[Problem]:
     """Report each listed hash that does not match the package or could not be compared."""
-    problems = [problem for hash_ in archive.hashes if (problem := _match_problem(hash_, archive, given, source))]
-    yield from problems[:_SHOWN]
-    if len(problems) > _SHOWN:
+    problems = [problem for hash_ in archive.hashes if (problem := _check_hash(hash_, archive, served, source))]
+    yield from problems[:_MAX_PROBLEMS]
+    if len(problems) > _MAX_PROBLEMS:
         yield Problem(
             code=ProblemCode.MIRROR_HASH_MISMATCH,
             severity=Severity.ERROR,
-            message=f"{len(problems) - _SHOWN} more hashes that {source} lists for {_short(archive.key)} do not match",
+            message=f"{len(problems) - _MAX_PROBLEMS} more hashes that {source} lists for "
+            f"{_truncate(archive.key)} do not match",
             source=source,
         )
 
 
-def _match_problem(hash_: Hash, archive: MirrorArchive, given: GivenOut, source: str) -> Problem | None:
-    listing = f"{source} lists {_short(hash_.text)} for {_short(archive.key)}"
+def _check_hash(hash_: Hash, archive: MirrorArchive, served: ServedHashes, source: str) -> Problem | None:
+    listing = f"{source} lists {_truncate(hash_.text)} for {_truncate(archive.key)}"
     if hash_.scheme not in PREFERRED_SCHEMES:
         return Problem(
             code=ProblemCode.MIRROR_HASH_SCHEME,
@@ -158,7 +165,7 @@ def _match_problem(hash_: Hash, archive: MirrorArchive, given: GivenOut, source:
             message=f"{listing}: {hash_.flaw}",
             source=source,
         )
-    if reason := wrong_for(hash_, given):
+    if reason := explain_hash_mismatch(hash_, served):
         return Problem(
             code=ProblemCode.MIRROR_HASH_MISMATCH,
             severity=Severity.ERROR,
@@ -166,7 +173,7 @@ def _match_problem(hash_: Hash, archive: MirrorArchive, given: GivenOut, source:
             hint="do not approve this hash. Ask the mirror's administrator where it came from",
             source=source,
         )
-    if hash_ == given.h1_directory and hash_ != given.h1_archive:
+    if hash_ == served.h1_directory and hash_ != served.h1_archive:
         return Problem(
             code=ProblemCode.MIRROR_HASH_OF_FOLDER,
             severity=Severity.WARNING,
@@ -174,20 +181,20 @@ def _match_problem(hash_: Hash, archive: MirrorArchive, given: GivenOut, source:
             hint="ask the mirror's administrator to list the h1 of the archive",
             source=source,
         )
-    if hash_ not in given.matching:
+    if hash_ not in served.matching:
         return Problem(
             code=ProblemCode.MIRROR_HASH_UNCHECKED,
             severity=Severity.WARNING,
-            message=f"{listing}, which could not be compared: {given.unhashable}",
+            message=f"{listing}, which could not be compared: {served.unhashable}",
             source=source,
         )
     return None
 
 
-def wrongly_listed(archive: MirrorArchive, given: GivenOut) -> dict[Hash, str]:
+def find_mismatched_hashes(archive: MirrorArchive, served: ServedHashes) -> dict[Hash, str]:
     """Map each listed hash that is known to be wrong to the reason."""
-    return {hash_: reason for hash_ in archive.hashes if (reason := wrong_for(hash_, given))}
+    return {hash_: reason for hash_ in archive.hashes if (reason := explain_hash_mismatch(hash_, served))}
 
 
-def _short(text: str) -> str:
+def _truncate(text: str) -> str:
     return text if len(text) <= 120 else f"{text[:120]}…"

@@ -12,20 +12,25 @@ from functools import cached_property, partial
 
 from msgspec import Struct
 
-from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.observations import Document, ListedByMirror, Observation, ReportedByTrustedMirror
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer, SourceRef
-from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReports
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult
+from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
 from lockwarden.core.sources.network_mirror.hash_checks import (
-    GivenOut,
-    Promise,
-    list_problems,
-    match_problems,
-    wrongly_listed,
+    ExpectedHashes,
+    ServedHashes,
+    find_hash_problems,
+    find_listing_problems,
+    find_mismatched_hashes,
 )
-from lockwarden.core.sources.package_content import archive_observations, stored_problems, stored_refusal, unhashable
+from lockwarden.core.sources.package_content import (
+    explain_missing_h1,
+    find_package_problems,
+    find_package_rejection,
+    iter_archive_observations,
+)
 from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import SourceError
@@ -36,19 +41,19 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
 
-class Fetched(Struct, frozen=True, kw_only=True):
+class MirrorDownload(Struct, frozen=True, kw_only=True):
     """A downloaded package and its URL."""
 
     location: str
     """The URL without its query and userinfo."""
-    stored: KnownPackage
+    stored: InspectedPackage
 
 
-class _Checked(Struct, frozen=True, kw_only=True):
+class _PackageResult(Struct, frozen=True, kw_only=True):
     """The result of checking one package."""
 
     package: PackageFacts
-    given: GivenOut | None = None
+    served: ServedHashes | None = None
     observations: tuple[tuple[Hash, Observation], ...] = ()
     problems: tuple[Problem, ...] = ()
 
@@ -65,7 +70,7 @@ class MirrorRelease:
     archives: Sequence[MirrorArchive]
     trust_all: bool
     """Whether OpenTofu accepts a match with any platform's hash and then trusts all listed hashes."""
-    fetch: Callable[[MirrorArchive, Callable[[int], None]], Awaitable[Fetched]]
+    fetch: Callable[[MirrorArchive, Callable[[int], None]], Awaitable[MirrorDownload]]
     """Downloads an archive, reporting the running byte count. Raises SourceError."""
     report: Report
     problems: tuple[Problem, ...] = ()
@@ -84,31 +89,31 @@ class MirrorRelease:
         return {archive.platform: archive for archive in self.archives if archive.platform is not None}
 
     @cached_property
-    def _reports(self) -> PackageReports:
-        return PackageReports(address=self.address, version=self.version, source=self.source.id, report=self.report)
+    def _reports(self) -> PackageReporter:
+        return PackageReporter(address=self.address, version=self.version, source=self.source.id, report=self.report)
 
     @cached_property
-    def _packages(self) -> CheckedPackages[_Checked]:
-        return CheckedPackages(self._reports, self._look_at)
+    def _packages(self) -> CheckedPackages[_PackageResult]:
+        return CheckedPackages(self._reports, self._inspect)
 
     async def check(self, platform: Platform) -> None:
         """Download and evaluate a platform's package at most once."""
         await self._packages.check(platform)
 
-    async def _look_at(self, platform: Platform) -> _Checked:
+    async def _inspect(self, platform: Platform) -> _PackageResult:
         archive = self._targets.get(platform)
         if archive is None:
-            return _Checked(package=self._packages.missing(platform))
+            return _PackageResult(package=self._packages.describe_missing(platform))
         return await self._download(archive, platform)
 
-    async def _download(self, archive: MirrorArchive, platform: Platform) -> _Checked:
+    async def _download(self, archive: MirrorArchive, platform: Platform) -> _PackageResult:
         try:
-            fetched = await self.fetch(archive, partial(self._reports.progress, platform))
+            fetched = await self.fetch(archive, partial(self._reports.report_progress, platform))
         except SourceError as error:
-            return self._failed(platform, error)
-        return self._judge(archive, platform, fetched)
+            return self._build_failed_result(platform, error)
+        return self._evaluate(archive, platform, fetched)
 
-    def _failed(self, platform: Platform, error: SourceError) -> _Checked:
+    def _build_failed_result(self, platform: Platform, error: SourceError) -> _PackageResult:
         # The mirror lists the package, so even a 404 does not prove that the release lacks it.
         problem = Problem(
             code=error.code or ProblemCode.PACKAGE_FAILED,
@@ -121,13 +126,13 @@ class MirrorRelease:
         package = PackageFacts(
             platform=platform, outcome=Outcome.NO_ANSWER, detail=error.message, hint=error.hint, cause=problem.cause
         )
-        return _Checked(package=package, problems=(problem,))
+        return _PackageResult(package=package, problems=(problem,))
 
-    def _judge(self, archive: MirrorArchive, platform: Platform, fetched: Fetched) -> _Checked:
+    def _evaluate(self, archive: MirrorArchive, platform: Platform, fetched: MirrorDownload) -> _PackageResult:
         stored, source, location = fetched.stored, self.source.id, fetched.location
-        served = _given_out(stored)
-        expected = Promise.of(archive, self.archives, trust_all=self.trust_all)
-        rejection = expected.refusal(served)
+        served = _get_served_hashes(stored)
+        expected = ExpectedHashes.from_archives(archive, self.archives, trust_all=self.trust_all)
+        rejection = expected.find_rejection(served)
         package = PackageFacts(
             platform=platform,
             outcome=Outcome.ANSWERED,
@@ -136,11 +141,11 @@ class MirrorRelease:
             zh=stored.zh,
             h1_archive=served.h1_archive,
             h1_directory=served.h1_directory,
-            promised=expected.kept(served),
-            client_refusal=rejection or stored_refusal(stored, self.address.type),
+            promised=expected.find_matches(served),
+            client_refusal=rejection or find_package_rejection(stored, self.address.type),
             detail=served.unhashable,
         )
-        computed = archive_observations(
+        computed = iter_archive_observations(
             stored.zh,
             stored.facts,
             source=source,
@@ -149,23 +154,23 @@ class MirrorRelease:
             computed_on=stored.computed_on,
             refused=rejection,
         )
-        content_problems = stored_problems(stored, self.address.type, platform=platform, source=source)
-        return _Checked(
+        content_problems = find_package_problems(stored, self.address.type, platform=platform, source=source)
+        return _PackageResult(
             package=package,
-            given=served,
+            served=served,
             observations=tuple(computed),
-            problems=(*match_problems(archive, served, source), *content_problems),
+            problems=(*find_hash_problems(archive, served, source), *content_problems),
         )
 
-    def source_answer(self) -> SourceAnswer:
+    def build_result(self) -> SourceResult:
         """Return the results so far, sorted by platform."""
-        results = self._packages.in_order
-        listing_problems = list_problems(self.archives, self.source.id)
-        return SourceAnswer(
+        results = self._packages.sorted_results
+        listing_problems = find_listing_problems(self.archives, self.source.id)
+        return SourceResult(
             source=self.source,
             outcome=Outcome.ANSWERED,
             observations=(
-                *self._listed(),
+                *self._iter_listed_hashes(),
                 *(observation for checked in results for observation in checked.observations),
             ),
             packages=tuple(checked.package for checked in results),
@@ -177,10 +182,10 @@ class MirrorRelease:
             ),
         )
 
-    def _listed(self) -> Iterator[tuple[Hash, Observation]]:
-        trusted = self._trust_earned
+    def _iter_listed_hashes(self) -> Iterator[tuple[Hash, Observation]]:
+        trusted = self._is_trusted
         for archive in self.archives:
-            mismatches = self._wrong(archive)
+            mismatches = self._find_mismatches(archive)
             for hash_ in archive.hashes:
                 is_trusted = trusted and hash_.scheme in PREFERRED_SCHEMES
                 observation_type = ReportedByTrustedMirror if is_trusted else ListedByMirror
@@ -194,23 +199,23 @@ class MirrorRelease:
                     ),
                 )
 
-    def _wrong(self, archive: MirrorArchive) -> Mapping[Hash, str]:
-        checked = None if archive.platform is None else self._packages.known.get(archive.platform)
-        if checked is None or checked.given is None:
+    def _find_mismatches(self, archive: MirrorArchive) -> Mapping[Hash, str]:
+        checked = None if archive.platform is None else self._packages.by_platform.get(archive.platform)
+        if checked is None or checked.served is None:
             return {}
-        return wrongly_listed(archive, checked.given)
+        return find_mismatched_hashes(archive, checked.served)
 
     @property
-    def _trust_earned(self) -> bool:
+    def _is_trusted(self) -> bool:
         return self.trust_all and any(
-            checked.package.promised and not checked.package.client_refusal for checked in self._packages.in_order
+            checked.package.promised and not checked.package.client_refusal for checked in self._packages.sorted_results
         )
 
 
-def _given_out(stored: KnownPackage) -> GivenOut:
-    return GivenOut(
+def _get_served_hashes(stored: InspectedPackage) -> ServedHashes:
+    return ServedHashes(
         zh=stored.zh,
         h1_archive=None if stored.facts is None else stored.facts.h1_archive,
         h1_directory=None if stored.facts is None else stored.facts.h1_directory,
-        unhashable=unhashable(stored),
+        unhashable=explain_missing_h1(stored),
     )

@@ -14,21 +14,21 @@ from lockwarden.core.http.client import HttpClient
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.network_mirror.documents import MirrorDocuments
-from lockwarden.core.sources.network_mirror.release import Fetched, MirrorRelease
-from lockwarden.core.sources.package_task import PackageWork, package_evidence
+from lockwarden.core.sources.network_mirror.release import MirrorDownload, MirrorRelease
+from lockwarden.core.sources.package_task import PackageTask, fetch_package_evidence
 from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive, MirrorIndex
-from lockwarden.core.sources.protocols.mirror_urls import archive_url
-from lockwarden.core.sources.protocols.probing import Probes
+from lockwarden.core.sources.protocols.mirror_urls import resolve_archive_url
+from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.errors import OWN_REFUSALS, NotThereError, SourceError, Stage
+from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, NotThereError, SourceError, Stage
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.urls import redacted
+from lockwarden.core.values.urls import redact_url
 from lockwarden.core.values.versions import Version
 
-_SHOWN: Final = 5
+_MAX_EXAMPLES: Final = 5
 
 
 class NetworkMirrorSource:
@@ -43,14 +43,14 @@ class NetworkMirrorSource:
         *,
         id: str = "",  # noqa: A002 - matches SourceRef.id
         trusted: bool = False,
-        probes: Probes | None = None,
+        probes: ProtocolProber | None = None,
     ) -> None:
         """`id` defaults to the mirror's host. `trusted` is OpenTofu's `trust_all_hashes`.
 
         Share `probes` between sources so that each host is probed only once.
         """
-        self._documents = MirrorDocuments(http, base_url, probes or Probes(http))
-        location = redacted(base_url)
+        self._documents = MirrorDocuments(http, base_url, probes or ProtocolProber(http))
+        location = redact_url(base_url)
         self.ref = SourceRef(id=id or self._documents.host, kind=SourceKind.NETWORK_MIRROR, location=location)
         self._http = http
         self._store = store
@@ -68,17 +68,17 @@ class NetworkMirrorSource:
         report(LookupStarted(address=address, version=version, source=self.ref.id))
         problems: tuple[Problem, ...] = ()
         try:
-            index = await self._documents.index(address)
-            problems = self._index_problems(index, address)
+            index = await self._documents.fetch_index(address)
+            problems = self._find_index_problems(index, address)
             if version not in index.versions:
                 raise NotThereError(f"{self.ref.id} does not have version {version} of {address}", stage=Stage.INDEX)
-            listing = await self._documents.archives(address, version)
+            listing = await self._documents.fetch_archives(address, version)
         except SourceError as error:
-            unlisted = await self._unlisted(error, address, version)
-            return AbsentRelease.of_error(
+            unlisted = await self._probe_unlisted(error, address, version)
+            return AbsentRelease.from_error(
                 self.ref,
                 error,
-                (*problems, *self._misdirection(error)),
+                (*problems, *self._warn_if_registry(error)),
                 unlisted=unlisted,
                 address=address,
                 version=version,
@@ -88,7 +88,7 @@ class NetworkMirrorSource:
             source=self.ref,
             address=address,
             version=version,
-            document=Document(name=f"{version}.json", url=redacted(document.url), sha256=document.sha256),
+            document=Document(name=f"{version}.json", url=redact_url(document.url), sha256=document.sha256),
             archives=listing.archives,
             trust_all=self._trust_all,
             fetch=partial(self._fetch, document.url),
@@ -96,7 +96,7 @@ class NetworkMirrorSource:
             problems=problems,
         )
 
-    async def _unlisted(self, error: SourceError, address: ProviderAddress, version: Version) -> Unlisted | None:
+    async def _probe_unlisted(self, error: SourceError, address: ProviderAddress, version: Version) -> Unlisted | None:
         """Check whether the mirror serves a version that its index omits. Return None if inconclusive."""
         if (
             not isinstance(error, NotThereError)
@@ -105,9 +105,9 @@ class NetworkMirrorSource:
         ):
             return None
         try:
-            listing = await self._documents.archives(address, version)
+            listing = await self._documents.fetch_archives(address, version)
         except SourceError as failure:
-            if failure.code in OWN_REFUSALS:
+            if failure.code in LOCKWARDEN_ONLY_FAILURES:
                 return None
             is_missing = failure.code == ProblemCode.MIRROR_CONTRADICTS_ITSELF
             return Unlisted(failure=f"{version}.json is missing from the mirror" if is_missing else failure.message)
@@ -115,13 +115,13 @@ class NetworkMirrorSource:
             platforms=frozenset(archive.platform for archive in listing.archives if archive.platform is not None)
         )
 
-    async def _fetch(self, document: str, archive: MirrorArchive, on_bytes: Callable[[int], None]) -> Fetched:
-        url = archive_url(document, archive.url)
-        work = PackageWork(url=url, promised=frozenset(archive.hashes))
-        evidence = await package_evidence(self._http, self._store, work, on_bytes=on_bytes)
-        return Fetched(location=evidence.location, stored=evidence.package)
+    async def _fetch(self, document: str, archive: MirrorArchive, on_bytes: Callable[[int], None]) -> MirrorDownload:
+        url = resolve_archive_url(document, archive.url)
+        work = PackageTask(url=url, promised=frozenset(archive.hashes))
+        evidence = await fetch_package_evidence(self._http, self._store, work, on_bytes=on_bytes)
+        return MirrorDownload(location=evidence.location, stored=evidence.package)
 
-    def _misdirection(self, error: SourceError) -> tuple[Problem, ...]:
+    def _warn_if_registry(self, error: SourceError) -> tuple[Problem, ...]:
         """Warn if the URL appears to be a registry, which a "not found" result alone would hide."""
         if error.code != ProblemCode.REGISTRY_INSTEAD_OF_MIRROR:
             return ()
@@ -135,11 +135,11 @@ class NetworkMirrorSource:
             ),
         )
 
-    def _index_problems(self, index: MirrorIndex, address: ProviderAddress) -> tuple[Problem, ...]:
+    def _find_index_problems(self, index: MirrorIndex, address: ProviderAddress) -> tuple[Problem, ...]:
         if not index.skipped:
             return ()
-        names = ", ".join(f"“{text[:80]}”" for text in index.skipped[:_SHOWN])
-        rest = len(index.skipped) - _SHOWN
+        names = ", ".join(f"“{text[:80]}”" for text in index.skipped[:_MAX_EXAMPLES])
+        rest = len(index.skipped) - _MAX_EXAMPLES
         return (
             Problem(
                 code=ProblemCode.MIRROR_VERSION_MALFORMED,

@@ -18,23 +18,30 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef
-from lockwarden.core.oci.blobs import Blobs
-from lockwarden.core.oci.documents import Descriptor, ImageConfig, ImageDocument, IndexDocument, read_config, read_image
+from lockwarden.core.oci.blobs import BlobClient
+from lockwarden.core.oci.documents import (
+    Descriptor,
+    ImageConfig,
+    ImageDocument,
+    IndexDocument,
+    read_image,
+    read_image_config,
+)
 from lockwarden.core.oci.layers import MAX_LAYERS, Layer, inspect_layers
-from lockwarden.core.oci.manifests import Manifest, Manifests
+from lockwarden.core.oci.manifests import Manifest, ManifestClient
 from lockwarden.core.oci.media_types import CONFIGS, DOCKER_LIST, GZIP_LAYERS, IMAGES, INDEXES, TAR_LAYERS
-from lockwarden.core.oci.trees import TreeFacts
-from lockwarden.core.sources.oci_mirror.platform_selection import ambiguity
+from lockwarden.core.oci.trees import TreeMetadata
+from lockwarden.core.sources.oci_mirror.platform_selection import describe_ambiguity
 from lockwarden.core.sources.oci_mirror.release import TERRAFORM_REFUSAL, BytesProgress, ExaminedManifest
 from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
     PACKAGE_LABEL,
-    unlabelled,
-    wrong_image,
-    wrong_index,
-    wrong_label,
-    wrong_media_type,
+    find_label_error,
+    make_direct_image_error,
+    make_index_type_error,
+    make_media_type_error,
+    make_missing_label_error,
 )
-from lockwarden.core.sources.package_content import executable_problem, has_executable, no_executable
+from lockwarden.core.sources.package_content import describe_missing_executable, find_executable_problem, has_executable
 from lockwarden.core.values.archive_faults import image_code
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, SourceError, Stage
@@ -49,8 +56,8 @@ _NOT_INSTALLED: Final = (
     "the provider is packaged as a container image, a draft format that no OpenTofu release supports"
 )
 _HINT: Final = "contact the image's publisher"
-_UNKNOWN: Final = "unknown"
-_CHANGED_ON_THE_WAY: Final = frozenset({ProblemCode.DIGEST_MISMATCH, ProblemCode.IMAGE_DIGEST_MISMATCH})
+_ATTESTATION_OS: Final = "unknown"
+_DIGEST_ERRORS: Final = frozenset({ProblemCode.DIGEST_MISMATCH, ProblemCode.IMAGE_DIGEST_MISMATCH})
 
 
 class LabelledImage(Struct, frozen=True, kw_only=True):
@@ -65,52 +72,54 @@ class LabelledImage(Struct, frozen=True, kw_only=True):
 class ImageReader:
     """Reads image manifests and configs from one repository."""
 
-    manifests: Manifests
-    blobs: Blobs
-    tagged: str
+    manifests: ManifestClient
+    blobs: BlobClient
+    tag_media_type: str
     """Whether the tag points to an image or an index."""
 
     async def read(self, descriptor: Descriptor) -> LabelledImage:
         """Fetch an image and its config. Raises BadAnswerError if it is invalid or not labelled as a provider."""
-        return await self.labelled(await self.manifests.get(descriptor, stage=Stage.METADATA))
+        return await self.read_manifest(await self.manifests.get(descriptor, stage=Stage.METADATA))
 
-    async def labelled(self, manifest: Manifest) -> LabelledImage:
+    async def read_manifest(self, manifest: Manifest) -> LabelledImage:
         """Like `read`, for a manifest that has already been fetched."""
         image = _read_image(manifest)
         if image.artifact_type or image.config is None or image.config.media_type not in CONFIGS:
-            raise self._no_container_image(image)
+            raise self._make_non_image_error(image)
         try:
-            config = read_config(await self.blobs.read_small(image.config))
+            config = read_image_config(await self.blobs.read_small(image.config))
         except BodyError as error:
-            raise _unusable(f"the configuration of {manifest.digest} {error}") from error
-        label = config.label(PACKAGE_LABEL)
+            raise _make_image_error(f"the configuration of {manifest.digest} {error}") from error
+        label = config.get_label(PACKAGE_LABEL)
         if label is None:
-            raise unlabelled(self.tagged)
-        if (label_error := wrong_label(label)) is not None:
+            raise make_missing_label_error(self.tag_media_type)
+        if (label_error := find_label_error(label)) is not None:
             raise label_error
         return LabelledImage(manifest=manifest, image=image, config=config)
 
-    def _no_container_image(self, image: ImageDocument) -> BadAnswerError:
-        if self.tagged == DOCKER_LIST:
-            return wrong_media_type(self.tagged)
-        if self.tagged in INDEXES:
-            return wrong_index("", entries_are_targets=False)
-        return wrong_image(image.artifact_type, "" if image.config is None else image.config.media_type)
+    def _make_non_image_error(self, image: ImageDocument) -> BadAnswerError:
+        if self.tag_media_type == DOCKER_LIST:
+            return make_media_type_error(self.tag_media_type)
+        if self.tag_media_type in INDEXES:
+            return make_index_type_error("", entries_are_targets=False)
+        return make_direct_image_error(image.artifact_type, "" if image.config is None else image.config.media_type)
 
 
-def images_of(index: IndexDocument) -> Mapping[Platform, tuple[Descriptor, ...]]:
+def group_images_by_platform(index: IndexDocument) -> Mapping[Platform, tuple[Descriptor, ...]]:
     """Group an index's images, skipping the `unknown` platform that build tools use for attestations."""
     images: dict[Platform, tuple[Descriptor, ...]] = {}
     for entry in index.manifests:
         platform = None if entry.platform is None else entry.platform.platform
-        if platform is not None and platform.os != _UNKNOWN and entry.media_type in IMAGES:
+        if platform is not None and platform.os != _ATTESTATION_OS and entry.media_type in IMAGES:
             images[platform] = (*images.get(platform, ()), entry)
     return images
 
 
-def likeliest(images: Mapping[Platform, tuple[Descriptor, ...]], first: Iterable[Platform]) -> Descriptor | None:
+def select_representative_image(
+    images: Mapping[Platform, tuple[Descriptor, ...]], preferred: Iterable[Platform]
+) -> Descriptor | None:
     """Select the image of the first preferred platform, falling back to the most popular one."""
-    ordered = [*(platform for platform in first if platform in images), *sorted(images, key=by_popularity)]
+    ordered = [*(platform for platform in preferred if platform in images), *sorted(images, key=by_popularity)]
     return images[ordered[0]][0] if ordered else None
 
 
@@ -123,20 +132,20 @@ class ImagePackages:
     settings: ClientSettings
     images: Mapping[Platform, tuple[Descriptor, ...]]
     reader: ImageReader
-    blobs: Blobs
-    known: dict[Descriptor, LabelledImage] = field(default_factory=dict)
+    blobs: BlobClient
+    loaded_images: dict[Descriptor, LabelledImage] = field(default_factory=dict)
 
     @property
     def platforms(self) -> frozenset[Platform]:
         return frozenset(self.images)
 
     @property
-    def read(self) -> Mapping[Platform, ExaminedManifest]:
+    def manifest_results(self) -> Mapping[Platform, ExaminedManifest]:
         """Results for the manifests read so far. They contain no package hashes."""
         return {
-            platform: _described(platform, self.known[entries[0]])
+            platform: _build_manifest_result(platform, self.loaded_images[entries[0]])
             for platform, entries in self.images.items()
-            if entries[0] in self.known
+            if entries[0] in self.loaded_images
         }
 
     @property
@@ -147,27 +156,27 @@ class ImagePackages:
     async def examine(self, platform: Platform, progress: BytesProgress) -> ExaminedManifest:
         """Download a platform's layers and hash the resulting file tree."""
         entries = self.images[platform]
-        if rejection := ambiguity(platform, entries):
-            return self._failed(
+        if rejection := describe_ambiguity(platform, entries):
+            return self._add_failure(
                 ExaminedManifest(package=PackageFacts(platform=platform, outcome=Outcome.ANSWERED)), rejection
             )
         result = ExaminedManifest(package=PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER))
         try:
-            labelled = self.known.get(entries[0]) or await self.reader.read(entries[0])
-            self.known[entries[0]] = labelled
-            result = _described(platform, labelled)
+            labelled = self.loaded_images.get(entries[0]) or await self.reader.read(entries[0])
+            self.loaded_images[entries[0]] = labelled
+            result = _build_manifest_result(platform, labelled)
             self._check_platform(labelled, platform)
-            layers = await self._layers(labelled, progress)
+            layers = await self._download_layers(labelled, progress)
         except SourceError as error:
             cause = Cause.from_error(error, source=self.source.id, subject=entries[0].digest)
             package = PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, cause=cause)
-            return self._failed(replace(result, package=package), error.message, error.code, error.hint)
+            return self._add_failure(replace(result, package=package), error.message, error.code, error.hint)
         try:
-            tree = await _inspected(layers)
+            tree = await _hash_layers(layers)
         except ArchiveError as error:
             rejected = replace(result, package=PackageFacts(platform=platform, outcome=Outcome.ANSWERED))
-            return self._failed(rejected, error.message, image_code(error.code), error.hint)
-        return self._judged(result, labelled, tree, platform)
+            return self._add_failure(rejected, error.message, image_code(error.code), error.hint)
+        return self._evaluate(result, labelled, tree, platform)
 
     def _check_platform(self, labelled: LabelledImage, platform: Platform) -> None:
         if labelled.config.platform == platform:
@@ -180,28 +189,30 @@ class ImagePackages:
             hint="ask the publisher to push the image under the correct platform",
         )
 
-    async def _layers(self, labelled: LabelledImage, progress: BytesProgress) -> list[Layer]:
+    async def _download_layers(self, labelled: LabelledImage, progress: BytesProgress) -> list[Layer]:
         descriptors, diff_ids = labelled.image.layers, labelled.config.diff_ids
         if len(descriptors) > MAX_LAYERS:
-            raise _unusable(f"the image has {len(descriptors)} layers; the limit is {MAX_LAYERS}")
+            raise _make_image_error(f"the image has {len(descriptors)} layers; the limit is {MAX_LAYERS}")
         if len(descriptors) != len(diff_ids):
-            raise _unusable(f"the image has {len(descriptors)} layers, but its config lists {len(diff_ids)}")
+            raise _make_image_error(f"the image has {len(descriptors)} layers, but its config lists {len(diff_ids)}")
         total = sum(layer.size for layer in descriptors)
         layers: list[Layer] = []
         downloaded = 0
         for descriptor, diff_id in zip(descriptors, diff_ids, strict=True):
-            layers.append(await self._layer(descriptor, diff_id, progress, downloaded, total))
+            layers.append(await self._download_layer(descriptor, diff_id, progress, downloaded, total))
             downloaded += descriptor.size
         return layers
 
-    async def _layer(self, written: Descriptor, diff_id: str, progress: BytesProgress, done: int, total: int) -> Layer:
-        if written.media_type not in TAR_LAYERS | GZIP_LAYERS:
-            raise _unusable(f"unsupported layer media type “{written.media_type[:200]}”")
+    async def _download_layer(
+        self, descriptor: Descriptor, diff_id: str, progress: BytesProgress, downloaded: int, total: int
+    ) -> Layer:
+        if descriptor.media_type not in TAR_LAYERS | GZIP_LAYERS:
+            raise _make_image_error(f"unsupported layer media type “{descriptor.media_type[:200]}”")
         try:
-            digest, content_digest = Digest.parse(written.digest), Digest.parse(diff_id)
+            digest, content_digest = Digest.parse(descriptor.digest), Digest.parse(diff_id)
         except ValueError as error:
-            raise _unusable(f"invalid or unsupported layer digest: {error}") from error
-        blob = await self.blobs.fetch(written, on_bytes=lambda received: progress(done + received, total))
+            raise _make_image_error(f"invalid or unsupported layer digest: {error}") from error
+        blob = await self.blobs.fetch(descriptor, on_bytes=lambda received: progress(downloaded + received, total))
         if digest.zh not in {None, blob.stored.zh}:
             raise BadAnswerError(
                 f"digest mismatch for layer {digest}",
@@ -210,56 +221,65 @@ class ImagePackages:
                 hint="do not use this registry until you know why the content changed",
             )
         return Layer(
-            path=blob.stored.path, digest=digest, compressed=written.media_type in GZIP_LAYERS, diff_id=content_digest
+            path=blob.stored.path,
+            digest=digest,
+            compressed=descriptor.media_type in GZIP_LAYERS,
+            diff_id=content_digest,
         )
 
-    def _judged(
-        self, known: ExaminedManifest, labelled: LabelledImage, facts: TreeFacts, platform: Platform
+    def _evaluate(
+        self, result: ExaminedManifest, labelled: LabelledImage, tree: TreeMetadata, platform: Platform
     ) -> ExaminedManifest:
         location = labelled.manifest.url
-        detail = "" if has_executable(facts.executables, self.provider_type) else no_executable(self.provider_type)
+        detail = (
+            ""
+            if has_executable(tree.executables, self.provider_type)
+            else describe_missing_executable(self.provider_type)
+        )
         package = PackageFacts(
             platform=platform,
             outcome=Outcome.ANSWERED,
             location=location,
             basis=Basis.DIRECTORY,
-            h1_directory=facts.h1,
-            client_refusal=self._client_refusal(),
+            h1_directory=tree.h1,
+            client_refusal=self._get_client_rejection(),
             detail=detail,
         )
         computed = ComputedLocally(
             source=self.source.id, platform=platform, basis=Basis.DIRECTORY, location=location, package_zh=None
         )
-        problem = executable_problem(facts.executables, self.provider_type, platform=platform, source=self.source.id)
+        problem = find_executable_problem(
+            tree.executables, self.provider_type, platform=platform, source=self.source.id
+        )
         return replace(
-            known,
+            result,
             package=package,
-            observations=((facts.h1, computed),),
-            problems=(*known.problems, *(() if problem is None else (problem,))),
+            observations=((tree.h1, computed),),
+            problems=(*result.problems, *(() if problem is None else (problem,))),
         )
 
-    def _client_refusal(self) -> str:
+    def _get_client_rejection(self) -> str:
         return TERRAFORM_REFUSAL if self.settings.client is Client.TERRAFORM else _NOT_INSTALLED
 
-    def _failed(
-        self, known: ExaminedManifest, message: str, code: ProblemCode | None = None, hint: str = _HINT
+    def _add_failure(
+        self, result: ExaminedManifest, message: str, code: ProblemCode | None = None, hint: str = _HINT
     ) -> ExaminedManifest:
-        platform = known.package.platform
+        platform = result.package.platform
         problem = Problem(
             code=code or ProblemCode.PACKAGE_FAILED,
-            severity=Severity.ERROR if code in _CHANGED_ON_THE_WAY else Severity.WARNING,
+            severity=Severity.ERROR if code in _DIGEST_ERRORS else Severity.WARNING,
             message=f"cannot hash the {platform} package from {self.source.id}: {message}",
             hint=hint or _HINT,
-            cause=known.package.cause,
+            cause=result.package.cause,
             source=self.source.id,
         )
-        package = replace(known.package, detail=message)
+        package = replace(result.package, detail=message)
         if package.outcome is Outcome.ANSWERED:
-            package = replace(package, client_refusal=self._client_refusal())
-        return replace(known, package=package, problems=(*known.problems, problem))
+            package = replace(package, client_refusal=self._get_client_rejection())
+        return replace(result, package=package, problems=(*result.problems, problem))
 
 
-async def _inspected(layers: list[Layer]) -> TreeFacts:
+async def _hash_layers(layers: list[Layer]) -> TreeMetadata:
     """Hash the layers in a thread that stops if this task is cancelled."""
     stop = threading.Event()
     try:
@@ -268,15 +288,15 @@ async def _inspected(layers: list[Layer]) -> TreeFacts:
         stop.set()
 
 
-def _described(platform: Platform, labelled: LabelledImage) -> ExaminedManifest:
+def _build_manifest_result(platform: Platform, labelled: LabelledImage) -> ExaminedManifest:
     return ExaminedManifest(
         package=PackageFacts(platform=platform, outcome=Outcome.NOT_ASKED),
         manifest_digest=str(labelled.manifest.digest),
-        layer_digests=tuple(_digests(labelled.image)),
+        layer_digests=tuple(_iter_layer_digests(labelled.image)),
     )
 
 
-def _digests(image: ImageDocument) -> Iterator[str]:
+def _iter_layer_digests(image: ImageDocument) -> Iterator[str]:
     for layer in image.layers[:MAX_LAYERS]:
         yield layer.digest
 
@@ -285,8 +305,8 @@ def _read_image(manifest: Manifest) -> ImageDocument:
     try:
         return read_image(manifest.body)
     except BodyError as error:
-        raise _unusable(f"the manifest {manifest.digest} {error}") from error
+        raise _make_image_error(f"the manifest {manifest.digest} {error}") from error
 
 
-def _unusable(message: str) -> BadAnswerError:
+def _make_image_error(message: str) -> BadAnswerError:
     return BadAnswerError(message, stage=Stage.METADATA, code=ProblemCode.IMAGE_UNUSABLE, hint=_HINT)

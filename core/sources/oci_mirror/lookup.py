@@ -8,44 +8,49 @@ from msgspec.structs import replace
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import Report
-from lockwarden.core.evidence.source_answers import OciChain, Problem, SourceAnswer, SourceRef
-from lockwarden.core.oci.authentication import Access
-from lockwarden.core.oci.blobs import Blobs
+from lockwarden.core.evidence.source_answers import OciChain, Problem, SourceRef, SourceResult
+from lockwarden.core.oci.authentication import RepositoryAuth
+from lockwarden.core.oci.blobs import BlobClient
 from lockwarden.core.oci.documents import IndexDocument, read_index
-from lockwarden.core.oci.manifests import Manifest, Manifests, ResolvedTag
+from lockwarden.core.oci.manifests import Manifest, ManifestClient, ResolvedTag
 from lockwarden.core.oci.media_types import DOCKER_LIST, IMAGES, OCI_INDEX, PROVIDER, PROVIDER_TARGET
-from lockwarden.core.oci.referrers import Referrers
-from lockwarden.core.oci.registry import Registries
+from lockwarden.core.oci.referrers import ReferrerClient
+from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.oci.tags import TagList
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
-from lockwarden.core.sources.oci_mirror.image_packages import ImagePackages, ImageReader, images_of, likeliest
-from lockwarden.core.sources.oci_mirror.platform_selection import offers_of
+from lockwarden.core.sources.oci_mirror.image_packages import (
+    ImagePackages,
+    ImageReader,
+    group_images_by_platform,
+    select_representative_image,
+)
+from lockwarden.core.sources.oci_mirror.platform_selection import read_provider_index
 from lockwarden.core.sources.oci_mirror.release import MirrorPackages, OciRelease
-from lockwarden.core.sources.oci_mirror.signatures import NONE_BESIDE, signatures_beside
+from lockwarden.core.sources.oci_mirror.signatures import NO_INDEX_SIGNATURES, fetch_index_signatures
 from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
-    unlabelled,
-    wrong_entries,
-    wrong_image,
-    wrong_index,
-    wrong_kind,
-    wrong_media_type,
+    make_artifact_error,
+    make_direct_image_error,
+    make_entry_type_error,
+    make_index_type_error,
+    make_media_type_error,
+    make_missing_label_error,
 )
 from lockwarden.core.sources.oci_mirror.zip_packages import ZipPackages
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
-from lockwarden.core.values.oci_references import Digest, tag_of
+from lockwarden.core.values.oci_references import Digest, format_version_tag
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
-_SHOWN: Final = 5
+_MAX_EXAMPLES: Final = 5
 
 
-class Lookup:
+class OciReleaseLookup:
     """The lookup of one provider version in an OCI repository."""
 
     def __init__(
@@ -55,10 +60,10 @@ class Lookup:
         address: ProviderAddress,
         version: Version,
         settings: ClientSettings,
-        registries: Registries,
-        access: Access,
+        registries: OciClient,
+        access: RepositoryAuth,
         store: PackageStore,
-        first: tuple[Platform, ...],
+        preferred_platforms: tuple[Platform, ...],
         report: Report,
     ) -> None:
         self.source = source
@@ -66,11 +71,11 @@ class Lookup:
         self.version = version
         self.settings = settings
         self.access = access
-        self.tag = tag_of(version)
+        self.tag = format_version_tag(version)
         self.registries = registries
-        self.manifests = Manifests(registries, access)
-        self.blobs = Blobs(registries, access, store)
-        self.first = first
+        self.manifests = ManifestClient(registries, access)
+        self.blobs = BlobClient(registries, access, store)
+        self.preferred_platforms = preferred_platforms
         self.report = report
         self.chain = OciChain(repository=str(access.repository), tag=self.tag)
         self.problems: list[Problem] = []
@@ -81,11 +86,11 @@ class Lookup:
         version_tags = tags.versions.get(self.version)
         if version_tags is None:
             raise NotThereError(
-                f"{self.access.repository} has no tag for version {self.version}{_instead(tags, self.version)}",
+                f"{self.access.repository} has no tag for version {self.version}{_suggest_tags(tags, self.version)}",
                 stage=Stage.VERSIONS,
             )
         if self.tag not in version_tags:
-            tag_names = ", ".join(f"“{tag}”" for tag in version_tags[:_SHOWN])
+            tag_names = ", ".join(f"“{tag}”" for tag in version_tags[:_MAX_EXAMPLES])
             raise BadAnswerError(
                 f"resolving tag “{self.tag}”: not found in {self.access.repository}. OpenTofu reads the tag "
                 f"{tag_names} as version {self.version}, but then requests “{self.tag}”",
@@ -94,10 +99,10 @@ class Lookup:
                 hint=f"add the tag “{self.tag}” to the artifact tagged {tag_names}",
             )
         if len(version_tags) > 1:
-            self._note_twins(version_tags)
+            self._report_duplicate_tags(version_tags)
 
-    def _note_twins(self, written: tuple[str, ...]) -> None:
-        others = ", ".join(f"“{tag}”" for tag in written[:_SHOWN] if tag != self.tag)
+    def _report_duplicate_tags(self, version_tags: tuple[str, ...]) -> None:
+        others = ", ".join(f"“{tag}”" for tag in version_tags[:_MAX_EXAMPLES] if tag != self.tag)
         self.problems.append(
             Problem(
                 code=ProblemCode.OCI_TAGS_ALIKE,
@@ -109,31 +114,31 @@ class Lookup:
             )
         )
 
-    async def release(self) -> OpenRelease:
+    async def open_release(self) -> OpenRelease:
         """Read the tag's manifests and signatures. Raises SourceError."""
-        resolved = await self._resolved()
+        resolved = await self._resolve_tag()
         self.chain = replace(self.chain, index_digest=str(resolved.digest))
-        index = await self._manifest(resolved) if resolved.media_type in {OCI_INDEX, DOCKER_LIST} else None
-        packages = await self._packages(resolved)
-        signatures = NONE_BESIDE
+        index = await self._get_manifest(resolved) if resolved.media_type in {OCI_INDEX, DOCKER_LIST} else None
+        packages = await self._load_packages(resolved)
+        signatures = NO_INDEX_SIGNATURES
         if index is not None:
-            referrers = Referrers(self.registries, self.access, self.manifests, self.blobs)
+            referrers = ReferrerClient(self.registries, self.access, self.manifests, self.blobs)
             name = f"the index under the tag {self.tag} in {self.access.repository}"
-            signatures = await signatures_beside(referrers, index.body, name=name)
+            signatures = await fetch_index_signatures(referrers, index.body, name=name)
         return OciRelease(
             source=self.source,
             address=self.address,
             version=self.version,
             chain=self.chain,
             packages=packages,
-            resolve=self._digest_now,
-            credentials=lambda: self.access.credentials,
+            resolve=self._fetch_current_digest,
+            credentials=lambda: self.access.credentials_origin,
             report=self.report,
             problems=tuple(self.problems),
             signatures=signatures,
         )
 
-    async def _resolved(self) -> ResolvedTag:
+    async def _resolve_tag(self) -> ResolvedTag:
         try:
             resolved = await self.manifests.resolve(self.tag)
         except NotThereError as error:
@@ -156,68 +161,68 @@ class Lookup:
             )
         return resolved
 
-    async def _digest_now(self) -> Digest:
+    async def _fetch_current_digest(self) -> Digest:
         return (await self.manifests.resolve(self.tag)).digest
 
-    async def _packages(self, resolved: ResolvedTag) -> MirrorPackages:
+    async def _load_packages(self, resolved: ResolvedTag) -> MirrorPackages:
         if resolved.media_type in {OCI_INDEX, DOCKER_LIST}:
-            manifest = await self._manifest(resolved)
+            manifest = await self._get_manifest(resolved)
             index = _read_index(manifest)
             if resolved.media_type == OCI_INDEX and index.artifact_type == PROVIDER:
-                return await self._zips(index, resolved)
-            return await self._images(index, resolved.media_type)
+                return await self._load_zip_packages(index, resolved)
+            return await self._load_image_index(index, resolved.media_type)
         if resolved.media_type in IMAGES:
-            return await self._image(resolved)
-        raise wrong_media_type(resolved.media_type)
+            return await self._load_single_image(resolved)
+        raise make_media_type_error(resolved.media_type)
 
-    async def _manifest(self, resolved: ResolvedTag) -> Manifest:
+    async def _get_manifest(self, resolved: ResolvedTag) -> Manifest:
         if self._index is None:
             self._index = resolved.content or await self.manifests.get(resolved.descriptor, stage=Stage.INDEX)
         return self._index
 
-    async def _zips(self, index: IndexDocument, resolved: ResolvedTag) -> ZipPackages:
-        offers = offers_of(index)
-        if not offers.offers and offers.refusal:
-            raise wrong_kind(offers.refusal)
-        if not offers.typed:
-            raise wrong_entries(offers.foreign)
-        if offers.refusal:
-            self._note_refused(offers.refusal)
+    async def _load_zip_packages(self, index: IndexDocument, resolved: ResolvedTag) -> ZipPackages:
+        offers = read_provider_index(index)
+        if not offers.by_platform and offers.rejection:
+            raise make_artifact_error(offers.rejection)
+        if not offers.has_provider_entries:
+            raise make_entry_type_error(offers.ignored_types)
+        if offers.rejection:
+            self._report_rejected_index(offers.rejection)
         packages = ZipPackages(
             source=self.source,
             provider_type=self.address.type,
             settings=self.settings,
-            offers=offers,
+            index=offers,
             manifests=self.manifests,
             blobs=self.blobs,
-            refusal=resolved.client_refusal,
+            rejection=resolved.client_refusal,
         )
-        await packages.read_ahead(self.first)
+        await packages.read_ahead(self.preferred_platforms)
         return packages
 
-    def _note_refused(self, why: str) -> None:
+    def _report_rejected_index(self, reason: str) -> None:
         self.problems.append(
             Problem(
                 code=ProblemCode.OCI_INDEX_REFUSED,
                 severity=Severity.WARNING,
-                message=f"OpenTofu will reject the index for {self.version} in {self.access.repository}: {why}",
+                message=f"OpenTofu will reject the index for {self.version} in {self.access.repository}: {reason}",
                 hint="ask the publisher to push the provider again in OpenTofu's OCI layout",
                 source=self.source.id,
             )
         )
 
-    async def _images(self, index: IndexDocument, media_type: str) -> ImagePackages:
+    async def _load_image_index(self, index: IndexDocument, media_type: str) -> ImagePackages:
         """Load an index without the provider artifact type, in case its images are labelled as providers."""
         has_provider_targets = any(entry.artifact_type == PROVIDER_TARGET for entry in index.manifests)
         if index.artifact_type or has_provider_targets:
-            raise wrong_index(index.artifact_type, entries_are_targets=has_provider_targets)
-        images = images_of(index)
-        first = likeliest(images, self.first)
+            raise make_index_type_error(index.artifact_type, entries_are_targets=has_provider_targets)
+        images = group_images_by_platform(index)
+        first = select_representative_image(images, self.preferred_platforms)
         if first is None:
             if media_type == DOCKER_LIST:
-                raise unlabelled(media_type)
-            raise wrong_index(index.artifact_type, entries_are_targets=False)
-        reader = ImageReader(manifests=self.manifests, blobs=self.blobs, tagged=media_type)
+                raise make_missing_label_error(media_type)
+            raise make_index_type_error(index.artifact_type, entries_are_targets=False)
+        reader = ImageReader(manifests=self.manifests, blobs=self.blobs, tag_media_type=media_type)
         labelled = await reader.read(first)
         return ImagePackages(
             source=self.source,
@@ -226,16 +231,16 @@ class Lookup:
             images=images,
             reader=reader,
             blobs=self.blobs,
-            known={first: labelled},
+            loaded_images={first: labelled},
         )
 
-    async def _image(self, resolved: ResolvedTag) -> ImagePackages:
+    async def _load_single_image(self, resolved: ResolvedTag) -> ImagePackages:
         """Load a directly tagged image, in case it is labelled as a provider."""
-        manifest = await self._manifest(resolved)
-        reader = ImageReader(manifests=self.manifests, blobs=self.blobs, tagged=resolved.media_type)
-        labelled = await reader.labelled(manifest)
+        manifest = await self._get_manifest(resolved)
+        reader = ImageReader(manifests=self.manifests, blobs=self.blobs, tag_media_type=resolved.media_type)
+        labelled = await reader.read_manifest(manifest)
         if labelled.config.platform is None:
-            raise wrong_image("", "")
+            raise make_direct_image_error("", "")
         return ImagePackages(
             source=self.source,
             provider_type=self.address.type,
@@ -243,21 +248,23 @@ class Lookup:
             images={labelled.config.platform: (resolved.descriptor,)},
             reader=reader,
             blobs=self.blobs,
-            known={resolved.descriptor: labelled},
+            loaded_images={resolved.descriptor: labelled},
         )
 
-    def failed(self, error: SourceError) -> OpenRelease:
+    def build_failed_release(self, error: SourceError) -> OpenRelease:
         """Return a release that records the error and how far the lookup got."""
-        chain = replace(self.chain, credentials=self.access.credentials)
-        absent = AbsentRelease.of_error(
+        chain = replace(self.chain, credentials=self.access.credentials_origin)
+        absent = AbsentRelease.from_error(
             self.source, error, tuple(self.problems), address=self.address, version=self.version
         )
-        result = replace(absent.source_answer(), chains=(chain,))
+        result = replace(absent.build_result(), chains=(chain,))
         if error.code == ProblemCode.OCI_WRONG_KIND:
-            result = replace(result, problems=(*self.problems, replace(self._wrong_kind(error), cause=result.cause)))
+            result = replace(
+                result, problems=(*self.problems, replace(self._make_artifact_problem(error), cause=result.cause))
+            )
         return _FailedRelease(result)
 
-    def _wrong_kind(self, error: SourceError) -> Problem:
+    def _make_artifact_problem(self, error: SourceError) -> Problem:
         return Problem(
             code=ProblemCode.OCI_WRONG_KIND,
             severity=Severity.WARNING,
@@ -270,25 +277,25 @@ class Lookup:
 class _FailedRelease(AbsentRelease):
     """A failed lookup with its partial results."""
 
-    def __init__(self, answer: SourceAnswer) -> None:
-        super().__init__(answer.source, answer.outcome, answer.detail, answer.problems)
-        self._finding = answer
+    def __init__(self, result: SourceResult) -> None:
+        super().__init__(result.source, result.outcome, result.detail, result.problems)
+        self._result = result
 
 
 def _read_index(manifest: Manifest) -> IndexDocument:
     try:
         return read_index(manifest.body)
     except BodyError as error:
-        raise wrong_kind(f"invalid manifest content: the document {manifest.digest} {error}") from error
+        raise make_artifact_error(f"invalid manifest content: the document {manifest.digest} {error}") from error
 
 
-def _instead(tags: TagList, version: Version) -> str:
+def _suggest_tags(tags: TagList, version: Version) -> str:
     """Return a message suffix about tags that may have been intended for this version."""
-    prefixed = f"v{tag_of(version)}"
+    prefixed = f"v{format_version_tag(version)}"
     if prefixed in tags.tags:
         return f". The tag “{prefixed}” exists, but OpenTofu ignores tags with a “v” prefix"
     if tags.versions or not tags.tags:
         return "" if tags.tags else ". The repository has no tags"
-    more = f", and {len(tags.tags) - _SHOWN} more" if len(tags.tags) > _SHOWN else ""
-    tag_names = ", ".join(f"“{tag[:80]}”" for tag in tags.tags[:_SHOWN])
+    more = f", and {len(tags.tags) - _MAX_EXAMPLES} more" if len(tags.tags) > _MAX_EXAMPLES else ""
+    tag_names = ", ".join(f"“{tag[:80]}”" for tag in tags.tags[:_MAX_EXAMPLES])
     return f". None of its tags is a valid version: {tag_names}{more}"

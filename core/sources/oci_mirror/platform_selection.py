@@ -14,19 +14,19 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.platforms import Platform
 
-_LONGEST: Final = 200
-_SHOWN: Final = 5
+_MAX_VALUE_LENGTH: Final = 200
+_MAX_EXAMPLES: Final = 5
 
 
-class IndexOffers(Struct, frozen=True, kw_only=True):
+class ProviderIndex(Struct, frozen=True, kw_only=True):
     """The provider manifests in an index."""
 
-    offers: Mapping[Platform, tuple[Descriptor, ...]]
+    by_platform: Mapping[Platform, tuple[Descriptor, ...]]
     """OpenTofu rejects a platform that has several manifests."""
-    typed: bool
-    foreign: tuple[str, ...]
+    has_provider_entries: bool
+    ignored_types: tuple[str, ...]
     """Artifact types of the entries that OpenTofu skips, with an empty string for an untyped entry."""
-    refusal: str
+    rejection: str
     """Why OpenTofu rejects the whole index, if it does."""
 
 
@@ -37,16 +37,16 @@ class LayerChoice(Struct, frozen=True, kw_only=True):
     """The layers that are archives."""
     zh: Hash | None
     """The claimed hash. None unless there is exactly one archive and it has a SHA-256 digest."""
-    refusal: str
+    rejection: str
     """Why OpenTofu rejects the manifest, if it does."""
 
 
-def offers_of(index: IndexDocument) -> IndexOffers:
+def read_provider_index(index: IndexDocument) -> ProviderIndex:
     by_platform: dict[Platform, tuple[Descriptor, ...]] = {}
     ignored_types: list[str] = []
     rejection = ""
     if index.media_type != OCI_INDEX:
-        rejection = f"unexpected manifest media type “{index.media_type[:_LONGEST]}” in the index"
+        rejection = f"unexpected manifest media type “{index.media_type[:_MAX_VALUE_LENGTH]}” in the index"
     has_provider_entries = False
     for entry in index.manifests:
         if entry.artifact_type != PROVIDER_TARGET:
@@ -54,7 +54,8 @@ def offers_of(index: IndexDocument) -> IndexOffers:
             continue
         if entry.media_type != OCI_MANIFEST:
             rejection = (
-                rejection or f"provider image manifest has unsupported media type “{entry.media_type[:_LONGEST]}”"
+                rejection
+                or f"provider image manifest has unsupported media type “{entry.media_type[:_MAX_VALUE_LENGTH]}”"
             )
             continue
         if entry.platform is None:
@@ -63,53 +64,53 @@ def offers_of(index: IndexDocument) -> IndexOffers:
         has_provider_entries = True
         if (platform := entry.platform.platform) is not None:
             by_platform[platform] = (*by_platform.get(platform, ()), entry)
-    return IndexOffers(
-        offers=MappingProxyType(by_platform),
-        typed=has_provider_entries,
-        foreign=tuple(ignored_types),
-        refusal=rejection,
+    return ProviderIndex(
+        by_platform=MappingProxyType(by_platform),
+        has_provider_entries=has_provider_entries,
+        ignored_types=tuple(ignored_types),
+        rejection=rejection,
     )
 
 
-def ambiguity(platform: Platform, entries: tuple[Descriptor, ...]) -> str:
+def describe_ambiguity(platform: Platform, entries: tuple[Descriptor, ...]) -> str:
     """Return OpenTofu's error for a platform with several entries, or an empty string."""
     if len(entries) == 1:
         return ""
     variants = sorted({entry.platform.variant for entry in entries if entry.platform is not None} - {""})
-    variant_note = f". OpenTofu ignores variants ({', '.join(variants)[:_LONGEST]})" if variants else ""
+    variant_note = f". OpenTofu ignores variants ({', '.join(variants)[:_MAX_VALUE_LENGTH]})" if variants else ""
     return f"ambiguous manifest has multiple descriptors for platform {platform}{variant_note}"
 
 
-def layer_of(image: ImageDocument, platform: Platform) -> LayerChoice:
+def select_package_layer(image: ImageDocument, platform: Platform) -> LayerChoice:
     packages = tuple(layer for layer in image.layers if layer.media_type == ZIP_LAYER)
-    zh = _zh_of(packages[0]) if len(packages) == 1 else None
-    return LayerChoice(packages=packages, zh=zh, refusal=_refusal(image, packages, platform))
+    zh = _parse_zh(packages[0]) if len(packages) == 1 else None
+    return LayerChoice(packages=packages, zh=zh, rejection=_find_rejection(image, packages, platform))
 
 
-def _refusal(image: ImageDocument, packages: tuple[Descriptor, ...], platform: Platform) -> str:
+def _find_rejection(image: ImageDocument, packages: tuple[Descriptor, ...], platform: Platform) -> str:
     if image.media_type != OCI_MANIFEST:
-        return f"unexpected manifest media type “{image.media_type[:_LONGEST]}” in the manifest"
+        return f"unexpected manifest media type “{image.media_type[:_MAX_VALUE_LENGTH]}” in the manifest"
     if image.artifact_type != PROVIDER_TARGET:
-        return f"unexpected artifact type “{image.artifact_type[:_LONGEST]}”, expected “{PROVIDER_TARGET}”"
+        return f"unexpected artifact type “{image.artifact_type[:_MAX_VALUE_LENGTH]}”, expected “{PROVIDER_TARGET}”"
     if not packages:
-        return _no_package(image)
+        return _describe_missing_package(image)
     if len(packages) > 1:
         return f"ambiguous manifest declares multiple eligible provider packages: {len(packages)} layers are archives"
-    return _layer_refusal(packages[0], platform)
+    return _find_layer_rejection(packages[0], platform)
 
 
-def _no_package(image: ImageDocument) -> str:
+def _describe_missing_package(image: ImageDocument) -> str:
     if not image.layers:
         return f"image manifest contains no layers of type “{ZIP_LAYER}”, or of any other type"
-    kinds = dict.fromkeys(layer.media_type[:_LONGEST] or "none" for layer in image.layers)
-    type_names = ", ".join(f"“{kind}”" for kind in list(kinds)[:_SHOWN])
+    kinds = dict.fromkeys(layer.media_type[:_MAX_VALUE_LENGTH] or "none" for layer in image.layers)
+    type_names = ", ".join(f"“{kind}”" for kind in list(kinds)[:_MAX_EXAMPLES])
     return (
         f"image manifest contains no layers of type “{ZIP_LAYER}”, but has other unsupported formats ({type_names});"
         " this OCI artifact might be intended for a different version of OpenTofu"
     )
 
 
-def _layer_refusal(layer: Descriptor, platform: Platform) -> str:
+def _find_layer_rejection(layer: Descriptor, platform: Platform) -> str:
     try:
         algorithm = Digest.parse(layer.digest).algorithm
     except ValueError as error:
@@ -118,12 +119,12 @@ def _layer_refusal(layer: Descriptor, platform: Platform) -> str:
         return f"unsupported digest algorithm “{algorithm}” for the package, expected SHA-256"
     declared = layer.platform
     if declared is not None and (declared.os, declared.architecture) != (platform.os, platform.arch):
-        declared_name = f"{declared.os}_{declared.architecture}"[:_LONGEST]
+        declared_name = f"{declared.os}_{declared.architecture}"[:_MAX_VALUE_LENGTH]
         return f"selected OCI artifact is for {declared_name}, but was expected to be for {platform}"
     return ""
 
 
-def _zh_of(layer: Descriptor) -> Hash | None:
+def _parse_zh(layer: Descriptor) -> Hash | None:
     try:
         return Digest.parse(layer.digest).zh
     except ValueError:

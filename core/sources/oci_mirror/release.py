@@ -16,9 +16,9 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.observations import Document, ListedByMirror, Observation
-from lockwarden.core.evidence.source_answers import OciChain, Outcome, PackageFacts, Problem, SourceAnswer, SourceRef
-from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReports
-from lockwarden.core.sources.oci_mirror.signatures import NONE_BESIDE, SignaturesBeside
+from lockwarden.core.evidence.source_answers import OciChain, Outcome, PackageFacts, Problem, SourceRef, SourceResult
+from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
+from lockwarden.core.sources.oci_mirror.signatures import NO_INDEX_SIGNATURES, IndexSignatures
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import NotThereError, SourceError
 from lockwarden.core.values.hashes import Hash
@@ -62,7 +62,7 @@ class MirrorPackages(Protocol):
         ...
 
     @property
-    def read(self) -> Mapping[Platform, ExaminedManifest]:
+    def manifest_results(self) -> Mapping[Platform, ExaminedManifest]:
         """Results from the manifests read so far, without downloading packages."""
         ...
 
@@ -92,8 +92,8 @@ class OciRelease:
     """Returns the origin of the credentials used so far."""
     report: Report
     problems: tuple[Problem, ...] = ()
-    signatures: SignaturesBeside = NONE_BESIDE
-    _tag: Problem | None = None
+    signatures: IndexSignatures = NO_INDEX_SIGNATURES
+    _tag_problem: Problem | None = None
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
@@ -104,40 +104,40 @@ class OciRelease:
         """The hashes claimed by the manifests read so far."""
         return {
             platform: frozenset(claim.hash for claim in manifest.claims)
-            for platform, manifest in self.packages.read.items()
+            for platform, manifest in self.packages.manifest_results.items()
             if manifest.claims
         }
 
     @cached_property
-    def _reports(self) -> PackageReports:
-        return PackageReports(address=self.address, version=self.version, source=self.source.id, report=self.report)
+    def _reports(self) -> PackageReporter:
+        return PackageReporter(address=self.address, version=self.version, source=self.source.id, report=self.report)
 
     @cached_property
     def _checked(self) -> CheckedPackages[ExaminedManifest]:
-        return CheckedPackages(self._reports, self._look_at)
+        return CheckedPackages(self._reports, self._inspect)
 
     async def check(self, platform: Platform) -> None:
         """Fetch and hash a platform's package at most once."""
         await self._checked.check(platform)
 
-    async def _look_at(self, platform: Platform) -> ExaminedManifest:
+    async def _inspect(self, platform: Platform) -> ExaminedManifest:
         if platform not in self.packages.platforms:
-            return ExaminedManifest(package=self._checked.missing(platform))
-        examined = await self.packages.examine(platform, partial(self._reports.progress, platform))
-        await self._look_at_tag()
+            return ExaminedManifest(package=self._checked.describe_missing(platform))
+        examined = await self.packages.examine(platform, partial(self._reports.report_progress, platform))
+        await self._recheck_tag()
         return examined
 
-    async def _look_at_tag(self) -> None:
+    async def _recheck_tag(self) -> None:
         """Resolve the tag again. A detected move stays reported even if the tag moves back."""
-        if self._tag is not None and self._tag.severity is Severity.ERROR:
+        if self._tag_problem is not None and self._tag_problem.severity is Severity.ERROR:
             return
         tag = f"the tag {self.chain.tag} in {self.chain.repository}"
         try:
             current_digest = await self.resolve()
         except NotThereError:
-            self._tag = self._moved(ProblemCode.OCI_TAG_GONE, f"{tag} was deleted during the audit")
+            self._tag_problem = self._make_tag_problem(ProblemCode.OCI_TAG_GONE, f"{tag} was deleted during the audit")
         except SourceError as error:
-            self._tag = Problem(
+            self._tag_problem = Problem(
                 code=ProblemCode.OCI_TAG_UNREAD,
                 severity=Severity.WARNING,
                 message=f"cannot confirm that {tag} still points to the audited index: {error.message}",
@@ -147,11 +147,13 @@ class OciRelease:
         else:
             original_digest = self.chain.index_digest
             message = f"{tag} moved during the audit, from {original_digest} to {current_digest}"
-            self._tag = (
-                None if str(current_digest) == original_digest else self._moved(ProblemCode.OCI_TAG_MOVED, message)
+            self._tag_problem = (
+                None
+                if str(current_digest) == original_digest
+                else self._make_tag_problem(ProblemCode.OCI_TAG_MOVED, message)
             )
 
-    def _moved(self, code: ProblemCode, message: str) -> Problem:
+    def _make_tag_problem(self, code: ProblemCode, message: str) -> Problem:
         return Problem(
             code=code,
             severity=Severity.ERROR,
@@ -160,53 +162,53 @@ class OciRelease:
             source=self.source.id,
         )
 
-    def source_answer(self) -> SourceAnswer:
+    def build_result(self) -> SourceResult:
         """Return the results so far, sorted by platform."""
-        checked = self._checked.in_order
-        manifests = {**self.packages.read, **self._checked.known}
+        checked = self._checked.sorted_results
+        manifests = {**self.packages.manifest_results, **self._checked.by_platform}
         unchecked = [
-            manifest for platform, manifest in sorted(manifests.items()) if platform not in self._checked.known
+            manifest for platform, manifest in sorted(manifests.items()) if platform not in self._checked.by_platform
         ]
         problems = [problem for manifest in (*checked, *unchecked) for problem in manifest.problems]
-        return SourceAnswer(
+        return SourceResult(
             source=self.source,
             outcome=Outcome.ANSWERED,
             observations=(
                 *(
                     claim
                     for platform, manifest in sorted(manifests.items())
-                    for claim in self._listed(platform, manifest)
+                    for claim in self._iter_listed_hashes(platform, manifest)
                 ),
                 *(observation for manifest in checked for observation in manifest.observations),
-                *self.signatures.over(self.source.id, self.packages.signed_packages),
+                *self.signatures.iter_observations(self.source.id, self.packages.signed_packages),
             ),
             packages=tuple(manifest.package for manifest in checked),
             platforms=self.platforms,
-            problems=(*self.problems, *(() if self._tag is None else (self._tag,)), *problems),
-            chains=tuple(self._chains(manifests)),
+            problems=(*self.problems, *(() if self._tag_problem is None else (self._tag_problem,)), *problems),
+            chains=tuple(self._iter_chains(manifests)),
             other_signatures=self.signatures.signatures,
-            signature_gaps=(*self.signatures.gaps, *self._unread()),
+            signature_gaps=(*self.signatures.gaps, *self._iter_signature_gaps()),
         )
 
-    def _unread(self) -> Iterator[str]:
+    def _iter_signature_gaps(self) -> Iterator[str]:
         """Report the platforms whose archive in a signed index could not be determined."""
-        if self.signatures.can_count:
+        if self.signatures.has_well_formed_signature:
             covered = {platform for platform, _ in self.packages.signed_packages}
             for platform in sorted(self.packages.platforms - covered, key=by_popularity):
                 yield f"cannot determine which {platform} package the signed index refers to"
 
-    def _listed(self, platform: Platform, known: ExaminedManifest) -> Iterator[tuple[Hash, Observation]]:
-        for claim in known.claims:
+    def _iter_listed_hashes(self, platform: Platform, manifest: ExaminedManifest) -> Iterator[tuple[Hash, Observation]]:
+        for claim in manifest.claims:
             yield (
                 claim.hash,
                 ListedByMirror(
-                    source=self.source.id, document=claim.document, platform=platform, refused=known.false_claim
+                    source=self.source.id, document=claim.document, platform=platform, refused=manifest.false_claim
                 ),
             )
 
-    def _chains(self, known: Mapping[Platform, ExaminedManifest]) -> Iterator[OciChain]:
+    def _iter_chains(self, manifests: Mapping[Platform, ExaminedManifest]) -> Iterator[OciChain]:
         shared = replace(self.chain, credentials=self.credentials())
-        reached = [(platform, manifest) for platform, manifest in sorted(known.items()) if manifest.manifest_digest]
+        reached = [(platform, manifest) for platform, manifest in sorted(manifests.items()) if manifest.manifest_digest]
         for platform, manifest in reached:
             yield replace(
                 shared,

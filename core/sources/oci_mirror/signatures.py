@@ -14,9 +14,15 @@ from msgspec import Struct
 from lockwarden.core.evidence.observations import Observation, OtherSignature
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.oci.documents import Descriptor
-from lockwarden.core.oci.referrers import LayerBeside, Referrers
-from lockwarden.core.signing.cosign.parsing import MAX_BUNDLE, SIMPLE_SIGNING, from_bundle, from_layer, is_bundle
-from lockwarden.core.signing.cosign.statements import MAX_PAYLOAD
+from lockwarden.core.oci.referrers import AttachedLayer, ReferrerClient
+from lockwarden.core.signing.cosign.parsing import (
+    MAX_BUNDLE_BYTES,
+    SIMPLE_SIGNING,
+    is_bundle,
+    parse_signature_layer,
+    parse_sigstore_bundle,
+)
+from lockwarden.core.signing.cosign.statements import MAX_PAYLOAD_BYTES
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.platforms import Platform
@@ -25,7 +31,7 @@ from lockwarden.core.values.signature_schemes import SignedDocument, SignedKind
 MAX_SIGNATURES: Final = 64
 
 
-class SignaturesBeside(Struct, frozen=True, kw_only=True):
+class IndexSignatures(Struct, frozen=True, kw_only=True):
     """The signatures attached to one index."""
 
     signatures: tuple[SeenSignature, ...] = ()
@@ -33,10 +39,12 @@ class SignaturesBeside(Struct, frozen=True, kw_only=True):
     """Messages about lookups that failed."""
 
     @property
-    def can_count(self) -> bool:
+    def has_well_formed_signature(self) -> bool:
         return any(signature.material is not None for signature in self.signatures)
 
-    def over(self, source: str, packages: Iterable[tuple[Platform, Hash]]) -> Iterator[tuple[Hash, Observation]]:
+    def iter_observations(
+        self, source: str, packages: Iterable[tuple[Platform, Hash]]
+    ) -> Iterator[tuple[Hash, Observation]]:
         """Yield an observation for each package and well-formed signature."""
         for platform, zh in packages:
             for signature in self.signatures:
@@ -44,34 +52,34 @@ class SignaturesBeside(Struct, frozen=True, kw_only=True):
                     yield zh, OtherSignature(source=source, platform=platform, signature=signature)
 
 
-NONE_BESIDE: Final = SignaturesBeside()
+NO_INDEX_SIGNATURES: Final = IndexSignatures()
 
 
-async def signatures_beside(referrers: Referrers, body: bytes, *, name: str) -> SignaturesBeside:
+async def fetch_index_signatures(referrers: ReferrerClient, body: bytes, *, name: str) -> IndexSignatures:
     """Fetch all signatures for an index. Failures are recorded as gaps."""
     digest = Digest.of(body)
     document = SignedDocument(kind=SignedKind.OCI_INDEX, digest=str(digest), name=name)
-    attachments = await referrers.beside(digest, _wanted)
-    signatures = [_signature(layer, document, body) for layer in attachments.layers]
-    distinct = list({_identity(signature): signature for signature in reversed(signatures)}.values())[::-1]
+    attachments = await referrers.fetch_attachments(digest, _get_size_limit)
+    signatures = [_parse_signature(layer, document, body) for layer in attachments.layers]
+    distinct = list({_get_deduplication_key(signature): signature for signature in reversed(signatures)}.values())[::-1]
     gaps = list(attachments.gaps)
     if len(distinct) > MAX_SIGNATURES:
         gaps.append(f"there are {len(distinct)} signatures over {document.digest}; the limit is {MAX_SIGNATURES}")
-    return SignaturesBeside(signatures=tuple(distinct[:MAX_SIGNATURES]), gaps=tuple(gaps))
+    return IndexSignatures(signatures=tuple(distinct[:MAX_SIGNATURES]), gaps=tuple(gaps))
 
 
-def _wanted(layer: Descriptor) -> int:
+def _get_size_limit(layer: Descriptor) -> int:
     if layer.media_type == SIMPLE_SIGNING:
-        return MAX_PAYLOAD
-    return MAX_BUNDLE if is_bundle(layer.media_type) else 0
+        return MAX_PAYLOAD_BYTES
+    return MAX_BUNDLE_BYTES if is_bundle(layer.media_type) else 0
 
 
-def _signature(layer: LayerBeside, document: SignedDocument, body: bytes) -> SeenSignature:
+def _parse_signature(layer: AttachedLayer, document: SignedDocument, body: bytes) -> SeenSignature:
     if layer.media_type == SIMPLE_SIGNING:
-        return from_layer(layer.body, dict(layer.annotations), document, found_at=layer.found_at)
-    return from_bundle(layer.body, document, signed=body, found_at=layer.found_at)
+        return parse_signature_layer(layer.body, dict(layer.annotations), document, found_at=layer.found_at)
+    return parse_sigstore_bundle(layer.body, document, signed=body, found_at=layer.found_at)
 
 
-def _identity(seen: SeenSignature) -> object:
+def _get_deduplication_key(signature: SeenSignature) -> object:
     """Ignore where a signature was found, but distinguish different signers of one payload."""
-    return seen if seen.material is None else seen.material
+    return signature if signature.material is None else signature.material

@@ -10,17 +10,17 @@ from collections.abc import Sequence
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import LookupStarted, Report
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
-from lockwarden.core.oci.registry import Registries
+from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.oci.tags import TagList, list_tags
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
-from lockwarden.core.sources.oci_mirror.lookup import Lookup
-from lockwarden.core.sources.single_flight import Once
+from lockwarden.core.sources.oci_mirror.lookup import OciReleaseLookup
+from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import OciRepository
-from lockwarden.core.values.oci_templates import RepositoryNames, repository_of
+from lockwarden.core.values.oci_templates import RepositoryNames, expand_repository
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.versions import Version
@@ -31,7 +31,7 @@ class OciMirrorSource:
 
     def __init__(
         self,
-        registries: Registries,
+        registries: OciClient,
         store: PackageStore,
         names: RepositoryNames,
         settings: ClientSettings,
@@ -46,7 +46,7 @@ class OciMirrorSource:
         self._store = store
         self._names = names
         self._settings = settings
-        self._tags: Once[OciRepository, TagList] = Once()
+        self._tags: SingleFlight[OciRepository, TagList] = SingleFlight()
 
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
@@ -54,29 +54,29 @@ class OciMirrorSource:
         """Resolve the version's tag and read its manifests, without downloading packages."""
         report(LookupStarted(address=address, version=version, source=self.ref.id))
         try:
-            repository = self._repository(address)
+            repository = self._resolve_repository(address)
         except SourceError as error:
-            return AbsentRelease.of_error(self.ref, error, address=address, version=version)
-        lookup = Lookup(
+            return AbsentRelease.from_error(self.ref, error, address=address, version=version)
+        lookup = OciReleaseLookup(
             source=self.ref,
             address=address,
             version=version,
             settings=self._settings,
             registries=self._registries,
-            access=self._registries.pulling(repository),
+            access=self._registries.get_pull_auth(repository),
             store=self._store,
-            first=tuple(platforms),
+            preferred_platforms=tuple(platforms),
             report=report,
         )
         try:
             lookup.check_listed(await self._tags.get(repository, lambda: list_tags(self._registries, lookup.access)))
-            return await lookup.release()
+            return await lookup.open_release()
         except SourceError as error:
-            return lookup.failed(error)
+            return lookup.build_failed_release(error)
 
-    def _repository(self, address: ProviderAddress) -> OciRepository:
+    def _resolve_repository(self, address: ProviderAddress) -> OciRepository:
         try:
-            return repository_of(self._names, address)
+            return expand_repository(self._names, address)
         except InputError as error:
             raise NoAnswerError(
                 f"selecting OCI repository address for {address}: {error.message}",

@@ -18,12 +18,12 @@ from lockwarden.core.values.problem_codes import ProblemCode
 
 PACKAGE_LABEL: Final = "org.opentofu.package-type"
 """The image label for OpenTofu packages in the first OCI proposal."""
-_LONGEST: Final = 200
-_LOOK: Final = (
+_MAX_VALUE_LENGTH: Final = 200
+_TEMPLATE_HINT: Final = (
     "check that `repository_template` points to the right repository. A provider is an index with "
     f"`artifactType` {PROVIDER}"
 )
-_PUSH: Final = (
+_PUSH_HINT: Final = (
     "push the provider with a tool that sets `artifactType` on the index and its entries, such as a recent "
     "`oras`. Some registries strip this field"
 )
@@ -36,78 +36,88 @@ _PROVIDER_LABELS: Final = frozenset({"provider", "providers"})
 _MODULE_LABELS: Final = frozenset({"module", "modules"})
 
 
-def wrong_kind(message: str, *, hint: str = _LOOK) -> BadAnswerError:
+def make_artifact_error(message: str, *, hint: str = _TEMPLATE_HINT) -> BadAnswerError:
     """Build the error for a tag that does not point to a provider."""
     return BadAnswerError(message, stage=Stage.INDEX, code=ProblemCode.OCI_WRONG_KIND, hint=hint)
 
 
-def wrong_index(artifact_type: str, *, entries_are_targets: bool) -> BadAnswerError:
+def make_index_type_error(artifact_type: str, *, entries_are_targets: bool) -> BadAnswerError:
     """Describe an index with the wrong artifact type. `entries_are_targets` means its entries have the right one."""
-    display_type = artifact_type[:_LONGEST]
+    display_type = artifact_type[:_MAX_VALUE_LENGTH]
     if artifact_type == MODULE:
-        return wrong_kind(f"{_IS_MODULE}: the index has the artifact type “{display_type}”")
+        return make_artifact_error(f"{_IS_MODULE}: the index has the artifact type “{display_type}”")
     if artifact_type == PROVIDER_TARGET:
-        return wrong_kind(
+        return make_artifact_error(
             f"unexpected artifact type “{display_type}”: it is for index entries. The index needs “{PROVIDER}”",
-            hint=_PUSH,
+            hint=_PUSH_HINT,
         )
     if artifact_type:
-        return wrong_kind(f"unexpected artifact type “{display_type}”: a provider index needs “{PROVIDER}”")
+        return make_artifact_error(f"unexpected artifact type “{display_type}”: a provider index needs “{PROVIDER}”")
     missing = f"unexpected artifact type “”: the index has no `artifactType`, but a provider needs “{PROVIDER}”"
     if entries_are_targets:
-        return wrong_kind(f"{missing}. Its entries have the correct type", hint=_PUSH)
-    return wrong_kind(f"{missing}; {_IS_CONTAINER}")
+        return make_artifact_error(f"{missing}. Its entries have the correct type", hint=_PUSH_HINT)
+    return make_artifact_error(f"{missing}; {_IS_CONTAINER}")
 
 
-def wrong_entries(foreign: tuple[str, ...]) -> BadAnswerError:
+def make_entry_type_error(entry_types: tuple[str, ...]) -> BadAnswerError:
     """Describe a provider index in which no entry has the provider target type."""
-    typed = [text for text in foreign if text]
+    typed = [text for text in entry_types if text]
     prefix = "provider image manifest has unsupported artifact type"
     if typed:
-        return wrong_kind(f"{prefix} “{typed[-1][:_LONGEST]}”, which should be “{PROVIDER_TARGET}”", hint=_PUSH)
-    detail = "the index entries have no `artifactType`" if foreign else "the index has no entries"
-    return wrong_kind(f"{prefix}: {detail}; {_IS_CONTAINER}", hint=_PUSH)
+        return make_artifact_error(
+            f"{prefix} “{typed[-1][:_MAX_VALUE_LENGTH]}”, which should be “{PROVIDER_TARGET}”", hint=_PUSH_HINT
+        )
+    detail = "the index entries have no `artifactType`" if entry_types else "the index has no entries"
+    return make_artifact_error(f"{prefix}: {detail}; {_IS_CONTAINER}", hint=_PUSH_HINT)
 
 
-def wrong_image(artifact_type: str, config_type: str) -> BadAnswerError:
+def make_direct_image_error(artifact_type: str, config_type: str) -> BadAnswerError:
     """Describe a tag that points directly to a manifest other than a labelled container image."""
     if artifact_type == MODULE:
-        return wrong_kind(f"{_IS_MODULE}; {_DIRECT}")
+        return make_artifact_error(f"{_IS_MODULE}; {_DIRECT}")
     if artifact_type == PROVIDER_TARGET:
-        return wrong_kind(
+        return make_artifact_error(
             "tag refers directly to image manifest, but OpenTofu providers require an index manifest for"
             " multi-platform support",
             hint="push an index that references this manifest, and move the tag to the index",
         )
     if artifact_type:
-        return wrong_kind(f"unsupported OCI artifact type “{artifact_type[:_LONGEST]}”; {_DIRECT}")
+        return make_artifact_error(f"unsupported OCI artifact type “{artifact_type[:_MAX_VALUE_LENGTH]}”; {_DIRECT}")
     if config_type:
-        return wrong_kind(f"{_DIRECT}; its configuration has the media type “{config_type[:_LONGEST]}”")
-    return wrong_kind(_DIRECT)
+        return make_artifact_error(
+            f"{_DIRECT}; its configuration has the media type “{config_type[:_MAX_VALUE_LENGTH]}”"
+        )
+    return make_artifact_error(_DIRECT)
 
 
-def wrong_media_type(media_type: str) -> BadAnswerError:
+def make_media_type_error(media_type: str) -> BadAnswerError:
     """Describe a tag that points to neither an index nor an image."""
     if media_type == OCI_DESCRIPTOR:
-        return wrong_kind("found OCI descriptor but expected multi-platform index manifest")
-    display_type = media_type[:_LONGEST]
-    return wrong_kind(f"unsupported media type “{display_type}” for OCI index manifest, which should be “{OCI_INDEX}”")
+        return make_artifact_error("found OCI descriptor but expected multi-platform index manifest")
+    display_type = media_type[:_MAX_VALUE_LENGTH]
+    return make_artifact_error(
+        f"unsupported media type “{display_type}” for OCI index manifest, which should be “{OCI_INDEX}”"
+    )
 
 
-def unlabelled(media_type: str) -> BadAnswerError:
+def make_missing_label_error(media_type: str) -> BadAnswerError:
     """Describe a container image that has no OpenTofu label."""
     description = f"a container image that is not intended for OpenTofu: its configuration has no label {PACKAGE_LABEL}"
     if media_type == DOCKER_LIST:
-        return wrong_kind(f"unsupported media type “{DOCKER_LIST}” for OCI index manifest; this is {description}")
+        return make_artifact_error(
+            f"unsupported media type “{DOCKER_LIST}” for OCI index manifest; this is {description}"
+        )
     if media_type in INDEXES:
-        return wrong_kind(f"unexpected artifact type “” of the index; this is {description}")
-    return wrong_kind(f"{_DIRECT}; this is {description}")
+        return make_artifact_error(f"unexpected artifact type “” of the index; this is {description}")
+    return make_artifact_error(f"{_DIRECT}; this is {description}")
 
 
-def wrong_label(value: str) -> BadAnswerError | None:
+def find_label_error(value: str) -> BadAnswerError | None:
     """Return an error unless the label identifies a provider."""
     if value in _PROVIDER_LABELS:
         return None
     if value in _MODULE_LABELS:
-        return wrong_kind(f"this package is an OpenTofu module, not a provider: its label {PACKAGE_LABEL} is “{value}”")
-    return wrong_kind(f"unknown package type “{value[:_LONGEST]}” in label {PACKAGE_LABEL}")
+        return make_artifact_error(
+            f"this package is an OpenTofu module, not a provider: its label {PACKAGE_LABEL} is “{value}”"
+        )
+    return make_artifact_error(f"unknown package type “{value[:_MAX_VALUE_LENGTH]}” in label {PACKAGE_LABEL}")

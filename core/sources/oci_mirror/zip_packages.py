@@ -14,12 +14,22 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import Basis, ComputedLocally, Document, Observation
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef
-from lockwarden.core.oci.blobs import Blob, Blobs
+from lockwarden.core.oci.blobs import Blob, BlobClient
 from lockwarden.core.oci.documents import Descriptor, read_image
-from lockwarden.core.oci.manifests import Manifest, Manifests
-from lockwarden.core.sources.oci_mirror.platform_selection import IndexOffers, LayerChoice, ambiguity, layer_of
+from lockwarden.core.oci.manifests import Manifest, ManifestClient
+from lockwarden.core.sources.oci_mirror.platform_selection import (
+    LayerChoice,
+    ProviderIndex,
+    describe_ambiguity,
+    select_package_layer,
+)
 from lockwarden.core.sources.oci_mirror.release import TERRAFORM_REFUSAL, BytesProgress, Claim, ExaminedManifest
-from lockwarden.core.sources.package_content import archive_observations, stored_problems, stored_refusal, unhashable
+from lockwarden.core.sources.package_content import (
+    explain_missing_h1,
+    find_package_problems,
+    find_package_rejection,
+    iter_archive_observations,
+)
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
@@ -31,7 +41,7 @@ from lockwarden.core.values.severity import Severity
 
 READ_AHEAD: Final = 64
 """Maximum manifests prefetched for their claimed hashes. Go supports fewer platforms than this."""
-_OTHER_BYTES: Final = "the package in the registry does not match this digest"
+_DIGEST_MISMATCH: Final = "the package in the registry does not match this digest"
 
 
 @dataclass(kw_only=True)
@@ -41,86 +51,88 @@ class ZipPackages:
     source: SourceRef
     provider_type: str
     settings: ClientSettings
-    offers: IndexOffers
-    manifests: Manifests
-    blobs: Blobs
-    refusal: str = ""
+    index: ProviderIndex
+    manifests: ManifestClient
+    blobs: BlobClient
+    rejection: str = ""
     """Why OpenTofu rejects everything under this tag, if it does."""
-    _read: dict[Platform, _Target] = field(default_factory=dict)
+    _targets: dict[Platform, _Target] = field(default_factory=dict)
 
     @property
     def platforms(self) -> frozenset[Platform]:
-        return frozenset(self.offers.offers)
+        return frozenset(self.index.by_platform)
 
     @property
-    def read(self) -> Mapping[Platform, ExaminedManifest]:
+    def manifest_results(self) -> Mapping[Platform, ExaminedManifest]:
         """Results for the manifests read so far, including failures."""
-        return {platform: self._described(target) for platform, target in self._read.items()}
+        return {platform: self._build_manifest_result(target) for platform, target in self._targets.items()}
 
-    async def read_ahead(self, first: Iterable[Platform]) -> None:
+    async def read_ahead(self, preferred: Iterable[Platform]) -> None:
         """Prefetch up to READ_AHEAD manifests, starting with the preferred platforms."""
-        ordered = dict.fromkeys(platform for platform in first if platform in self.platforms)
+        ordered = dict.fromkeys(platform for platform in preferred if platform in self.platforms)
         ordered |= dict.fromkeys(sorted(self.platforms, key=by_popularity))
         async with asyncio.TaskGroup() as group:
             for platform in list(ordered)[:READ_AHEAD]:
-                group.create_task(self._target(platform))
+                group.create_task(self._get_target(platform))
 
     @property
     def signed_packages(self) -> Iterator[tuple[Platform, Hash]]:
         """The archive of each manifest that has been read and that OpenTofu would accept."""
-        for platform, target in self._read.items():
+        for platform, target in self._targets.items():
             zh = None if target.choice is None else target.choice.zh
-            if zh is not None and not target.refusal and not self.offers.refusal:
+            if zh is not None and not target.rejection and not self.index.rejection:
                 yield platform, zh
 
-    async def _target(self, platform: Platform) -> _Target:
-        cached = self._read.get(platform)
+    async def _get_target(self, platform: Platform) -> _Target:
+        cached = self._targets.get(platform)
         if cached is None or isinstance(cached.error, NoAnswerError):
-            self._read[platform] = await self._read_target(platform)
-        return self._read[platform]
+            self._targets[platform] = await self._read_target(platform)
+        return self._targets[platform]
 
     async def _read_target(self, platform: Platform) -> _Target:
-        entries = self.offers.offers[platform]
-        if rejection := ambiguity(platform, entries):
-            return _Target(platform=platform, refusal=rejection)
+        entries = self.index.by_platform[platform]
+        if rejection := describe_ambiguity(platform, entries):
+            return _Target(platform=platform, rejection=rejection)
         try:
             manifest = await self.manifests.get(entries[0], stage=Stage.METADATA)
-            choice = layer_of(read_image(manifest.body), platform)
+            choice = select_package_layer(read_image(manifest.body), platform)
         except SourceError as error:
             return _Target(platform=platform, entry=entries[0], error=error)
         except BodyError as error:
             return _Target(
-                platform=platform, entry=entries[0], refusal=f"invalid manifest content: the document {error}"
+                platform=platform, entry=entries[0], rejection=f"invalid manifest content: the document {error}"
             )
-        return _Target(platform=platform, entry=entries[0], manifest=manifest, choice=choice, refusal=choice.refusal)
+        return _Target(
+            platform=platform, entry=entries[0], manifest=manifest, choice=choice, rejection=choice.rejection
+        )
 
-    def _described(self, target: _Target) -> ExaminedManifest:
-        problems = tuple(self._target_problems(target))
+    def _build_manifest_result(self, target: _Target) -> ExaminedManifest:
+        problems = tuple(self._iter_target_problems(target))
         package = PackageFacts(platform=target.platform, outcome=Outcome.NOT_ASKED)
         if target.error is not None:
             package = replace(
                 package,
                 outcome=Outcome.NO_ANSWER,
                 detail=target.error.message,
-                cause=self._identify(target.error, target.manifest_digest),
+                cause=self._make_cause(target.error, target.manifest_digest),
             )
-        elif target.refusal:
-            package = replace(package, outcome=Outcome.ANSWERED, detail=target.refusal)
+        elif target.rejection:
+            package = replace(package, outcome=Outcome.ANSWERED, detail=target.rejection)
         if package.outcome is Outcome.ANSWERED:
-            package = replace(package, client_refusal=self._client_refusal(target, ""))
+            package = replace(package, client_refusal=self._get_client_rejection(target, ""))
         return ExaminedManifest(
             package=package,
             manifest_digest=target.manifest_digest,
             layer_digests=tuple(layer.digest for layer in target.layers),
             claims=tuple(target.claims),
-            false_claim=target.refusal,
+            false_claim=target.rejection,
             problems=problems,
         )
 
-    def _identify(self, error: SourceError, manifest_digest: str) -> Cause:
+    def _make_cause(self, error: SourceError, manifest_digest: str) -> Cause:
         return Cause.from_error(error, source=self.source.id, subject=manifest_digest)
 
-    def _target_problems(self, target: _Target) -> Iterator[Problem]:
+    def _iter_target_problems(self, target: _Target) -> Iterator[Problem]:
         if target.error is not None:
             yield Problem(
                 code=target.error.code or ProblemCode.PACKAGE_FAILED,
@@ -128,14 +140,14 @@ class ZipPackages:
                 message=f"cannot fetch the manifest for the {target.platform} package from {self.source.id}: "
                 f"{target.error.message}",
                 hint=target.error.hint,
-                cause=self._identify(target.error, target.manifest_digest),
+                cause=self._make_cause(target.error, target.manifest_digest),
                 source=self.source.id,
             )
-        if target.refusal:
+        if target.rejection:
             yield Problem(
                 code=ProblemCode.OCI_PACKAGE_REFUSED,
                 severity=Severity.WARNING,
-                message=f"OpenTofu will reject the {target.platform} package from {self.source.id}: {target.refusal}",
+                message=f"OpenTofu will reject the {target.platform} package from {self.source.id}: {target.rejection}",
                 hint="ask the publisher to push the provider again in OpenTofu's OCI layout",
                 source=self.source.id,
             )
@@ -151,32 +163,32 @@ class ZipPackages:
 
     async def examine(self, platform: Platform, progress: BytesProgress) -> ExaminedManifest:
         """Download and hash a platform's package, unless its digest is cached."""
-        target = await self._target(platform)
-        result = self._described(target)
-        if target.error is not None or target.refusal or not target.layers:
+        target = await self._get_target(platform)
+        result = self._build_manifest_result(target)
+        if target.error is not None or target.rejection or not target.layers:
             return result
         layer = target.layers[0]
         try:
-            blob = await self.blobs.examined(layer, on_bytes=lambda received: progress(received, layer.size))
+            blob = await self.blobs.inspect(layer, on_bytes=lambda received: progress(received, layer.size))
         except SourceError as error:
-            return self._failed(result, error)
-        return self._judged(result, target, blob, Digest.parse(layer.digest))
+            return self._add_failure(result, error)
+        return self._evaluate(result, target, blob, Digest.parse(layer.digest))
 
-    def _failed(self, known: ExaminedManifest, error: SourceError) -> ExaminedManifest:
+    def _add_failure(self, result: ExaminedManifest, error: SourceError) -> ExaminedManifest:
         # The index lists the package, so even a missing blob does not prove that the release lacks it.
-        platform = known.package.platform
+        platform = result.package.platform
         problem = Problem(
             code=error.code or ProblemCode.PACKAGE_FAILED,
-            cause=self._identify(error, known.manifest_digest),
+            cause=self._make_cause(error, result.manifest_digest),
             severity=Severity.WARNING,
             message=f"cannot download the {platform} package from {self.source.id}: {error.message}",
             hint=error.hint,
             source=self.source.id,
         )
         package = PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, detail=error.message, cause=problem.cause)
-        return replace(known, package=package, problems=(*known.problems, problem))
+        return replace(result, package=package, problems=(*result.problems, problem))
 
-    def _judged(self, known: ExaminedManifest, target: _Target, blob: Blob, digest: Digest) -> ExaminedManifest:
+    def _evaluate(self, result: ExaminedManifest, target: _Target, blob: Blob, digest: Digest) -> ExaminedManifest:
         stored, platform = blob.stored, target.platform
         mismatch = "" if digest.zh == stored.zh else f"provider package does not match digest {digest}"
         package = PackageFacts(
@@ -189,48 +201,50 @@ class ZipPackages:
             h1_archive=None if stored.facts is None else stored.facts.h1_archive,
             h1_directory=None if stored.facts is None else stored.facts.h1_directory,
             promised=frozenset() if mismatch else frozenset({stored.zh}),
-            client_refusal=self._client_refusal(target, mismatch or stored_refusal(stored, self.provider_type)),
-            detail=unhashable(stored),
+            client_refusal=self._get_client_rejection(
+                target, mismatch or find_package_rejection(stored, self.provider_type)
+            ),
+            detail=explain_missing_h1(stored),
         )
-        problems = [*known.problems]
+        problems = [*result.problems]
         if mismatch:
-            problems.append(self._mismatch(platform, mismatch, stored.zh))
-        problems += stored_problems(stored, self.provider_type, platform=platform, source=self.source.id)
+            problems.append(self._make_mismatch_problem(platform, mismatch, stored.zh))
+        problems += find_package_problems(stored, self.provider_type, platform=platform, source=self.source.id)
         return replace(
-            known,
+            result,
             package=package,
-            false_claim=_OTHER_BYTES if mismatch else "",
-            observations=tuple(self._observed(blob, platform, mismatch)),
+            false_claim=_DIGEST_MISMATCH if mismatch else "",
+            observations=tuple(self._iter_observations(blob, platform, mismatch)),
             problems=tuple(problems),
         )
 
-    def _observed(self, blob: Blob, platform: Platform, wrong: str) -> Iterator[tuple[Hash, Observation]]:
+    def _iter_observations(self, blob: Blob, platform: Platform, mismatch: str) -> Iterator[tuple[Hash, Observation]]:
         stored = blob.stored
-        computed: Iterable[tuple[Hash, ComputedLocally]] = archive_observations(
+        computed: Iterable[tuple[Hash, ComputedLocally]] = iter_archive_observations(
             stored.zh,
             stored.facts,
             source=self.source.id,
             platform=platform,
             location=blob.location,
             computed_on=stored.computed_on,
-            refused=wrong,
+            refused=mismatch,
         )
         for hash_, observation in computed:
             yield hash_, replace(observation, basis=Basis.BLOB) if hash_ == stored.zh else observation
 
-    def _mismatch(self, platform: Platform, wrong: str, given: Hash) -> Problem:
+    def _make_mismatch_problem(self, platform: Platform, mismatch: str, actual: Hash) -> Problem:
         return Problem(
             code=ProblemCode.DIGEST_MISMATCH,
             severity=Severity.ERROR,
-            message=f"digest mismatch for {platform} on {self.source.id}: {wrong} (computed {given})",
+            message=f"digest mismatch for {platform} on {self.source.id}: {mismatch} (computed {actual})",
             hint="do not use this registry until you know why the content changed",
             source=self.source.id,
         )
 
-    def _client_refusal(self, target: _Target, content: str) -> str:
+    def _get_client_rejection(self, target: _Target, content: str) -> str:
         if self.settings.client is Client.TERRAFORM:
             return TERRAFORM_REFUSAL
-        return self.refusal or self.offers.refusal or target.refusal or content
+        return self.rejection or self.index.rejection or target.rejection or content
 
 
 class _Target(Struct, frozen=True, kw_only=True):
@@ -243,7 +257,7 @@ class _Target(Struct, frozen=True, kw_only=True):
     choice: LayerChoice | None = None
     error: SourceError | None = None
     """Why the manifest could not be fetched."""
-    refusal: str = ""
+    rejection: str = ""
     """Why OpenTofu rejects the manifest, if it does."""
 
     @property

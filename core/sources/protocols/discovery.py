@@ -8,64 +8,64 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
-from lockwarden.core.http.server_messages import quoted
+from lockwarden.core.http.server_messages import quote_server_message
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import resolved
+from lockwarden.core.values.urls import resolve_url
 
-PROVIDERS: Final = "providers.v1"
+PROVIDERS_SERVICE: Final = "providers.v1"
 """The only supported version of the provider registry protocol."""
-WELL_KNOWN: Final = "/.well-known/terraform.json"
-_OTHERS_ANSWER: Final = (
+DISCOVERY_PATH: Final = "/.well-known/terraform.json"
+_INTERCEPTED_HINT: Final = (
     "this host is a public registry, so a proxy, firewall or DNS override may be intercepting the request. "
     "Open it in a browser, or try another network"
 )
 
 
-def discovery_url(host: Hostname) -> str:
-    return f"https://{host.ascii}{WELL_KNOWN}"
+def build_discovery_url(host: Hostname) -> str:
+    return f"https://{host.ascii}{DISCOVERY_PATH}"
 
 
-def providers_service(services: Mapping[str, Any], *, base: str, host: Hostname, said: str = "") -> str:
+def find_providers_service(services: Mapping[str, Any], *, base: str, host: Hostname, server_message: str = "") -> str:
     """Return the provider registry's URL, resolved against the discovery document's URL `base`.
 
     Raises NotThereError if the host has no registry, and BadAnswerError for an invalid URL or another protocol version.
     """
-    if PROVIDERS not in services:
-        raise _not_offered(services, host, said)
-    value = services[PROVIDERS]
+    if PROVIDERS_SERVICE not in services:
+        raise _make_missing_service_error(services, host, server_message)
+    value = services[PROVIDERS_SERVICE]
     if not isinstance(value, str) or not value:
-        raise _unusable(host, "it is null" if value is None else "expected a non-empty string")
-    return resolved(base, value, stage=Stage.DISCOVERY)
+        raise _make_url_error(host, "it is null" if value is None else "expected a non-empty string")
+    return resolve_url(base, value, stage=Stage.DISCOVERY)
 
 
-def configured_service(services: Mapping[str, str | None], host: Hostname) -> str:
+def resolve_configured_service(services: Mapping[str, str | None], host: Hostname) -> str:
     """Return the registry URL from a `host` block, which replaces discovery.
 
     The user's URL may point anywhere, but URLs that this registry returns are untrusted. A missing URL raises
     BadAnswerError rather than NotThereError, because no server was queried.
     """
-    value = services.get(PROVIDERS)
+    value = services.get(PROVIDERS_SERVICE)
     if not value:
-        raise _block_unusable(host, f"no URL for `{PROVIDERS}`", "add the provider registry's URL")
+        raise _make_host_block_error(host, f"no URL for `{PROVIDERS_SERVICE}`", "add the provider registry's URL")
     try:
-        return resolved(discovery_url(host), value, stage=Stage.DISCOVERY, by_operator=True)
+        return resolve_url(build_discovery_url(host), value, stage=Stage.DISCOVERY, by_operator=True)
     except BadAnswerError as error:
-        raise _block_unusable(host, "an invalid URL", "correct the URL") from error
+        raise _make_host_block_error(host, "an invalid URL", "correct the URL") from error
 
 
-def _block_unusable(host: Hostname, what: str, remedy: str) -> BadAnswerError:
+def _make_host_block_error(host: Hostname, detail: str, hint: str) -> BadAnswerError:
     return BadAnswerError(
-        f"the `host` block for {host.display} in the CLI configuration has {what}",
+        f"the `host` block for {host.display} in the CLI configuration has {detail}",
         stage=Stage.DISCOVERY,
         code=ProblemCode.HOST_BLOCK_UNUSABLE,
-        hint=f"{remedy}, or remove the `host` block to use service discovery",
+        hint=f"{hint}, or remove the `host` block to use service discovery",
     )
 
 
-def mirror_instead(error: NotThereError, mirror: str) -> NotThereError:
+def add_mirror_hint(error: NotThereError, mirror: str) -> NotThereError:
     """Extend a discovery error to explain that the host appears to be a network mirror."""
     return NotThereError(
         f"{error.message}, but it appears to be a network mirror. To query it, use `--source {mirror}`",
@@ -75,7 +75,7 @@ def mirror_instead(error: NotThereError, mirror: str) -> NotThereError:
     )
 
 
-def _not_offered(services: Mapping[str, Any], host: Hostname, said: str) -> SourceError:
+def _make_missing_service_error(services: Mapping[str, Any], host: Hostname, server_message: str) -> SourceError:
     other_versions = sorted(name for name in services if name.startswith("providers."))
     if other_versions:
         return BadAnswerError(
@@ -85,19 +85,19 @@ def _not_offered(services: Mapping[str, Any], host: Hostname, said: str) -> Sour
             hint="ask the registry's administrator to enable `providers.v1`, which Terraform and OpenTofu require",
         )
     return NotThereError(
-        f"{host.display} does not offer a provider registry{quoted(said)}",
+        f"{host.display} does not offer a provider registry{quote_server_message(server_message)}",
         stage=Stage.DISCOVERY,
         code=ProblemCode.NO_PROVIDER_REGISTRY,
-        hint=_OTHERS_ANSWER
+        hint=_INTERCEPTED_HINT
         if host.ascii in DEFAULT_REGISTRIES
         else "check the hostname in the provider address, and whether the host requires credentials. If it is a "
         "mirror, pass its URL with `--source`",
     )
 
 
-def _unusable(host: Hostname, why: str) -> BadAnswerError:
+def _make_url_error(host: Hostname, reason: str) -> BadAnswerError:
     return BadAnswerError(
-        f"invalid provider registry URL in the discovery document of {host.display}: {why}",
+        f"invalid provider registry URL in the discovery document of {host.display}: {reason}",
         stage=Stage.DISCOVERY,
         code=ProblemCode.URL_REFUSED,
         hint="ask the registry's administrator to fix `/.well-known/terraform.json`",

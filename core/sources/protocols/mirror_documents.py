@@ -19,7 +19,7 @@ MAX_ARCHIVES: Final = 1_000
 """Per version. Go supports fewer than 50 platforms."""
 MAX_HASHES: Final = 1_000
 """Per archive. One hash per scheme is typical."""
-MAX_TEXT: Final = 8_192
+MAX_STRING_LENGTH: Final = 8_192
 
 
 class MirrorIndex(Struct, frozen=True, kw_only=True):
@@ -44,12 +44,12 @@ class MirrorArchive(Struct, frozen=True, kw_only=True):
     """Hashes without a scheme, which Terraform rejects."""
 
 
-class _Nothing(msgspec.Struct):
+class _EmptyObject(msgspec.Struct):
     pass
 
 
 class _IndexBody(msgspec.Struct):
-    versions: dict[str, _Nothing] = {}
+    versions: dict[str, _EmptyObject] = {}
 
 
 class _ArchiveBody(msgspec.Struct):
@@ -64,7 +64,7 @@ class _ArchivesBody(msgspec.Struct):
 def read_mirror_index(body: bytes) -> MirrorIndex:
     """Read `index.json`. Raises BodyError."""
     keys = read_json(body, _IndexBody).versions
-    _limit(len(keys), MAX_VERSIONS, "versions")
+    _check_limit(len(keys), MAX_VERSIONS, "versions")
     versions: set[Version] = set()
     skipped: list[str] = []
     for key in keys:
@@ -78,13 +78,13 @@ def read_mirror_index(body: bytes) -> MirrorIndex:
 def read_archives(body: bytes) -> tuple[MirrorArchive, ...]:
     """Read `VERSION.json`, preserving the order of its archives. Raises BodyError."""
     archives = read_json(body, _ArchivesBody).archives
-    _limit(len(archives), MAX_ARCHIVES, "platforms")
-    return tuple(_archive(key, entry) for key, entry in archives.items())
+    _check_limit(len(archives), MAX_ARCHIVES, "platforms")
+    return tuple(_parse_archive(key, entry) for key, entry in archives.items())
 
 
-def _archive(key: str, entry: _ArchiveBody) -> MirrorArchive:
-    _limit(len(entry.hashes), MAX_HASHES, "hashes for one platform")
-    _limit(max(map(len, (key, entry.url, *entry.hashes))), MAX_TEXT, "characters in one string")
+def _parse_archive(key: str, entry: _ArchiveBody) -> MirrorArchive:
+    _check_limit(len(entry.hashes), MAX_HASHES, "hashes for one platform")
+    _check_limit(max(map(len, (key, entry.url, *entry.hashes))), MAX_STRING_LENGTH, "characters in one string")
     hashes: dict[Hash, None] = {}
     malformed: list[str] = []
     for text in entry.hashes:
@@ -93,17 +93,17 @@ def _archive(key: str, entry: _ArchiveBody) -> MirrorArchive:
         except InvalidHashError:
             malformed.append(text)
     return MirrorArchive(
-        key=key, platform=_platform(key), url=entry.url, hashes=tuple(hashes), malformed=tuple(malformed)
+        key=key, platform=_parse_platform(key), url=entry.url, hashes=tuple(hashes), malformed=tuple(malformed)
     )
 
 
-def _platform(key: str) -> Platform | None:
+def _parse_platform(key: str) -> Platform | None:
     try:
         return Platform.parse(key)
     except InvalidPlatformError:
         return None
 
 
-def _limit(count: int, limit: int, what: str) -> None:
+def _check_limit(count: int, limit: int, unit: str) -> None:
     if count > limit:
-        raise BodyLimitError(f"has {count} {what}; the limit is {limit}")
+        raise BodyLimitError(f"has {count} {unit}; the limit is {limit}")

@@ -8,13 +8,13 @@ from urllib.parse import quote
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import BadAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import resolved
+from lockwarden.core.values.urls import resolve_url
 
 _UNESCAPED: Final = "$&+,:;=@"
 """Characters that Go does not escape in a path, in addition to letters, digits and `-._~`."""
 
 
-def document_url(base: str, address: ProviderAddress, name: str) -> str:
+def build_mirror_document_url(base: str, address: ProviderAddress, name: str) -> str:
     """Build a document URL as Terraform does, with the provider's host in Punycode.
 
     A `base` without a trailing slash loses its last segment. The rest is preserved, including any `//`.
@@ -26,16 +26,16 @@ def document_url(base: str, address: ProviderAddress, name: str) -> str:
     return f"{directory}{slash}{'/'.join(quote(part, safe=_UNESCAPED) for part in parts)}"
 
 
-def archive_url(document: str, written: str) -> str:
+def resolve_archive_url(document: str, reference: str) -> str:
     """Resolve an archive URL against its document's final URL. Raises BadAnswerError.
 
     The result may have any scheme and host. The URL rules are enforced when it is requested.
     """
-    if not written:
+    if not reference:
         raise BadAnswerError(
             "the mirror lists no URL for the package",
             stage=Stage.ARCHIVES,
             code=ProblemCode.URL_MISSING,
             hint="ask the mirror's administrator to add the archive's `url`",
         )
-    return resolved(document, written, stage=Stage.ARCHIVES)
+    return resolve_url(document, reference, stage=Stage.ARCHIVES)

@@ -26,10 +26,10 @@ MAX_HASHES: Final = 10_000
 """Per response. One hash per scheme and platform is typical."""
 MAX_KEYS: Final = 64
 """Further keys are ignored. One or two are typical."""
-MAX_TEXT: Final = 8_192
+MAX_STRING_LENGTH: Final = 8_192
 
 
-class VersionsAnswer(Struct, frozen=True, kw_only=True):
+class VersionList(Struct, frozen=True, kw_only=True):
     """The versions that a registry lists for a provider."""
 
     versions: tuple[Version, ...]
@@ -54,10 +54,10 @@ class UnsignedPackages(Struct, frozen=True, kw_only=True):
     """The optional `packages` object."""
 
     claims: tuple[PackageClaim, ...] = ()
-    flaw: str = ""
+    parse_error: str = ""
     """Why OpenTofu rejects the object, phrased to follow "the response". Valid entries are still in `claims`."""
 
-    def claim(self, platform: Platform) -> PackageClaim | None:
+    def get_claim(self, platform: Platform) -> PackageClaim | None:
         return next((claim for claim in self.claims if claim.platform == platform), None)
 
 
@@ -66,11 +66,11 @@ class ExtraHashes(Struct, frozen=True, kw_only=True):
 
     by_zh: tuple[tuple[Hash, tuple[Hash, ...]], ...] = ()
     flat: tuple[Hash, ...] = ()
-    flaw: str = ""
+    parse_error: str = ""
     """The parse error, phrased to follow "the response"."""
 
 
-class MetadataAnswer(Struct, frozen=True, kw_only=True):
+class RegistryPackageMetadata(Struct, frozen=True, kw_only=True):
     """A registry's metadata for one platform's package."""
 
     protocols: tuple[str, ...]
@@ -90,7 +90,7 @@ class MetadataAnswer(Struct, frozen=True, kw_only=True):
     extra: ExtraHashes = ExtraHashes()
 
     @property
-    def reported(self) -> tuple[Hash, ...]:
+    def reported_hashes(self) -> tuple[Hash, ...]:
         """All hashes in `packages` and `hashes`, including duplicates."""
         claimed = (hash_ for claim in self.packages.claims for hash_ in claim.hashes)
         paired = (hash_ for zh, contents in self.extra.by_zh for hash_ in (zh, *contents))
@@ -151,10 +151,10 @@ def read_services(body: bytes) -> Mapping[str, Any]:
     return read_json(body, dict[str, Any], whole=True)
 
 
-def read_versions(body: bytes) -> VersionsAnswer:
+def read_versions(body: bytes) -> VersionList:
     """Parse a version list, collecting bad versions in `invalid`. Raises BodyError."""
     response = read_json(body, _VersionsBody)
-    _limit(len(response.versions), MAX_VERSIONS, "versions")
+    _check_limit(len(response.versions), MAX_VERSIONS, "versions")
     versions: dict[Version, None] = {}
     platforms: dict[Version, frozenset[Platform]] = {}
     invalid: list[str] = []
@@ -165,9 +165,9 @@ def read_versions(body: bytes) -> VersionsAnswer:
             invalid.append(entry.version)
             continue
         versions[version] = None
-        if version_platforms := _platforms(entry.platforms):
+        if version_platforms := _parse_platforms(entry.platforms):
             platforms[version] = platforms.get(version, frozenset()) | version_platforms
-    return VersionsAnswer(
+    return VersionList(
         versions=tuple(versions),
         platforms=platforms,
         invalid=tuple(invalid),
@@ -175,7 +175,7 @@ def read_versions(body: bytes) -> VersionsAnswer:
     )
 
 
-def _platforms(value: Any) -> frozenset[Platform]:
+def _parse_platforms(value: Any) -> frozenset[Platform]:
     """Return a version's platforms, or an empty set if they are missing, malformed or too many."""
     try:
         entries = msgspec.convert(value, list[_PlatformBody] | None)
@@ -183,18 +183,22 @@ def _platforms(value: Any) -> frozenset[Platform]:
         return frozenset()
     if entries is None or len(entries) > MAX_PLATFORMS:
         return frozenset()
-    platforms = {Platform(entry.os, entry.arch) for entry in entries if _is_word(entry.os) and _is_word(entry.arch)}
+    platforms = {
+        Platform(entry.os, entry.arch)
+        for entry in entries
+        if _is_platform_part(entry.os) and _is_platform_part(entry.arch)
+    }
     return frozenset(platforms)
 
 
-def _is_word(text: str) -> bool:
+def _is_platform_part(text: str) -> bool:
     return text.isascii() and text.isalnum() and len(text) <= 64
 
 
-def read_package_metadata(body: bytes) -> MetadataAnswer:
+def read_package_metadata(body: bytes) -> RegistryPackageMetadata:
     """Parse package metadata. Raises BodyError if Terraform and OpenTofu could not parse it."""
     response = read_json(body, _MetadataBody)
-    keys = tuple(_armors(response.signing_keys.gpg_public_keys))
+    keys = tuple(_iter_armored_keys(response.signing_keys.gpg_public_keys))
     texts = (
         response.os,
         response.arch,
@@ -205,8 +209,8 @@ def read_package_metadata(body: bytes) -> MetadataAnswer:
         response.shasums_signature_url,
         *response.protocols,
     )
-    _limit(max(map(len, texts)), MAX_TEXT, "characters in one string")
-    return MetadataAnswer(
+    _check_limit(max(map(len, texts)), MAX_STRING_LENGTH, "characters in one string")
+    return RegistryPackageMetadata(
         protocols=tuple(response.protocols),
         os=response.os,
         arch=response.arch,
@@ -222,7 +226,7 @@ def read_package_metadata(body: bytes) -> MetadataAnswer:
     )
 
 
-def _armors(keys: Sequence[_KeyBody | None]) -> Iterator[str]:
+def _iter_armored_keys(keys: Sequence[_KeyBody | None]) -> Iterator[str]:
     for key in keys:
         if key is None:
             raise BodyError("contains a null signing key, which crashes Terraform and OpenTofu")
@@ -232,20 +236,20 @@ def _armors(keys: Sequence[_KeyBody | None]) -> Iterator[str]:
 def _read_packages(body: bytes) -> UnsignedPackages:
     try:
         entries = read_json(body, _PackagesBody).packages
-        _limit(len(entries), MAX_PLATFORMS, "platforms in `packages`")
-        _limit(sum(len(entry.hashes) for entry in entries.values()), MAX_HASHES, "hashes in `packages`")
+        _check_limit(len(entries), MAX_PLATFORMS, "platforms in `packages`")
+        _check_limit(sum(len(entry.hashes) for entry in entries.values()), MAX_HASHES, "hashes in `packages`")
     except BodyError as error:
-        return UnsignedPackages(flaw=str(error))
+        return UnsignedPackages(parse_error=str(error))
     claims: list[PackageClaim] = []
     errors: list[str] = []
     for key, entry in entries.items():
-        hashes, malformed = _hashes(entry.hashes)
-        errors += [f"has a hash without a scheme in `packages`: “{_short(text)}”" for text in malformed]
+        hashes, malformed = _parse_hashes(entry.hashes)
+        errors += [f"has a hash without a scheme in `packages`: “{_truncate(text)}”" for text in malformed]
         try:
             claims.append(PackageClaim(platform=Platform.parse(key), hashes=hashes, size=entry.package_size))
         except InvalidPlatformError:
-            errors.append(f"has an invalid platform in `packages`: “{_short(key)}”")
-    return UnsignedPackages(claims=tuple(claims), flaw=errors[0] if errors else "")
+            errors.append(f"has an invalid platform in `packages`: “{_truncate(key)}”")
+    return UnsignedPackages(claims=tuple(claims), parse_error=errors[0] if errors else "")
 
 
 def _read_extra(body: bytes) -> ExtraHashes:
@@ -254,47 +258,47 @@ def _read_extra(body: bytes) -> ExtraHashes:
         return ExtraHashes()
     try:
         if isinstance(value, dict):
-            return _by_zh(msgspec.convert(value, dict[str, list[str]]))
-        flat, malformed = _hashes(msgspec.convert(value, list[str]))
-        _limit(len(flat), MAX_HASHES, "hashes in `hashes`")
+            return _parse_hash_map(msgspec.convert(value, dict[str, list[str]]))
+        flat, malformed = _parse_hashes(msgspec.convert(value, list[str]))
+        _check_limit(len(flat), MAX_HASHES, "hashes in `hashes`")
     except (msgspec.ValidationError, BodyError) as error:
-        return ExtraHashes(flaw=f"has an invalid `hashes` field: {error}")
-    return ExtraHashes(flat=flat, flaw=_malformed(malformed))
+        return ExtraHashes(parse_error=f"has an invalid `hashes` field: {error}")
+    return ExtraHashes(flat=flat, parse_error=_describe_malformed(malformed))
 
 
-def _by_zh(entries: Mapping[str, list[str]]) -> ExtraHashes:
-    _limit(sum(len(texts) for texts in entries.values()) + len(entries), MAX_HASHES, "hashes in `hashes`")
+def _parse_hash_map(entries: Mapping[str, list[str]]) -> ExtraHashes:
+    _check_limit(sum(len(texts) for texts in entries.values()) + len(entries), MAX_HASHES, "hashes in `hashes`")
     pairs: list[tuple[Hash, tuple[Hash, ...]]] = []
     malformed: list[str] = []
     for key, texts in entries.items():
-        zh, bad_key = _hashes([key])
-        contents, bad = _hashes(texts)
+        zh, bad_key = _parse_hashes([key])
+        contents, bad = _parse_hashes(texts)
         malformed += [*bad_key, *bad]
         pairs += [(hash_, contents) for hash_ in zh]
-    return ExtraHashes(by_zh=tuple(pairs), flaw=_malformed(tuple(malformed)))
+    return ExtraHashes(by_zh=tuple(pairs), parse_error=_describe_malformed(tuple(malformed)))
 
 
-def _hashes(texts: list[str]) -> tuple[tuple[Hash, ...], tuple[str, ...]]:
+def _parse_hashes(texts: list[str]) -> tuple[tuple[Hash, ...], tuple[str, ...]]:
     """Return the unique valid hashes and the malformed strings."""
     hashes: dict[Hash, None] = {}
     malformed: list[str] = []
     for text in texts:
         try:
-            _limit(len(text), MAX_TEXT, "characters in one hash")
+            _check_limit(len(text), MAX_STRING_LENGTH, "characters in one hash")
             hashes[Hash.parse(text)] = None
         except (InvalidHashError, BodyError):
             malformed.append(text)
     return tuple(hashes), tuple(malformed)
 
 
-def _malformed(texts: tuple[str, ...]) -> str:
-    return f"has a hash without a scheme in `hashes`: “{_short(texts[0])}”" if texts else ""
+def _describe_malformed(texts: tuple[str, ...]) -> str:
+    return f"has a hash without a scheme in `hashes`: “{_truncate(texts[0])}”" if texts else ""
 
 
-def _short(text: str) -> str:
+def _truncate(text: str) -> str:
     return text if len(text) <= 80 else f"{text[:80]}…"
 
 
-def _limit(count: int, limit: int, what: str) -> None:
+def _check_limit(count: int, limit: int, unit: str) -> None:
     if count > limit:
-        raise BodyLimitError(f"has {count} {what}; the limit is {limit}")
+        raise BodyLimitError(f"has {count} {unit}; the limit is {limit}")

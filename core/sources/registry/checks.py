@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim
-from lockwarden.core.sources.registry.package_response import PlatformAnswer
+from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums import BadLine
 from lockwarden.core.values.clients import Client, ClientSettings
@@ -18,58 +18,60 @@ from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.signing_keys import ConclusionKind
 
 
-def client_refusal(answer: PlatformAnswer, listed: SignedSums, settings: ClientSettings, *, zh: Hash, size: int) -> str:
+def find_client_rejection(
+    response: PackageResponse, checksums: SignedSums, settings: ClientSettings, *, zh: Hash, size: int
+) -> str:
     """Return why `init` would reject this package, or an empty string.
 
     This does not check the archive's content or compare it with the lock file.
     """
-    return next(_refusals(answer, listed, settings, zh, size), "")
+    return next(_iter_rejections(response, checksums, settings, zh, size), "")
 
 
-def answer_refusal(answer: PlatformAnswer, settings: ClientSettings) -> str:
+def find_metadata_rejection(response: PackageResponse, settings: ClientSettings) -> str:
     """Return why `init` would stop before downloading the package, or an empty string."""
-    return next(_of_answer(answer, settings), "")
+    return next(_check_metadata(response, settings), "")
 
 
-def _refusals(
-    answer: PlatformAnswer, listed: SignedSums, settings: ClientSettings, zh: Hash, size: int
+def _iter_rejections(
+    response: PackageResponse, checksums: SignedSums, settings: ClientSettings, zh: Hash, size: int
 ) -> Iterator[str]:
-    yield from _of_answer(answer, settings)
+    yield from _check_metadata(response, settings)
     if settings.client is Client.OPENTOFU:
-        yield from _of_packages(answer, size)
-    yield from _of_line(answer, listed)
-    if zh.value != answer.digest:
-        yield f"checksum mismatch: the archive has SHA-256 {zh.value}, expected {answer.digest}"
-    if listed.conclusion.kind is ConclusionKind.REFUSED:
-        yield f"it is not signed with a valid signing key: {listed.conclusion.reason}"
-    if listed.sums.crash_line is not None:
-        yield f"`init` crashes on the blank line {listed.sums.crash_line} of {listed.document.name}"
+        yield from _check_packages_object(response, size)
+    yield from _check_sums_entry(response, checksums)
+    if zh.value != response.digest:
+        yield f"checksum mismatch: the archive has SHA-256 {zh.value}, expected {response.digest}"
+    if checksums.conclusion.kind is ConclusionKind.REFUSED:
+        yield f"it is not signed with a valid signing key: {checksums.conclusion.reason}"
+    if checksums.sums.crash_line is not None:
+        yield f"`init` crashes on the blank line {checksums.sums.crash_line} of {checksums.document.name}"
 
 
-def _of_answer(answer: PlatformAnswer, settings: ClientSettings) -> Iterator[str]:
-    metadata = answer.metadata
-    if rejection := answer.protocol_refusal:
+def _check_metadata(response: PackageResponse, settings: ClientSettings) -> Iterator[str]:
+    metadata = response.metadata
+    if rejection := response.protocol_rejection:
         yield rejection
-    if answer.other_target:
-        yield f"the registry returned a package for {answer.other_target} instead of {answer.platform}"
-    if not answer.digest:
+    if response.other_target:
+        yield f"the registry returned a package for {response.other_target} instead of {response.platform}"
+    if not response.digest:
         yield f"the registry's response has an invalid SHA-256 digest “{metadata.shasum[:80]}”"
-    if settings.client is Client.OPENTOFU and metadata.packages.flaw:
-        yield f"the registry's response {metadata.packages.flaw}"
+    if settings.client is Client.OPENTOFU and metadata.packages.parse_error:
+        yield f"the registry's response {metadata.packages.parse_error}"
 
 
-def _of_packages(answer: PlatformAnswer, size: int) -> Iterator[str]:
-    packages = answer.metadata.packages
+def _check_packages_object(response: PackageResponse, size: int) -> Iterator[str]:
+    packages = response.metadata.packages
     if not packages.claims:
         return
-    claim = packages.claim(answer.platform)
+    claim = packages.get_claim(response.platform)
     if claim is None:
-        yield f"the registry's `packages` object has no entry for {answer.platform}"
+        yield f"the registry's `packages` object has no entry for {response.platform}"
     else:
-        yield from _of_claim(claim, answer.metadata.shasum, size)
+        yield from _check_claim(claim, response.metadata.shasum, size)
 
 
-def _of_claim(claim: PackageClaim, shasum: str, size: int) -> Iterator[str]:
+def _check_claim(claim: PackageClaim, shasum: str, size: int) -> Iterator[str]:
     if claim.size <= 0:
         yield f"the registry's `packages` object has an invalid package size {claim.size}"
     elif claim.size != size:
@@ -82,15 +84,15 @@ def _of_claim(claim: PackageClaim, shasum: str, size: int) -> Iterator[str]:
         yield f"the registry's `packages` object has no zh hash for {claim.platform}"
 
 
-def _of_line(answer: PlatformAnswer, listed: SignedSums) -> Iterator[str]:
-    name = answer.metadata.filename
-    line = listed.sums.client_finds(name)
+def _check_sums_entry(response: PackageResponse, checksums: SignedSums) -> Iterator[str]:
+    name = response.metadata.filename
+    line = checksums.sums.find_client_line(name)
     if line is None:
-        yield f"{listed.document.name} has no hash for “{name}”"
+        yield f"{checksums.document.name} has no hash for “{name}”"
     elif isinstance(line, BadLine):
-        yield f"{listed.document.name} has no valid hash for “{name}”: line {line.number} {line.reason}"
-    elif line.hash.value != answer.digest:
+        yield f"{checksums.document.name} has no valid hash for “{name}”: line {line.number} {line.reason}"
+    elif line.hash.value != response.digest:
         yield (
-            f"checksum mismatch for “{name}”: {listed.document.name} line {line.number} lists "
-            f"{line.hash.value}, but the registry reports {answer.digest}"
+            f"checksum mismatch for “{name}”: {checksums.document.name} line {line.number} lists "
+            f"{line.hash.value}, but the registry reports {response.digest}"
         )

@@ -13,24 +13,24 @@ from typing import Final
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.sources.interface import SignatureVerifierPort
 from lockwarden.core.sources.registry.client import RegistryClient
-from lockwarden.core.sources.registry.package_response import PlatformAnswer
+from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums import MAX_BYTES, read_sums
-from lockwarden.core.sources.single_flight import Once
-from lockwarden.core.system.budget import current_allowance
+from lockwarden.core.sources.single_flight import SingleFlight
+from lockwarden.core.system.budget import get_current_budget
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage, ToolError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.signing_keys import SignatureReport
-from lockwarden.core.values.urls import redacted
+from lockwarden.core.values.urls import redact_url
 from lockwarden.core.values.versions import Version
 
-MAX_SIGNATURE: Final = 64 * 1024
+MAX_SIGNATURE_SIZE: Final = 64 * 1024
 """One signature takes a few hundred bytes."""
 
 
-class DocumentReader:
+class ChecksumsReader:
     """Fetches and verifies the checksums files of one release."""
 
     def __init__(
@@ -47,25 +47,25 @@ class DocumentReader:
         self._settings = settings
         self._client = client
         self._verifier = verifier
-        self._bodies: Once[str, bytes | SourceError] = Once()
-        self._judged: Once[tuple[bytes, bytes, tuple[str, ...]], SignatureReport] = Once()
-        self._lists: Once[tuple[str, str, tuple[str, ...]], SignedSums | SourceError] = Once()
+        self._bodies: SingleFlight[str, bytes | SourceError] = SingleFlight()
+        self._verifications: SingleFlight[tuple[bytes, bytes, tuple[str, ...]], SignatureReport] = SingleFlight()
+        self._lists: SingleFlight[tuple[str, str, tuple[str, ...]], SignedSums | SourceError] = SingleFlight()
 
-    async def read(self, answer: PlatformAnswer) -> SignedSums | SourceError:
+    async def read(self, response: PackageResponse) -> SignedSums | SourceError:
         """Fetch the response's checksums and verify them with its keys. Errors are returned, not raised."""
         try:
-            sums = answer.resolved(answer.metadata.shasums_url, stage=Stage.SUMS)
-            signature = answer.resolved(answer.metadata.shasums_signature_url, stage=Stage.SIGNATURE)
+            sums = response.resolve_url(response.metadata.shasums_url, stage=Stage.SUMS)
+            signature = response.resolve_url(response.metadata.shasums_signature_url, stage=Stage.SIGNATURE)
         except SourceError as error:
             return error
-        key = (sums, signature, answer.metadata.keys)
+        key = (sums, signature, response.metadata.keys)
         return await self._lists.get(key, lambda: self._read(*key))
 
     async def _read(self, sums_url: str, signature_url: str, keys: tuple[str, ...]) -> SignedSums | SourceError:
         # Let gpg load the keys while the files download.
         sums, signature, _ = await asyncio.gather(
-            self._body(sums_url, Stage.SUMS, MAX_BYTES),
-            self._body(signature_url, Stage.SIGNATURE, MAX_SIGNATURE),
+            self._fetch_body(sums_url, Stage.SUMS, MAX_BYTES),
+            self._fetch_body(signature_url, Stage.SIGNATURE, MAX_SIGNATURE_SIZE),
             self._verifier.prepare(offered=keys),
         )
         if isinstance(sums, SourceError):
@@ -74,31 +74,31 @@ class DocumentReader:
             return signature
         try:
             lines = await asyncio.to_thread(read_sums, sums)
-            current_allowance().charge_hashes([line.hash for line in lines.lines], stage=Stage.SUMS)
-            report = await self._judged.get(
-                (_digest(sums), _digest(signature), keys), lambda: self._judge(sums, signature, keys)
+            get_current_budget().charge_hashes([line.hash for line in lines.lines], stage=Stage.SUMS)
+            report = await self._verifications.get(
+                (_compute_digest(sums), _compute_digest(signature), keys), lambda: self._verify(sums, signature, keys)
             )
         except SourceError as error:
             return error
         return SignedSums(
             address=self._address,
             version=self._version,
-            document=Document(name="SHA256SUMS", url=redacted(sums_url), sha256=hashlib.sha256(sums).hexdigest()),
+            document=Document(name="SHA256SUMS", url=redact_url(sums_url), sha256=hashlib.sha256(sums).hexdigest()),
             sums=lines,
             report=report,
             settings=self._settings,
         )
 
-    async def _body(self, url: str, stage: Stage, limit: int) -> bytes | SourceError:
+    async def _fetch_body(self, url: str, stage: Stage, limit: int) -> bytes | SourceError:
         async def fetch() -> bytes | SourceError:
             try:
-                return await self._client.document(url, stage=stage, limit=limit)
+                return await self._client.fetch_document(url, stage=stage, limit=limit)
             except SourceError as error:
                 return error
 
         return await self._bodies.get(url, fetch)
 
-    async def _judge(self, document: bytes, signature: bytes, keys: tuple[str, ...]) -> SignatureReport:
+    async def _verify(self, document: bytes, signature: bytes, keys: tuple[str, ...]) -> SignatureReport:
         try:
             return await self._verifier.verify(document=document, signature=signature, offered=keys)
         except ToolError as error:
@@ -110,5 +110,5 @@ class DocumentReader:
             ) from error
 
 
-def _digest(content: bytes) -> bytes:
+def _compute_digest(content: bytes) -> bytes:
     return hashlib.sha256(content).digest()

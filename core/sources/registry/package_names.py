@@ -20,10 +20,10 @@ from lockwarden.core.values.versions import Version
 
 _PREFIX: Final = "terraform-provider-"
 _SUFFIX: Final = ".zip"
-_FORM: Final = re.compile(
+_FILE_NAME: Final = re.compile(
     rf"{_PREFIX}(?P<type>.+?)_[vV]?(?P<version>[0-9][^_]*)(?:_(?P<rest>.*))?", re.IGNORECASE | re.DOTALL
 )
-_PLACE: Final = re.compile(r"[/\\]")
+_PATH_SEPARATOR: Final = re.compile(r"[/\\]")
 _QUERY: Final = re.compile(r"[?#].*", re.DOTALL)
 
 
@@ -37,7 +37,7 @@ class FileKind(StrEnum):
     OTHER = "other file"
 
 
-class Spelling(StrEnum):
+class NameStyle(StrEnum):
     """How a file name represents the provider type and version."""
 
     USUAL = "as release tools write it"
@@ -52,60 +52,60 @@ class FileLabel(Struct, frozen=True, kw_only=True):
 
     kind: FileKind
     platform: Platform | None = None
-    spelling: Spelling = Spelling.USUAL
+    style: NameStyle = NameStyle.USUAL
     release: str = ""
     """The provider type and version in the name, if they differ from the requested release."""
 
 
-_SAYS_NOTHING: Final = FileLabel(kind=FileKind.OTHER)
+_UNRECOGNIZED: Final = FileLabel(kind=FileKind.OTHER)
 
 
-def label_of(file_name: str, *, type_name: str, version: Version) -> FileLabel:
+def classify_file_name(file_name: str, *, type_name: str, version: Version) -> FileLabel:
     """Classify a file name, or the last segment of a path or URL. A name does not prove what a file contains."""
-    name = _PLACE.split(_QUERY.sub("", file_name))[-1]
+    name = _PATH_SEPARATOR.split(_QUERY.sub("", file_name))[-1]
     zipped = name[-len(_SUFFIX) :].lower() == _SUFFIX
-    match = _FORM.fullmatch(name[: -len(_SUFFIX)] if zipped else name)
+    match = _FILE_NAME.fullmatch(name[: -len(_SUFFIX)] if zipped else name)
     if match is None:
-        return _SAYS_NOTHING
+        return _UNRECOGNIZED
     raw_version, rest = match["version"], match["rest"] or ""
-    style = _spelling(raw_version, version)
+    style = _match_version(raw_version, version)
     if style is None and not zipped and not rest:
         # Other files may have an extension right after the version: `…_1.2.3.sbom.json`.
-        style = Spelling.USUAL if raw_version.startswith(f"{version}.") else None
-    if style is None or _normal(match["type"]) != type_name:
+        style = NameStyle.USUAL if raw_version.startswith(f"{version}.") else None
+    if style is None or _normalize(match["type"]) != type_name:
         kind = FileKind.FOREIGN_PACKAGE if zipped else FileKind.FOREIGN
         return FileLabel(kind=kind, release=f"{match['type']} {raw_version}")
     if not zipped:
         return FileLabel(kind=FileKind.COMPANION)
-    if style is Spelling.USUAL and not name.startswith(f"{_PREFIX}{type_name}_"):
-        style = Spelling.OTHER
-    return FileLabel(kind=FileKind.PACKAGE, platform=_platform_in(rest), spelling=style)
+    if style is NameStyle.USUAL and not name.startswith(f"{_PREFIX}{type_name}_"):
+        style = NameStyle.OTHER
+    return FileLabel(kind=FileKind.PACKAGE, platform=_parse_platform(rest), style=style)
 
 
-def _normal(type_name: str) -> str:
+def _normalize(type_name: str) -> str:
     return unicodedata.normalize("NFC", type_name.lower())
 
 
-def _spelling(written: str, version: Version) -> Spelling | None:
+def _match_version(raw_version: str, version: Version) -> NameStyle | None:
     """Return the style in which `raw_version` represents `version`, or None if it does not."""
-    if written == str(version):
-        return Spelling.USUAL
-    parsed = _version_in(written)
+    if raw_version == str(version):
+        return NameStyle.USUAL
+    parsed = _parse_version(raw_version)
     if parsed == version:
-        return Spelling.OTHER
-    if version.metadata and written in {str(version).replace("+", sign) for sign in (".", "%2B", "%2b")}:
-        return Spelling.OTHER if parsed is None else Spelling.AMBIGUOUS
+        return NameStyle.OTHER
+    if version.metadata and raw_version in {str(version).replace("+", sign) for sign in (".", "%2B", "%2b")}:
+        return NameStyle.OTHER if parsed is None else NameStyle.AMBIGUOUS
     return None
 
 
-def _version_in(text: str) -> Version | None:
+def _parse_version(text: str) -> Version | None:
     try:
         return Version.parse(text)
     except InvalidVersionError:
         return None
 
 
-def _platform_in(text: str) -> Platform | None:
+def _parse_platform(text: str) -> Platform | None:
     try:
         platform = Platform.parse(text)
     except InvalidPlatformError:

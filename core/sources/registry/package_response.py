@@ -8,12 +8,12 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.evidence.observations import Document
-from lockwarden.core.sources.protocols.registry_documents import MetadataAnswer
-from lockwarden.core.sources.registry.package_names import label_of
+from lockwarden.core.sources.protocols.registry_documents import RegistryPackageMetadata
+from lockwarden.core.sources.registry.package_names import classify_file_name
 from lockwarden.core.values.errors import BadAnswerError, InvalidVersionError, Stage
 from lockwarden.core.values.platforms import POPULARITY, Platform
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.urls import resolved
+from lockwarden.core.values.urls import resolve_url
 from lockwarden.core.values.versions import Version
 
 LOWEST_PROTOCOL: Final = 5
@@ -23,7 +23,7 @@ HIGHEST_PROTOCOL: Final = 6
 _SHA256: Final = re.compile(r"[0-9a-fA-F]{64}")
 
 
-class PlatformAnswer(Struct, frozen=True, kw_only=True):
+class PackageResponse(Struct, frozen=True, kw_only=True):
     """Package metadata together with the request that produced it."""
 
     type_name: str
@@ -33,7 +33,7 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
     document: Document
     url: str
     """The final URL, which is the base for relative URLs. It may contain secrets."""
-    metadata: MetadataAnswer
+    metadata: RegistryPackageMetadata
 
     @property
     def other_target(self) -> str:
@@ -44,7 +44,7 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
     @property
     def other_release(self) -> str:
         """The type and version in the file name if they differ from the request, or an empty string."""
-        return label_of(self.metadata.filename, type_name=self.type_name, version=self.version).release
+        return classify_file_name(self.metadata.filename, type_name=self.type_name, version=self.version).release
 
     @property
     def other_file(self) -> str:
@@ -53,7 +53,9 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
         Terraform does not check this. An unknown name such as `armv6` may be the publisher's alias for the requested
         platform.
         """
-        file_platform = label_of(self.metadata.filename, type_name=self.type_name, version=self.version).platform
+        file_platform = classify_file_name(
+            self.metadata.filename, type_name=self.type_name, version=self.version
+        ).platform
         return (
             str(file_platform)
             if file_platform is not None and file_platform != self.platform and str(file_platform) in POPULARITY
@@ -61,7 +63,7 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
         )
 
     @property
-    def astray(self) -> bool:
+    def is_mismatched(self) -> bool:
         """Whether the response is for another release or platform. If so, it and its linked files are ignored."""
         return bool(self.other_target or self.other_release or self.other_file)
 
@@ -73,9 +75,9 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
     @property
     def usable(self) -> bool:
         """Whether the response matches the request and has a valid digest."""
-        return not self.astray and bool(self.digest)
+        return not self.is_mismatched and bool(self.digest)
 
-    def resolved(self, url: str, *, stage: Stage) -> str:
+    def resolve_url(self, url: str, *, stage: Stage) -> str:
         """Make a URL from this response absolute. Raises BadAnswerError if it is missing or invalid."""
         if not url:
             raise BadAnswerError(
@@ -84,10 +86,10 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
                 code=ProblemCode.URL_MISSING,
                 hint="contact the registry's administrator",
             )
-        return resolved(self.url, url, stage=stage)
+        return resolve_url(self.url, url, stage=stage)
 
     @property
-    def protocol_refusal(self) -> str:
+    def protocol_rejection(self) -> str:
         """Why the plugin protocols are unsupported. Empty if one is supported or none is listed."""
         versions: list[Version] = []
         for text in self.metadata.protocols:

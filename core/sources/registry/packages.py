@@ -16,13 +16,13 @@ from lockwarden.core.archives.facts import ArchiveFacts
 from lockwarden.core.evidence.observations import Observation
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
 from lockwarden.core.sources.package_content import (
-    archive_doubt,
-    archive_observations,
-    archive_problems,
-    archive_refusal,
+    describe_exceeded_limit,
+    find_archive_problems,
+    find_archive_rejection,
+    iter_archive_observations,
 )
-from lockwarden.core.sources.registry.checks import client_refusal
-from lockwarden.core.sources.registry.package_response import PlatformAnswer
+from lockwarden.core.sources.registry.checks import find_client_rejection
+from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
@@ -33,11 +33,11 @@ from lockwarden.core.values.severity import Severity
 class ReceivedPackage(Struct, frozen=True, kw_only=True):
     """A downloaded or cached package with its metadata and checksums."""
 
-    answer: PlatformAnswer
-    listed: SignedSums
+    response: PackageResponse
+    checksums: SignedSums
     conflicts: frozenset[str]
     """File names that have more than one checksum."""
-    beyond: str = ""
+    unsigned_rejection: str = ""
     """Set if the package is only in an unsigned checksums file although the release has a signed one."""
     settings: ClientSettings
     source: str
@@ -47,50 +47,54 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
     size: int
     facts: ArchiveFacts | None
     """None if the package is not an archive."""
-    flaw: str = ""
+    archive_error: str = ""
     computed_on: datetime | None = None
     """When a cached result was computed. None if the package was downloaded during this audit."""
 
     @property
     def names(self) -> frozenset[str]:
         """The file names for this platform in the checksums, falling back to the response's `filename`."""
-        return self.listed.names_of.get(self.answer.platform) or frozenset({self.answer.metadata.filename})
+        return self.checksums.names_by_platform.get(self.response.platform) or frozenset(
+            {self.response.metadata.filename}
+        )
 
     @property
-    def beside(self) -> bool:
+    def refers_to_other_file(self) -> bool:
         """Whether the response's `filename` is a listed file other than this platform's package."""
-        filename = self.answer.metadata.filename
-        return filename not in self.names and filename in self.listed.sums.by_name
+        filename = self.response.metadata.filename
+        return filename not in self.names and filename in self.checksums.sums.by_name
 
     @property
     def listed_hashes(self) -> frozenset[Hash]:
         """The package's hashes in the checksums file."""
-        return frozenset().union(*(self.listed.sums.by_name.get(name, frozenset()) for name in self.names))
+        return frozenset().union(*(self.checksums.sums.by_name.get(name, frozenset()) for name in self.names))
 
     @property
-    def refused(self) -> str:
+    def rejection(self) -> str:
         """Why the package is not accepted as the registry's, or an empty string."""
-        name = self.listed.document.name
-        if self.zh.value != self.answer.digest:
+        name = self.checksums.document.name
+        if self.zh.value != self.response.digest:
             return "the package does not match the checksum in the registry's response"
-        if self.listed.refused:
-            return f"{name} was rejected: {self.listed.refused}"
+        if self.checksums.rejection:
+            return f"{name} was rejected: {self.checksums.rejection}"
         if not self.listed_hashes:
             return f"the package is not listed in {name}"
         if self.names & self.conflicts:
             return f"the registry lists several hashes for {min(self.names & self.conflicts)}"
         if self.zh not in self.listed_hashes:
-            if self.beside:
-                return f"{name} lists it as a different file, not as the {self.answer.platform} package"
+            if self.refers_to_other_file:
+                return f"{name} lists it as a different file, not as the {self.response.platform} package"
             return f"the package does not match its checksum in {name}"
-        return self.beyond
+        return self.unsigned_rejection
 
     @property
     def package_facts(self) -> PackageFacts:
-        filename_hashes = self.listed.sums.by_name.get(self.answer.metadata.filename, frozenset())  # used by `init`
-        matches = self.zh.value == self.answer.digest and self.zh in self.listed_hashes | filename_hashes
+        filename_hashes = self.checksums.sums.by_name.get(
+            self.response.metadata.filename, frozenset()
+        )  # used by `init`
+        matches = self.zh.value == self.response.digest and self.zh in self.listed_hashes | filename_hashes
         return PackageFacts(
-            platform=self.answer.platform,
+            platform=self.response.platform,
             outcome=Outcome.ANSWERED,
             location=self.location,
             size=self.size,
@@ -98,45 +102,49 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
             h1_archive=None if self.facts is None else self.facts.h1_archive,
             h1_directory=None if self.facts is None else self.facts.h1_directory,
             promised=frozenset({self.zh}) if matches else frozenset(),
-            client_refusal=self._client_refusal,
-            detail=self.refused or self.flaw or ("" if self.facts is None else archive_doubt(self.facts)),
+            client_refusal=self._client_rejection,
+            detail=self.rejection
+            or self.archive_error
+            or ("" if self.facts is None else describe_exceeded_limit(self.facts)),
         )
 
     @property
-    def _client_refusal(self) -> str:
-        rejection = client_refusal(self.answer, self.listed, self.settings, zh=self.zh, size=self.size)
+    def _client_rejection(self) -> str:
+        rejection = find_client_rejection(self.response, self.checksums, self.settings, zh=self.zh, size=self.size)
         if rejection:
             return rejection
         if self.facts is None:
-            return f"it is not a valid archive: {self.flaw}"
-        return archive_refusal(self.facts, self.listed.address.type)
+            return f"it is not a valid archive: {self.archive_error}"
+        return find_archive_rejection(self.facts, self.checksums.address.type)
 
-    def observations(self) -> Iterator[tuple[Hash, Observation]]:
+    def iter_observations(self) -> Iterator[tuple[Hash, Observation]]:
         """Yield the computed hashes, marked as refused if the package is rejected."""
-        return archive_observations(
+        return iter_archive_observations(
             self.zh,
             self.facts,
             source=self.source,
-            platform=self.answer.platform,
+            platform=self.response.platform,
             location=self.location,
             computed_on=self.computed_on,
-            refused=self.refused,
+            refused=self.rejection,
         )
 
-    def problems(self) -> Iterator[Problem]:
+    def iter_problems(self) -> Iterator[Problem]:
         """Report mismatches between the metadata, checksums and package, and any archive anomalies."""
-        for code, severity, message, hint in self._problems():
+        for code, severity, message, hint in self._find_mismatches():
             yield Problem(code=code, severity=severity, message=message, hint=hint, source=self.source)
         if self.facts is not None:
-            address = self.listed.address
+            address = self.checksums.address
             host = address.hostname.display
             # Messages name the host, while `Problem.source` remains the source's ID.
-            for problem in archive_problems(self.facts, address.type, platform=self.answer.platform, source=host):
+            for problem in find_archive_problems(
+                self.facts, address.type, platform=self.response.platform, source=host
+            ):
                 yield replace(problem, source=self.source)
 
-    def _problems(self) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-        platform, name = self.answer.platform, self.listed.document.name
-        digest, metadata = self.answer.digest, self.answer.metadata
+    def _find_mismatches(self) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+        platform, name = self.response.platform, self.checksums.document.name
+        digest, metadata = self.response.digest, self.response.metadata
         listed = sorted(hash_.value for hash_ in self.listed_hashes)
         mismatch_hint = (
             "compare with the publisher's release. The registry may be stale, or the release may have been "
@@ -152,7 +160,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                     "signature covers the package"
                 ),
             )
-        elif metadata.filename not in self.listed.sums.by_name:
+        elif metadata.filename not in self.checksums.sums.by_name:
             yield (
                 ProblemCode.PACKAGE_LISTED_OTHERWISE,
                 Severity.WARNING,
@@ -163,7 +171,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                 "contact the registry's administrator. `init` rejects the package unless the names match exactly",
             )
         if listed and digest and digest not in listed:
-            file_note = f" (for a different file, “{metadata.filename[:120]}”)" if self.beside else ""
+            file_note = f" (for a different file, “{metadata.filename[:120]}”)" if self.refers_to_other_file else ""
             yield (
                 ProblemCode.SHASUM_CONTRADICTS_SUMS,
                 Severity.ERROR,
@@ -172,7 +180,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                     f"lists {' and '.join(listed)}. The package has {self.zh.value}"
                 ),
                 "contact the registry's administrator. `init` accepts this file because its name is in SHA256SUMS"
-                if self.beside
+                if self.refers_to_other_file
                 else mismatch_hint,
             )
         if digest and self.zh.value != digest and (not listed or digest in listed):
@@ -183,16 +191,16 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                     f"checksum mismatch: the {platform} package has SHA-256 {self.zh.value}, but the registry "
                     f"reports {digest}"
                 ),
-                self.flaw or mismatch_hint,
+                self.archive_error or mismatch_hint,
             )
-        yield from self._size_problems()
+        yield from self._check_size()
         if self.facts is None:
-            host = self.listed.address.hostname.display
-            message = f"the {platform} package from {host} is not a valid archive: {self.flaw}"
+            host = self.checksums.address.hostname.display
+            message = f"the {platform} package from {host} is not a valid archive: {self.archive_error}"
             yield (ProblemCode.PACKAGE_NOT_AN_ARCHIVE, Severity.ERROR, message, "check what the download URL serves")
 
-    def _size_problems(self) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-        claim = self.answer.metadata.packages.claim(self.answer.platform)
+    def _check_size(self) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
+        claim = self.response.metadata.packages.get_claim(self.response.platform)
         if claim is not None and claim.size > 0 and claim.size != self.size:
             yield (
                 ProblemCode.PACKAGE_SIZE_DIFFERS,
@@ -205,21 +213,21 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
             )
 
 
-def answer_problems(answer: PlatformAnswer, settings: ClientSettings, *, source: str) -> Iterator[Problem]:
+def find_response_problems(response: PackageResponse, settings: ClientSettings, *, source: str) -> Iterator[Problem]:
     """Report the problems in package metadata that need no download."""
-    for code, severity, message, hint in _answer_problems(answer, settings):
+    for code, severity, message, hint in _check_response(response, settings):
         yield Problem(code=code, severity=severity, message=message, hint=hint, source=source)
 
 
-def _answer_problems(
-    answer: PlatformAnswer, settings: ClientSettings
+def _check_response(
+    response: PackageResponse, settings: ClientSettings
 ) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-    platform, metadata = answer.platform, answer.metadata
+    platform, metadata = response.platform, response.metadata
     contact_hint = "contact the registry's administrator"
-    if answer.other_release:
+    if response.other_release:
         message = (
-            f"requested {answer.type_name} {answer.version} for {platform}, but the registry returned "
-            f"“{metadata.filename[:120]}”, which belongs to {answer.other_release[:80]}"
+            f"requested {response.type_name} {response.version} for {platform}, but the registry returned "
+            f"“{metadata.filename[:120]}”, which belongs to {response.other_release[:80]}"
         )
         yield (
             ProblemCode.ANSWER_FOR_OTHER_RELEASE,
@@ -227,22 +235,22 @@ def _answer_problems(
             message,
             f"{contact_hint}. Lockwarden ignores this response and the files it links to",
         )
-    if answer.other_target:
-        message = f"requested {platform}, but the registry returned a package for {answer.other_target[:80]}"
+    if response.other_target:
+        message = f"requested {platform}, but the registry returned a package for {response.other_target[:80]}"
         yield (
             ProblemCode.ANSWER_FOR_OTHER_PLATFORM,
             Severity.ERROR,
             message,
             f"{contact_hint}. `init` rejects this response",
         )
-    elif answer.other_file:
+    elif response.other_file:
         message = (
             f"requested {platform}, but the registry returned “{metadata.filename[:120]}”, the package for "
-            f"{answer.other_file}"
+            f"{response.other_file}"
         )
         hint = f"{contact_hint}. Lockwarden ignores this response, but `init` accepts it"
         yield (ProblemCode.ANSWER_FOR_OTHER_PLATFORM, Severity.ERROR, message, hint)
-    if not answer.digest:
+    if not response.digest:
         message = f"the registry's response for {platform} has an invalid SHA-256 digest: “{metadata.shasum[:80]}”"
         yield (
             ProblemCode.ANSWER_WITHOUT_DIGEST,
@@ -250,7 +258,7 @@ def _answer_problems(
             message,
             f"{contact_hint}. `init` rejects this response",
         )
-    if rejection := answer.protocol_refusal:
+    if rejection := response.protocol_rejection:
         message = f"`init` will reject the {platform} package: {rejection}"
         yield (ProblemCode.PROTOCOL_UNSUPPORTED, Severity.WARNING, message, "choose a newer version of the provider")
     if metadata.surplus_keys:
@@ -258,7 +266,7 @@ def _answer_problems(
         yield (ProblemCode.TOO_MANY_SIGNING_KEYS, Severity.WARNING, message, contact_hint)
     if settings.client is not Client.OPENTOFU or not metadata.packages.claims:
         return
-    claim = metadata.packages.claim(platform)
+    claim = metadata.packages.get_claim(platform)
     if claim is None:
         message = f"the registry's `packages` object has no entry for {platform}"
         yield (

@@ -15,15 +15,15 @@ from msgspec import Struct
 from lockwarden.core.evidence.observations import ListShape, Observation, ReportedByRegistry
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim
-from lockwarden.core.sources.registry.package_response import PlatformAnswer
+from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-_SHOWN = 5
-_OPEN = "the package is not in any SHA256SUMS file that could be read"
+_MAX_EXAMPLES = 5
+_NOT_IN_AVAILABLE_SUMS = "the package is not in any SHA256SUMS file that could be read"
 
 
 class _Report(Struct, frozen=True, kw_only=True):
@@ -32,15 +32,15 @@ class _Report(Struct, frozen=True, kw_only=True):
     hash: Hash
     shape: ListShape
     platform: Platform | None
-    answer: PlatformAnswer
-    against: str
+    response: PackageResponse
+    rejection: str
     """Why the checksums files rule out this hash, or an empty string."""
 
 
-class RegistryReports(Struct, frozen=True, kw_only=True, dict=True):
+class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
     """The unsigned hashes in all responses for one release."""
 
-    answers: Sequence[PlatformAnswer]
+    responses: Sequence[PackageResponse]
     lists: Sequence[SignedSums]
     """Only the authoritative checksums files."""
     complete: bool
@@ -50,44 +50,48 @@ class RegistryReports(Struct, frozen=True, kw_only=True, dict=True):
     source: str
 
     @cached_property
-    def listed(self) -> frozenset[Hash]:
+    def listed_hashes(self) -> frozenset[Hash]:
         return frozenset().union(*(checksums.hashes for checksums in self.lists))
 
     @cached_property
-    def listed_for(self) -> Mapping[Platform, frozenset[Hash]]:
+    def listed_by_platform(self) -> Mapping[Platform, frozenset[Hash]]:
         """Each platform's `zh` hashes, based on the file names in the checksums.
 
         A response's `filename` could refer to any entry, so it is used only if no name contains a platform.
         """
-        names = {response.metadata.filename: response.platform for response in self.answers if not response.astray}
+        names = {
+            response.metadata.filename: response.platform for response in self.responses if not response.is_mismatched
+        }
         by_platform: defaultdict[Platform, set[Hash]] = defaultdict(set)
         for checksums in self.lists:
             for line in checksums.sums.lines:
-                platform = checksums.label(line).platform or (names.get(line.file_name) if self._nameless else None)
+                platform = checksums.get_label(line).platform or (
+                    names.get(line.file_name) if self._lacks_platform_names else None
+                )
                 if platform is not None and line.hash in checksums.hashes:
                     by_platform[platform].add(line.hash)
         return {platform: frozenset(hashes) for platform, hashes in by_platform.items()}
 
     @cached_property
-    def _nameless(self) -> bool:
+    def _lacks_platform_names(self) -> bool:
         return not any(checksums.platforms for checksums in self.lists)
 
     @cached_property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
         """All hashes that the registry lists for each platform, including rejected ones."""
         by_platform: defaultdict[Platform, set[Hash]] = defaultdict(set)
-        for platform, hashes in self.listed_for.items():
+        for platform, hashes in self.listed_by_platform.items():
             by_platform[platform] |= hashes
         for report in self._reports:
             if report.platform is not None:
                 by_platform[report.platform].add(report.hash)
         return {platform: frozenset(hashes) for platform, hashes in by_platform.items()}
 
-    def observations(self) -> Iterator[tuple[Hash, Observation]]:
+    def iter_observations(self) -> Iterator[tuple[Hash, Observation]]:
         """Yield one observation per hash, format and platform, from the first response that has it."""
         seen: set[tuple[Hash, ListShape, Platform | None, str]] = set()
         for report in self._reports:
-            rejection = self.refused.get(report.answer.platform, "") or report.against
+            rejection = self.refused.get(report.response.platform, "") or report.rejection
             key = (report.hash, report.shape, report.platform, rejection)
             if key in seen:
                 continue
@@ -96,21 +100,21 @@ class RegistryReports(Struct, frozen=True, kw_only=True, dict=True):
                 report.hash,
                 ReportedByRegistry(
                     source=self.source,
-                    document=report.answer.document,
+                    document=report.response.document,
                     shape=report.shape,
                     platform=report.platform,
                     refused=rejection,
                 ),
             )
 
-    def problems(self) -> Iterator[Problem]:
+    def iter_problems(self) -> Iterator[Problem]:
         """Report parse errors and unique contradictions with the checksums."""
         contradictions = dict.fromkeys(
-            f"the registry reports {report.hash} in “{report.shape}”, but {report.against}"
+            f"the registry reports {report.hash} in “{report.shape}”, but {report.rejection}"
             for report in self._reports
-            if report.against not in {"", _OPEN} and report.hash.scheme == ZH
+            if report.rejection not in {"", _NOT_IN_AVAILABLE_SUMS} and report.hash.scheme == ZH
         )
-        for message in list(contradictions)[:_SHOWN]:
+        for message in list(contradictions)[:_MAX_EXAMPLES]:
             yield Problem(
                 code=ProblemCode.REPORTED_HASHES_CONTRADICT_SUMS,
                 severity=Severity.ERROR,
@@ -121,10 +125,10 @@ class RegistryReports(Struct, frozen=True, kw_only=True, dict=True):
             )
         errors = [
             error
-            for response in self.answers
-            for error in (response.metadata.packages.flaw, response.metadata.extra.flaw)
+            for response in self.responses
+            for error in (response.metadata.packages.parse_error, response.metadata.extra.parse_error)
         ]
-        for error in [error for error in dict.fromkeys(errors) if error][:_SHOWN]:
+        for error in [error for error in dict.fromkeys(errors) if error][:_MAX_EXAMPLES]:
             yield Problem(
                 code=ProblemCode.REPORTED_HASHES_UNREADABLE,
                 severity=Severity.WARNING,
@@ -135,42 +139,46 @@ class RegistryReports(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def _reports(self) -> tuple[_Report, ...]:
-        return tuple(report for response in self.answers for report in self._of_answer(response))
+        return tuple(report for response in self.responses for report in self._iter_reports(response))
 
-    def _of_answer(self, answer: PlatformAnswer) -> Iterator[_Report]:
-        for claim in answer.metadata.packages.claims:
-            rejection = self._against_claim(claim)
+    def _iter_reports(self, response: PackageResponse) -> Iterator[_Report]:
+        for claim in response.metadata.packages.claims:
+            rejection = self._check_claim(claim)
             for hash_ in claim.hashes:
-                yield self._report(hash_, ListShape.PACKAGES, claim.platform, answer, rejection)
-        for zh, contents in answer.metadata.extra.by_zh:
-            rejection = self._against_zh(zh)
-            for platform in self._platforms_of(zh):
+                yield self._make_report(hash_, ListShape.PACKAGES, claim.platform, response, rejection)
+        for zh, contents in response.metadata.extra.by_zh:
+            rejection = self._check_zh(zh)
+            for platform in self._find_platforms(zh):
                 for hash_ in (zh, *contents):
-                    yield self._report(hash_, ListShape.HASHES_BY_ZH, platform, answer, rejection)
-        for hash_ in answer.metadata.extra.flat:
-            yield self._report(hash_, ListShape.HASHES, None, answer, self._against_zh(hash_))
+                    yield self._make_report(hash_, ListShape.HASHES_BY_ZH, platform, response, rejection)
+        for hash_ in response.metadata.extra.flat:
+            yield self._make_report(hash_, ListShape.HASHES, None, response, self._check_zh(hash_))
 
-    def _report(
-        self, hash_: Hash, shape: ListShape, platform: Platform | None, answer: PlatformAnswer, against: str
+    def _make_report(
+        self, hash_: Hash, shape: ListShape, platform: Platform | None, response: PackageResponse, rejection: str
     ) -> _Report:
-        return _Report(hash=hash_, shape=shape, platform=platform, answer=answer, against=against)
+        return _Report(hash=hash_, shape=shape, platform=platform, response=response, rejection=rejection)
 
-    def _platforms_of(self, zh: Hash) -> tuple[Platform | None, ...]:
-        platforms = sorted(platform for platform, hashes in self.listed_for.items() if zh in hashes)
+    def _find_platforms(self, zh: Hash) -> tuple[Platform | None, ...]:
+        platforms = sorted(platform for platform, hashes in self.listed_by_platform.items() if zh in hashes)
         return tuple(platforms) or (None,)
 
-    def _against_claim(self, claim: PackageClaim) -> str:
+    def _check_claim(self, claim: PackageClaim) -> str:
         archives = frozenset(hash_ for hash_ in claim.hashes if hash_.scheme == ZH)
-        if (listed := self.listed_for.get(claim.platform)) is not None:
+        if (listed := self.listed_by_platform.get(claim.platform)) is not None:
             return f"SHA256SUMS lists a different checksum for {claim.platform}" if archives - listed else ""
-        if rejection := next((rejection for zh in sorted(archives) if (rejection := self._against_zh(zh))), ""):
+        if rejection := next((rejection for zh in sorted(archives) if (rejection := self._check_zh(zh))), ""):
             return rejection
         # If no file name has a platform, an archive that belongs to no other platform may be this one's.
-        if archives and self._nameless and archives.isdisjoint(frozenset().union(*self.listed_for.values())):
+        if (
+            archives
+            and self._lacks_platform_names
+            and archives.isdisjoint(frozenset().union(*self.listed_by_platform.values()))
+        ):
             return ""
-        return f"SHA256SUMS lists no package for {claim.platform}" if self.complete else _OPEN
+        return f"SHA256SUMS lists no package for {claim.platform}" if self.complete else _NOT_IN_AVAILABLE_SUMS
 
-    def _against_zh(self, hash_: Hash) -> str:
-        if hash_.scheme != ZH or hash_ in self.listed:
+    def _check_zh(self, hash_: Hash) -> str:
+        if hash_.scheme != ZH or hash_ in self.listed_hashes:
             return ""
-        return "SHA256SUMS does not list this checksum" if self.complete else _OPEN
+        return "SHA256SUMS does not list this checksum" if self.complete else _NOT_IN_AVAILABLE_SUMS

@@ -11,79 +11,79 @@ from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import DOES_NOT_FIT, ConclusionKind, KeyJudgement, SignatureState
+from lockwarden.core.values.signing_keys import DOCUMENT_MISMATCH, ConclusionKind, KeyEvaluation, SignatureState
 
 WEAK_DIGESTS: Final = frozenset({"md5", "sha1", "ripemd160"})
 """Digest algorithms with inadequate collision resistance."""
 
 _EXPIRED: Final = frozenset({SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE})
-_SHOWN: Final = 4
+_MAX_EXAMPLES: Final = 4
 
 
-def signature_problems(listed: SignedSums, *, source: str) -> Iterator[Problem]:
+def find_signature_problems(checksums: SignedSums, *, source: str) -> Iterator[Problem]:
     """Report a file's signature problems. A valid signature that `init` accepts has none."""
-    for code, severity, message, hint in _problems(listed):
+    for code, severity, message, hint in _iter_problems(checksums):
         yield Problem(code=code, severity=severity, message=message, hint=hint, source=source)
-    expired = [evaluation for evaluation in listed.report.judgements if evaluation.state in _EXPIRED]
-    for evaluation in expired[:_SHOWN]:
-        yield _report_expiry(listed, evaluation, source)
+    expired = [evaluation for evaluation in checksums.report.judgements if evaluation.state in _EXPIRED]
+    for evaluation in expired[:_MAX_EXAMPLES]:
+        yield _report_expiry(checksums, evaluation, source)
 
 
-_Told = tuple[ProblemCode, Severity, str, str]
+_ProblemFields = tuple[ProblemCode, Severity, str, str]
 
 
-def _problems(listed: SignedSums) -> Iterator[_Told]:
-    if not listed.report.judgements:
-        yield _no_key(listed)
+def _iter_problems(checksums: SignedSums) -> Iterator[_ProblemFields]:
+    if not checksums.report.judgements:
+        yield _report_missing_key(checksums)
         return
-    severity = Severity.WARNING if listed.signers else Severity.ERROR
-    by_state: dict[SignatureState, list[KeyJudgement]] = {}
-    for evaluation in listed.report.judgements:
+    severity = Severity.WARNING if checksums.signers else Severity.ERROR
+    by_state: dict[SignatureState, list[KeyEvaluation]] = {}
+    for evaluation in checksums.report.judgements:
         by_state.setdefault(evaluation.state, []).append(evaluation)
     if SignatureState.BAD in by_state:
-        yield _bad(listed, by_state[SignatureState.BAD][0], severity)
-    for evaluation in by_state.get(SignatureState.REVOKED, ())[:_SHOWN]:
-        yield _revoked(listed, evaluation, severity)
+        yield _report_bad_signature(checksums, by_state[SignatureState.BAD][0], severity)
+    for evaluation in by_state.get(SignatureState.REVOKED, ())[:_MAX_EXAMPLES]:
+        yield _report_revoked_key(checksums, evaluation, severity)
     if SignatureState.UNDECODABLE_SIGNATURE in by_state:
-        yield _undecodable_signature(listed, by_state[SignatureState.UNDECODABLE_SIGNATURE][0], severity)
+        yield _report_undecodable_signature(checksums, by_state[SignatureState.UNDECODABLE_SIGNATURE][0], severity)
     if SignatureState.UNDECODABLE_KEY in by_state:
-        yield _undecodable_keys(listed, by_state[SignatureState.UNDECODABLE_KEY])
+        yield _report_undecodable_keys(checksums, by_state[SignatureState.UNDECODABLE_KEY])
     if set(by_state) <= {SignatureState.UNKNOWN_ISSUER, SignatureState.UNDECODABLE_KEY}:
-        yield _unknown_issuer(listed)
-    yield from _beyond_the_states(listed)
+        yield _report_unknown_issuer(checksums)
+    yield from _check_digest_and_client(checksums)
 
 
-def _beyond_the_states(listed: SignedSums) -> Iterator[_Told]:
-    weak = sorted(WEAK_DIGESTS & {algorithm.lower() for algorithm in listed.report.digest_algorithms})
+def _check_digest_and_client(checksums: SignedSums) -> Iterator[_ProblemFields]:
+    weak = sorted(WEAK_DIGESTS & {algorithm.lower() for algorithm in checksums.report.digest_algorithms})
     if weak:
         yield (
             ProblemCode.SIGNATURE_WEAK_DIGEST,
             Severity.WARNING,
             (
-                f"a signature on {listed.document.name} uses a weak digest algorithm ({' and '.join(weak)}) and "
+                f"a signature on {checksums.document.name} uses a weak digest algorithm ({' and '.join(weak)}) and "
                 "could be forged"
             ),
             "ask the publisher to sign with SHA-256 or stronger",
         )
-    if listed.signers and listed.conclusion.kind is ConclusionKind.REFUSED:
+    if checksums.signers and checksums.conclusion.kind is ConclusionKind.REFUSED:
         yield (
             ProblemCode.CLIENT_REFUSES_SIGNATURE,
             Severity.WARNING,
             (
-                f"{CLIENT_NAMES[listed.settings.client]} rejects this release because "
-                f"{listed.conclusion.reason}, although another of the registry's keys verifies the signature"
+                f"{CLIENT_NAMES[checksums.settings.client]} rejects this release because "
+                f"{checksums.conclusion.reason}, although another of the registry's keys verifies the signature"
             ),
             "ask the registry's administrator to remove the failing key",
         )
 
 
-def _no_key(listed: SignedSums) -> _Told:
-    host = listed.address.hostname.display
-    if listed.conclusion.kind is ConclusionKind.SKIPPED:
+def _report_missing_key(checksums: SignedSums) -> _ProblemFields:
+    host = checksums.address.hostname.display
+    if checksums.conclusion.kind is ConclusionKind.SKIPPED:
         return (
             ProblemCode.SIGNING_SKIPPED,
             Severity.WARNING,
-            f"{host} has no signing key for this provider, so {listed.document.name} is not authenticated",
+            f"{host} has no signing key for this provider, so {checksums.document.name} is not authenticated",
             (
                 "compare with a registry that has the publisher's key. To reject unsigned providers, set "
                 "`OPENTOFU_ENFORCE_GPG_VALIDATION=true`"
@@ -92,35 +92,35 @@ def _no_key(listed: SignedSums) -> _Told:
     return (
         ProblemCode.SIGNING_KEY_MISSING,
         Severity.ERROR,
-        f"{host} has no signing key for this provider, so {CLIENT_NAMES[listed.settings.client]} rejects it",
+        f"{host} has no signing key for this provider, so {CLIENT_NAMES[checksums.settings.client]} rejects it",
         "ask the registry's administrator to add the publisher's public key",
     )
 
 
-def _bad(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told:
-    name = listed.document.name
-    if judgement.detail not in {"", DOES_NOT_FIT}:
+def _report_bad_signature(checksums: SignedSums, evaluation: KeyEvaluation, severity: Severity) -> _ProblemFields:
+    name = checksums.document.name
+    if evaluation.detail not in {"", DOCUMENT_MISMATCH}:
         return (
             ProblemCode.SIGNATURE_BAD,
-            weight,
-            f"bad signature on {name} from key {judgement.key_id}: {judgement.detail}",
+            severity,
+            f"bad signature on {name} from key {evaluation.key_id}: {evaluation.detail}",
             "ask the publisher to sign the checksums again. `init` also rejects this signature",
         )
-    signature_line = next((line for line in listed.sums.lines if line.file_name.endswith("SHA256SUMS.sig")), None)
+    signature_line = next((line for line in checksums.sums.lines if line.file_name.endswith("SHA256SUMS.sig")), None)
     if signature_line is not None:
         return (
             ProblemCode.SIGNATURE_BAD,
-            weight,
+            severity,
             (
-                f"bad signature on {name} from key {judgement.key_id}. Line {signature_line.number} lists the "
+                f"bad signature on {name} from key {evaluation.key_id}. Line {signature_line.number} lists the "
                 "signature file itself, so the checksums were changed after signing"
             ),
             "ask the publisher to sign the checksums again. Some release tools append this line by mistake",
         )
     return (
         ProblemCode.SIGNATURE_BAD,
-        weight,
-        f"bad signature on {name} from key {judgement.key_id}: the signature does not match the file",
+        severity,
+        f"bad signature on {name} from key {evaluation.key_id}: the signature does not match the file",
         (
             "do not use this release until you know the cause. The file was changed after signing or belongs to "
             "another version"
@@ -128,65 +128,67 @@ def _bad(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told
     )
 
 
-def _revoked(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told:
-    detail = f" ({judgement.detail})" if judgement.detail else ""
+def _report_revoked_key(checksums: SignedSums, evaluation: KeyEvaluation, severity: Severity) -> _ProblemFields:
+    detail = f" ({evaluation.detail})" if evaluation.detail else ""
     return (
         ProblemCode.SIGNING_KEY_REVOKED,
-        weight,
-        f"{listed.document.name} is signed with revoked key {judgement.key_id}{detail}",
+        severity,
+        f"{checksums.document.name} is signed with revoked key {evaluation.key_id}{detail}",
         "ask the publisher for a release signed with their current key",
     )
 
 
-def _report_expiry(listed: SignedSums, judgement: KeyJudgement, source: str) -> Problem:
-    if not judgement.vouches:
+def _report_expiry(checksums: SignedSums, evaluation: KeyEvaluation, source: str) -> Problem:
+    if not evaluation.is_accepted:
         code = ProblemCode.SIGNED_OUTSIDE_VALIDITY
-        consequence = f"The signature of {listed.document.name} is not accepted"
+        consequence = f"The signature of {checksums.document.name} is not accepted"
         hint = "check the system clock. If it is correct, ask the publisher to sign the release again"
-    elif listed.enforced_against(judgement):
+    elif checksums.get_expiry_rejection(evaluation):
         code = ProblemCode.SIGNING_KEY_EXPIRED
         consequence = "`OPENTOFU_ENFORCE_GPG_EXPIRATION` rejects the signature"
         hint = "ask the publisher to upload the renewed key to the registry, or unset the variable"
     else:
-        return build_expiry_warning(judgement, source=source)
-    severity = Severity.WARNING if listed.signers else Severity.ERROR
-    message = f"{describe_expiry(judgement)} {consequence}"
+        return build_expiry_warning(evaluation, source=source)
+    severity = Severity.WARNING if checksums.signers else Severity.ERROR
+    message = f"{describe_expiry(evaluation)} {consequence}"
     return Problem(code=code, severity=severity, message=message, hint=hint, source=source)
 
 
-def _undecodable_signature(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told:
-    detail = f": {judgement.detail}" if judgement.detail else ""
+def _report_undecodable_signature(
+    checksums: SignedSums, evaluation: KeyEvaluation, severity: Severity
+) -> _ProblemFields:
+    detail = f": {evaluation.detail}" if evaluation.detail else ""
     return (
         ProblemCode.SIGNATURE_UNDECODABLE,
-        weight,
-        f"the signature of {listed.document.name} cannot be decoded{detail}",
+        severity,
+        f"the signature of {checksums.document.name} cannot be decoded{detail}",
         "ask the publisher for a detached binary OpenPGP signature",
     )
 
 
-def _undecodable_keys(listed: SignedSums, judgements: list[KeyJudgement]) -> _Told:
-    positions = ", ".join(f"{evaluation.position + 1}" for evaluation in judgements[:_SHOWN])
-    more = ", …" if len(judgements) > _SHOWN else ""
-    detail = f": {judgements[0].detail}" if judgements[0].detail else ""
-    is_rejected = listed.conclusion.kind is ConclusionKind.REFUSED
+def _report_undecodable_keys(checksums: SignedSums, evaluations: list[KeyEvaluation]) -> _ProblemFields:
+    positions = ", ".join(f"{evaluation.position + 1}" for evaluation in evaluations[:_MAX_EXAMPLES])
+    more = ", …" if len(evaluations) > _MAX_EXAMPLES else ""
+    detail = f": {evaluations[0].detail}" if evaluations[0].detail else ""
+    is_rejected = checksums.conclusion.kind is ConclusionKind.REFUSED
     return (
         ProblemCode.SIGNING_KEY_UNDECODABLE,
         Severity.ERROR if is_rejected else Severity.WARNING,
-        f"cannot decode the registry's signing key {positions}{more} (of {len(listed.report.judgements)}){detail}",
+        f"cannot decode the registry's signing key {positions}{more} (of {len(checksums.report.judgements)}){detail}",
         "ask the registry's administrator to replace the key. `init` fails on it unless an earlier key matches",
     )
 
 
-def _unknown_issuer(listed: SignedSums) -> _Told:
-    issuers = " and ".join(listed.report.issuers[:_SHOWN]) or "an unidentified key"
-    offered = [key.fingerprint for evaluation in listed.report.judgements for key in evaluation.keys]
+def _report_unknown_issuer(checksums: SignedSums) -> _ProblemFields:
+    issuers = " and ".join(checksums.report.issuers[:_MAX_EXAMPLES]) or "an unidentified key"
+    offered = [key.fingerprint for evaluation in checksums.report.judgements for key in evaluation.keys]
     unique = list(dict.fromkeys(offered))
-    more = ", …" if len(unique) > _SHOWN else ""
-    offered_keys = f"offers {', '.join(unique[:_SHOWN])}{more}" if unique else "offers no readable key"
+    more = ", …" if len(unique) > _MAX_EXAMPLES else ""
+    offered_keys = f"offers {', '.join(unique[:_MAX_EXAMPLES])}{more}" if unique else "offers no readable key"
     return (
         ProblemCode.SIGNATURE_UNKNOWN_ISSUER,
         Severity.ERROR,
-        f"{listed.document.name} is signed by {issuers}, but {listed.address.hostname.display} {offered_keys}",
+        f"{checksums.document.name} is signed by {issuers}, but {checksums.address.hostname.display} {offered_keys}",
         (
             "confirm the fingerprint with the publisher. They may have rotated their key, or someone else may "
             "have signed this release"

@@ -18,7 +18,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.evidence.source_answers import DocumentSignature
-from lockwarden.core.sources.registry.package_names import FileKind, FileLabel, label_of
+from lockwarden.core.sources.registry.package_names import FileKind, FileLabel, classify_file_name
 from lockwarden.core.sources.registry.sums import Sums, SumsLine
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
@@ -27,10 +27,10 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signing_keys import (
     Conclusion,
     ConclusionKind,
-    KeyJudgement,
+    KeyEvaluation,
     SignatureReport,
     SignatureState,
-    conclude,
+    predict_client_result,
 )
 from lockwarden.core.values.versions import Version
 
@@ -45,7 +45,7 @@ _FAILURES = (
     (SignatureState.UNDECODABLE_KEY, "the offered signing key cannot be decoded"),
 )
 """Reasons for signature failures, most informative first."""
-_NAMED = 3
+_MAX_EXAMPLES = 3
 
 
 class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
@@ -61,7 +61,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def conclusion(self) -> Conclusion:
         """How Terraform or OpenTofu would treat the signature."""
-        return conclude(self.report, host=self.address.hostname.ascii, settings=self.settings)
+        return predict_client_result(self.report, host=self.address.hostname.ascii, settings=self.settings)
 
     @property
     def signature(self) -> DocumentSignature:
@@ -73,30 +73,32 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
         )
 
     @cached_property
-    def signers(self) -> tuple[KeyJudgement, ...]:
+    def signers(self) -> tuple[KeyEvaluation, ...]:
         """The key evaluations that authenticate the file under the current settings."""
-        return tuple(evaluation for evaluation in self.report.vouching if not self.enforced_against(evaluation))
+        return tuple(
+            evaluation for evaluation in self.report.accepted_evaluations if not self.get_expiry_rejection(evaluation)
+        )
 
-    def enforced_against(self, judgement: KeyJudgement) -> str:
+    def get_expiry_rejection(self, evaluation: KeyEvaluation) -> str:
         """Return why the settings reject an otherwise valid signature, or an empty string."""
-        if self.settings.enforce_expiration and judgement.state in _EXPIRED:
+        if self.settings.enforce_expiration and evaluation.state in _EXPIRED:
             return "the key or signature has expired, and expiration is enforced"
         return ""
 
     @cached_property
-    def unsigned(self) -> str:
+    def signature_rejection(self) -> str:
         """Why the signature check rejects the file, or an empty string."""
         if self.signers or self.conclusion.kind is ConclusionKind.SKIPPED:
             return ""
         if not self.report.judgements:
             return "the registry has no signing key, but `init` requires one"
         states = {evaluation.state for evaluation in self.report.judgements}
-        if self.report.vouching:
+        if self.report.accepted_evaluations:
             return "every key that signed it has expired, and expiration is enforced"
         return next(text for state, text in _FAILURES if state in states)
 
     @cached_property
-    def misplaced(self) -> str:
+    def release_mismatch(self) -> str:
         """Why the file belongs to another release, or an empty string.
 
         Only package names are considered, unless every name refers to another release.
@@ -121,28 +123,28 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
             for label in self._labels.values()
             if label.kind is kind
         }
-        more = f" and {len(releases) - _NAMED} more" if len(releases) > _NAMED else ""
-        return f"{', '.join(list(releases)[:_NAMED])}{more}"
+        more = f" and {len(releases) - _MAX_EXAMPLES} more" if len(releases) > _MAX_EXAMPLES else ""
+        return f"{', '.join(list(releases)[:_MAX_EXAMPLES])}{more}"
 
     @property
-    def says_nothing(self) -> bool:
+    def has_no_release_names(self) -> bool:
         """Whether no package name identifies a release, so that the signature could be for any."""
         return bool(self.sums.lines) and not any(
             label.kind in {FileKind.PACKAGE, FileKind.FOREIGN_PACKAGE} for label in self._labels.values()
         )
 
-    def foreign(self, line: SumsLine) -> str:
+    def describe_foreign_line(self, line: SumsLine) -> str:
         """Return why a line belongs to another release, or an empty string."""
-        label = self.label(line)
+        label = self.get_label(line)
         return f"the line is for a package of {label.release[:80]}" if label.kind is FileKind.FOREIGN_PACKAGE else ""
 
     @cached_property
     def hashes(self) -> frozenset[Hash]:
         """The file's hashes, excluding packages of other releases."""
-        return frozenset(line.hash for line in self.sums.lines if not self.foreign(line))
+        return frozenset(line.hash for line in self.sums.lines if not self.describe_foreign_line(line))
 
     @cached_property
-    def names_of(self) -> Mapping[Platform, frozenset[str]]:
+    def names_by_platform(self) -> Mapping[Platform, frozenset[str]]:
         """Package file names, grouped by the platform in the name."""
         by_platform: defaultdict[Platform, set[str]] = defaultdict(set)
         for name, label in self._labels.items():
@@ -151,24 +153,24 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
         return {platform: frozenset(names) for platform, names in by_platform.items()}
 
     @property
-    def refused(self) -> str:
+    def rejection(self) -> str:
         """Why the whole file is rejected, or an empty string."""
-        return self.unsigned or self.misplaced
+        return self.signature_rejection or self.release_mismatch
 
     @property
     def authenticated(self) -> bool:
         """Whether the file has an accepted signature."""
         return bool(self.signers)
 
-    def label(self, line: SumsLine) -> FileLabel:
+    def get_label(self, line: SumsLine) -> FileLabel:
         return self._labels[line.file_name]
 
     @cached_property
     def _labels(self) -> Mapping[str, FileLabel]:
         names = dict.fromkeys(line.file_name for line in self.sums.lines)
-        return {name: label_of(name, type_name=self.address.type, version=self.version) for name in names}
+        return {name: classify_file_name(name, type_name=self.address.type, version=self.version) for name in names}
 
     @property
     def platforms(self) -> frozenset[Platform]:
         """The platforms in the package file names."""
-        return frozenset(self.names_of)
+        return frozenset(self.names_by_platform)

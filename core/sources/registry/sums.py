@@ -28,7 +28,7 @@ _DIGEST: Final = re.compile(rb"[0-9a-fA-F]{64}")
 _HEXADECIMAL: Final = re.compile(rb"[0-9a-fA-F]+")
 _BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"
 _DIGITS: Final = 64
-_BLANKS: Final = re.compile(
+_WHITESPACE: Final = re.compile(
     rb"(?:[\t-\r ]|\xc2[\x85\xa0]|\xe1\x9a\x80|\xe2\x80[\x80-\x8a\xa8\xa9\xaf]|\xe2\x81\x9f|\xe3\x80\x80)+"
 )
 """Go's whitespace characters, in UTF-8."""
@@ -44,13 +44,13 @@ class SumsLine(Struct, frozen=True, kw_only=True):
     """Lower-case, as Terraform records it."""
     file_name: str
     """Without a binary marker."""
-    written_name: str
+    raw_name: str
     """The name including any binary marker, which is what Terraform compares."""
 
     @property
     def starred(self) -> bool:
         """Whether the name has a binary marker, which prevents Terraform from finding it."""
-        return self.written_name != self.file_name
+        return self.raw_name != self.file_name
 
 
 class BadLine(Struct, frozen=True, kw_only=True):
@@ -59,7 +59,7 @@ class BadLine(Struct, frozen=True, kw_only=True):
     number: int
     reason: str
     """Phrased to follow "line N"."""
-    written_name: str = ""
+    raw_name: str = ""
     """The second field, if any. Terraform also matches names on malformed lines."""
 
 
@@ -70,7 +70,7 @@ class Sums(Struct, frozen=True, kw_only=True, dict=True):
     bad_lines: tuple[BadLine, ...] = ()
     blank_lines: tuple[int, ...] = ()
     byte_order_mark: bool = False
-    extra_words: tuple[int, ...] = ()
+    lines_with_extra_fields: tuple[int, ...] = ()
     """Fields after the name are ignored."""
     web_page: bool = False
     """Whether the file has no entries and looks like HTML."""
@@ -95,16 +95,16 @@ class Sums(Struct, frozen=True, kw_only=True, dict=True):
         first = self.blank_lines[0]
         return None if any(bad.number < first for bad in self.bad_lines) else first
 
-    def client_finds(self, file_name: str) -> SumsLine | BadLine | None:
+    def find_client_line(self, file_name: str) -> SumsLine | BadLine | None:
         """Return the line that Terraform would use: the first whose second field equals `file_name`.
 
         The result is a BadLine if Terraform cannot parse its digest.
         """
         all_lines: tuple[SumsLine | BadLine, ...] = (*self.lines, *self.bad_lines)
-        matches = [line for line in all_lines if line.written_name == file_name]
+        matches = [line for line in all_lines if line.raw_name == file_name]
         first = min(matches, key=lambda line: line.number, default=None)
         if first is not None and first.number == 1 and self.byte_order_mark:
-            return BadLine(number=1, reason="starts with a byte order mark", written_name=file_name)
+            return BadLine(number=1, reason="starts with a byte order mark", raw_name=file_name)
         return first
 
 
@@ -114,67 +114,67 @@ def read_sums(document: bytes) -> Sums:
     Raises BadAnswerError only if it exceeds MAX_BYTES or MAX_LINES.
     """
     if len(document) > MAX_BYTES:
-        raise _too_large(f"{len(document)} bytes; the limit is {MAX_BYTES}")
+        raise _make_size_error(f"{len(document)} bytes; the limit is {MAX_BYTES}")
     has_bom = document.startswith(_BYTE_ORDER_MARK)
     raw_lines = document.removeprefix(_BYTE_ORDER_MARK).split(b"\n", MAX_LINES + 1)
     if len(raw_lines) > MAX_LINES + 1 or (len(raw_lines) == MAX_LINES + 1 and raw_lines[-1]):
-        raise _too_large(f"more than {MAX_LINES} lines")
+        raise _make_size_error(f"more than {MAX_LINES} lines")
     if not raw_lines[-1]:
         raw_lines.pop()
-    return _read(raw_lines, marked=has_bom)
+    return _parse_lines(raw_lines, has_bom=has_bom)
 
 
-def _read(pieces: list[bytes], *, marked: bool) -> Sums:
+def _parse_lines(raw_lines: list[bytes], *, has_bom: bool) -> Sums:
     lines: list[SumsLine] = []
     bad: list[BadLine] = []
     blank: list[int] = []
     extra: list[int] = []
-    for number, raw_line in enumerate(pieces, start=1):
-        fields = [field for field in _BLANKS.split(raw_line) if field]
+    for number, raw_line in enumerate(raw_lines, start=1):
+        fields = [field for field in _WHITESPACE.split(raw_line) if field]
         if not fields:
             blank.append(number)
-        elif error := _flaw(fields):
-            bad.append(BadLine(number=number, reason=error, written_name=_text(fields[1]) if len(fields) > 1 else ""))
+        elif error := _find_line_error(fields):
+            bad.append(BadLine(number=number, reason=error, raw_name=_decode(fields[1]) if len(fields) > 1 else ""))
         else:
-            lines.append(_line(number, fields))
+            lines.append(_parse_line(number, fields))
             if len(fields) > 2:
                 extra.append(number)
     return Sums(
         lines=tuple(lines),
         bad_lines=tuple(bad),
         blank_lines=tuple(blank),
-        byte_order_mark=marked,
-        extra_words=tuple(extra),
-        web_page=not lines and looks_like_html(b"\n".join(pieces[:_FIRST_LINES])),
+        byte_order_mark=has_bom,
+        lines_with_extra_fields=tuple(extra),
+        web_page=not lines and looks_like_html(b"\n".join(raw_lines[:_FIRST_LINES])),
     )
 
 
-def _flaw(words: list[bytes]) -> str:
-    digest = words[0]
+def _find_line_error(fields: list[bytes]) -> str:
+    digest = fields[0]
     if not _DIGEST.fullmatch(digest):
-        if _HEXADECIMAL.fullmatch(digest) and len(words) > 1:
+        if _HEXADECIMAL.fullmatch(digest) and len(fields) > 1:
             return f"has {len(digest)} hexadecimal digits instead of {_DIGITS}"
         return "does not start with a SHA-256 digest"
-    return "has no file name" if len(words) == 1 else ""
+    return "has no file name" if len(fields) == 1 else ""
 
 
-def _line(number: int, words: list[bytes]) -> SumsLine:
-    has_separate_marker = words[1] == b"*" and len(words) > 2
+def _parse_line(number: int, fields: list[bytes]) -> SumsLine:
+    has_separate_marker = fields[1] == b"*" and len(fields) > 2
     return SumsLine(
         number=number,
-        hash=Hash(f"{ZH}:{words[0].decode('ascii').lower()}"),
-        file_name=_text(words[2] if has_separate_marker else words[1].removeprefix(b"*") or words[1]),
-        written_name=_text(words[1]),
+        hash=Hash(f"{ZH}:{fields[0].decode('ascii').lower()}"),
+        file_name=_decode(fields[2] if has_separate_marker else fields[1].removeprefix(b"*") or fields[1]),
+        raw_name=_decode(fields[1]),
     )
 
 
-def _text(word: bytes) -> str:
-    return word.decode(errors="backslashreplace")
+def _decode(field: bytes) -> str:
+    return field.decode(errors="backslashreplace")
 
 
-def _too_large(what: str) -> BadAnswerError:
+def _make_size_error(size: str) -> BadAnswerError:
     return BadAnswerError(
-        f"SHA256SUMS is too large: {what}",
+        f"SHA256SUMS is too large: {size}",
         stage=Stage.SUMS,
         code=ProblemCode.SUMS_TOO_LARGE,
         hint="contact the registry's administrator. This file normally has one line per platform",

@@ -16,43 +16,43 @@ from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import KeyJudgement, SignatureState
+from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 
 MAX_SIGNED_LINES: Final = 50_000
 """Maximum signature observations per release (lines times signers)."""
-UNSIGNED_BESIDE_SIGNED: Final = "the hash is only in an unsigned SHA256SUMS file, not in the release's signed one"
+ONLY_IN_UNSIGNED_SUMS: Final = "the hash is only in an unsigned SHA256SUMS file, not in the release's signed one"
 
 
-def decisive(lists: Sequence[SignedSums]) -> tuple[SignedSums, ...]:
+def select_authoritative_sums(lists: Sequence[SignedSums]) -> tuple[SignedSums, ...]:
     """Return the accepted checksums files, limited to the signed ones if there are any."""
-    accepted = tuple(checksums for checksums in lists if not checksums.refused)
+    accepted = tuple(checksums for checksums in lists if not checksums.rejection)
     return tuple(checksums for checksums in accepted if checksums.authenticated) or accepted
 
 
-def conflicting_files(lists: Sequence[SignedSums]) -> frozenset[str]:
+def find_conflicting_files(lists: Sequence[SignedSums]) -> frozenset[str]:
     """Return the file names that have several hashes in the authoritative checksums."""
     hashes_by_name: defaultdict[str, set[Hash]] = defaultdict(set)
-    for checksums in decisive(lists):
+    for checksums in select_authoritative_sums(lists):
         for name, hashes in checksums.sums.by_name.items():
             hashes_by_name[name] |= hashes
     return frozenset(name for name, hashes in hashes_by_name.items() if len(hashes) > 1)
 
 
-def sums_observations(
+def iter_sums_observations(
     lists: Sequence[SignedSums], *, source: str, conflicts: frozenset[str]
 ) -> Iterator[tuple[Hash, Observation]]:
     """For each line, yield one observation per signing key and one for the registry."""
-    authoritative = decisive(lists)
+    authoritative = select_authoritative_sums(lists)
     authoritative_hashes = frozenset().union(*(candidate.hashes for candidate in authoritative))
-    signer_limit = most_signers(lists)
+    signer_limit = compute_signer_limit(lists)
     for checksums in lists:
-        evaluations = _one_a_key(checksums)[:signer_limit]
-        unsigned_reason = "" if any(checksums is candidate for candidate in authoritative) else UNSIGNED_BESIDE_SIGNED
+        evaluations = _list_unique_signers(checksums)[:signer_limit]
+        unsigned_reason = "" if any(checksums is candidate for candidate in authoritative) else ONLY_IN_UNSIGNED_SUMS
         for line in checksums.sums.lines:
             conflict = f"the registry lists several hashes for {line.file_name}"
-            line_rejection = checksums.foreign(line) or (conflict if line.file_name in conflicts else "")
+            line_rejection = checksums.describe_foreign_line(line) or (conflict if line.file_name in conflicts else "")
             unsigned_rejection = unsigned_reason if line.hash not in authoritative_hashes else ""
-            platform = checksums.label(line).platform
+            platform = checksums.get_label(line).platform
             for evaluation in evaluations:
                 yield (
                     line.hash,
@@ -68,7 +68,9 @@ def sums_observations(
                         valid_when_signed=evaluation.valid_when_signed,
                         signed_after_expiry=evaluation.signed_after_expiry,
                         signed_at=evaluation.signed_at,
-                        refused=checksums.misplaced or line_rejection or checksums.enforced_against(evaluation),
+                        refused=checksums.release_mismatch
+                        or line_rejection
+                        or checksums.get_expiry_rejection(evaluation),
                     ),
                 )
             yield (
@@ -80,33 +82,33 @@ def sums_observations(
                     line=line.number,
                     file_name=line.file_name,
                     platform=platform,
-                    refused=checksums.refused or line_rejection or unsigned_rejection,
+                    refused=checksums.rejection or line_rejection or unsigned_rejection,
                 ),
             )
 
 
-def _one_a_key(listed: SignedSums) -> tuple[KeyJudgement, ...]:
+def _list_unique_signers(checksums: SignedSums) -> tuple[KeyEvaluation, ...]:
     """Return one evaluation for each key that matches the signature's issuer.
 
     Valid signers come first, because the list is truncated for very long files.
     """
-    unique: dict[tuple[str, str, SignatureState], KeyJudgement] = {}
-    for evaluation in listed.report.judgements:
+    unique: dict[tuple[str, str, SignatureState], KeyEvaluation] = {}
+    for evaluation in checksums.report.judgements:
         if evaluation.fingerprint:
             unique.setdefault((evaluation.fingerprint, evaluation.signing_fingerprint, evaluation.state), evaluation)
-    return tuple(sorted(unique.values(), key=lambda evaluation: not evaluation.vouches))
+    return tuple(sorted(unique.values(), key=lambda evaluation: not evaluation.is_accepted))
 
 
-def most_signers(lists: Sequence[SignedSums]) -> int:
+def compute_signer_limit(lists: Sequence[SignedSums]) -> int:
     """Return how many signers per file fit within MAX_SIGNED_LINES."""
     return max(1, MAX_SIGNED_LINES // max(1, sum(len(checksums.sums.lines) for checksums in lists)))
 
 
-def left_out_signers(lists: Sequence[SignedSums], *, source: str) -> Iterator[Problem]:
+def report_omitted_signers(lists: Sequence[SignedSums], *, source: str) -> Iterator[Problem]:
     """Warn about files that exceed the signer limit."""
-    signer_limit = most_signers(lists)
+    signer_limit = compute_signer_limit(lists)
     for checksums in lists:
-        omitted = len(_one_a_key(checksums)) - signer_limit
+        omitted = len(_list_unique_signers(checksums)) - signer_limit
         if omitted > 0:
             yield Problem(
                 code=ProblemCode.TOO_MANY_SIGNERS,
@@ -118,9 +120,9 @@ def left_out_signers(lists: Sequence[SignedSums], *, source: str) -> Iterator[Pr
             )
 
 
-def zh_list(lists: Sequence[SignedSums], *, complete: bool) -> HashList | None:
+def build_zh_list(lists: Sequence[SignedSums], *, complete: bool) -> HashList | None:
     """Merge the authoritative checksums files, or return None if there are none."""
-    accepted = decisive(lists)
+    accepted = select_authoritative_sums(lists)
     if not accepted:
         return None
     return HashList(

@@ -14,106 +14,122 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, SIGNATURE_FILES, Approval, Approvals
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.signature_problems import signature_problems, signed_note
+from lockwarden.core.approvals.signature_problems import report_approval_signature, report_signed_approvals
 from lockwarden.core.git.model import Commit
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.values.errors import ApprovalsError, GitError
-from lockwarden.core.values.line_ends import with_line_feeds
+from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.values.signature_schemes import EvidenceState
-from lockwarden.core.workspace.baseline.baselines import Ground
-from lockwarden.core.workspace.baseline.policies import BaseApprovals, Readings, approvals_of, identity_of, signature_at
-from lockwarden.core.workspace.files.effective_approvals import JudgedApprovals, as_wanted, file_on_disk, judged
-from lockwarden.core.workspace.files.working_tree_context import StandardsOnDisk
+from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.baseline.policies import (
+    BaseApprovals,
+    BaseFileCache,
+    load_base_approvals,
+    normalize_approval,
+    read_committed_signature,
+)
+from lockwarden.core.workspace.files.effective_approvals import (
+    EvaluatedApprovals,
+    describe_approvals_file,
+    enforce_signed_approvals,
+    evaluate_optional_signature,
+)
+from lockwarden.core.workspace.files.working_tree_context import WorkingTreeContext
 
-_OF_A_KNOWN_KEY: Final = frozenset({EvidenceState.GOOD, EvidenceState.KEY_EXPIRED, EvidenceState.KEY_NOT_YET_VALID})
+_AUTHENTIC_STATES: Final = frozenset({EvidenceState.GOOD, EvidenceState.KEY_EXPIRED, EvidenceState.KEY_NOT_YET_VALID})
 """Valid signatures by policy keys, regardless of validity period. Revoked keys may be compromised."""
 
 
-def approvals_at_base(
-    ground: Ground, disk: StandardsOnDisk, policy: Policy, readings: Readings, *, settled: bool, now: datetime
-) -> JudgedApprovals:
+def evaluate_change_approvals(
+    baseline: Baseline, disk: WorkingTreeContext, policy: Policy, cache: BaseFileCache, *, settled: bool, now: datetime
+) -> EvaluatedApprovals:
     """Return the approvals that apply to a change. Raises GitError if a revision cannot be read.
 
     `policy` is the base policy. `settled` means that all of the base's policies could be read.
     """
-    base = approvals_of(ground, disk.approvals_place, readings)
+    base = load_base_approvals(baseline, disk.approvals_key, cache)
     unreadable = tuple(error for error in base.unreadable if error is not None)
     settled = settled and not unreadable
-    at_base, base_verdict = judged(base.counting, base.signatures[0], policy, now)
-    effective, problems = as_wanted(at_base, policy)
-    changed = _document(disk.approvals_place, disk.signature) not in {
-        _document(None if file is None else file.place, signature)
+    at_base, base_verdict = evaluate_optional_signature(base.effective, base.signatures[0], policy, now)
+    effective, problems = enforce_signed_approvals(at_base, policy)
+    changed = _build_comparison_key(disk.approvals_key, disk.signature) not in {
+        _build_comparison_key(None if file is None else file.version_key, signature)
         for file, signature in zip(base.files, base.signatures, strict=True)
     }
     tip = base.files[0]
-    base_files = () if tip is None or base.unreadable[0] else (replace(tip.told(), signature=base_verdict),)
-    base_path = base.counting.path
+    base_files = () if tip is None or base.unreadable[0] else (replace(tip.to_report_entry(), signature=base_verdict),)
+    base_path = base.effective.path
     if not changed:
-        return JudgedApprovals(
-            counting=effective, before=base_path, files=base_files, problems=tuple(problems), unreadable=unreadable
+        return EvaluatedApprovals(
+            effective=effective, base_path=base_path, files=base_files, problems=tuple(problems), unreadable=unreadable
         )
-    evaluated, verdict = judged(disk.approvals, disk.signature, policy, now)
-    if verdict is not None and verdict.counts and settled:
-        replayed, age_unknown = _replayed(ground, base, disk, policy, readings, now)
+    evaluated, verdict = evaluate_optional_signature(disk.approvals, disk.signature, policy, now)
+    if verdict is not None and verdict.is_accepted and settled:
+        replayed, age_unknown = _check_replay(baseline, base, disk, policy, cache, now)
         verdict = replace(verdict, replayed=replayed, age_unknown=age_unknown)
-    change_approvals, _ = as_wanted(evaluated, policy)
+    change_approvals, _ = enforce_signed_approvals(evaluated, policy)
     allows_self_approval = settled and policy.lets_changes_approve
-    signed = verdict is not None and verdict.counts and settled
+    signed = verdict is not None and verdict.is_accepted and settled
     accepted = (
         change_approvals.records
         if allows_self_approval
         else tuple(record for record in change_approvals.records if signed and record.signature)
     )
-    merged = _with_those_of_the_change(effective, change_approvals, accepted, base.withdrawn)
-    is_proposal = not allows_self_approval and not (signed and _says_all_of(merged, effective, change_approvals))
+    merged = _merge_approvals(effective, change_approvals, accepted, base.withdrawn)
+    is_proposal = not allows_self_approval and not (signed and _is_fully_accepted(merged, effective, change_approvals))
     if verdict is not None:
-        problems += signature_problems(verdict, disk.approvals, policy)
+        problems += report_approval_signature(verdict, disk.approvals, policy)
         if signed and len(merged.records) > len(effective.records):
-            problems.append(signed_note(verdict, disk.approvals, ground.base))
-    on_disk = tuple(replace(file, proposed=is_proposal) for file in file_on_disk(disk, verdict))
-    return JudgedApprovals(
-        counting=merged,
+            problems.append(report_signed_approvals(verdict, disk.approvals, baseline.base))
+    on_disk = tuple(replace(file, proposed=is_proposal) for file in describe_approvals_file(disk, verdict))
+    return EvaluatedApprovals(
+        effective=merged,
         proposed=change_approvals if is_proposal else None,
-        taken=allows_self_approval,
-        before=base_path,
+        self_approved=allows_self_approval,
+        base_path=base_path,
         files=(*base_files, *on_disk),
         problems=tuple(problems),
         unreadable=unreadable,
     )
 
 
-def _document(place: object, signature: bytes | None) -> tuple[object, bytes | None]:
-    return (place, None if signature is None else with_line_feeds(signature))
+def _build_comparison_key(version: object, signature: bytes | None) -> tuple[object, bytes | None]:
+    return (version, None if signature is None else convert_crlf_to_lf(signature))
 
 
-def _with_those_of_the_change(
-    counting: Approvals, own: Approvals, taken: tuple[Approval, ...], withdrawn: Approvals
+def _merge_approvals(
+    effective: Approvals, change_approvals: Approvals, accepted: tuple[Approval, ...], withdrawn: Approvals
 ) -> Approvals:
     """Add the change's accepted approvals to the base's, except those that the base withdrew."""
-    withdrawn_ids = {identity_of(record) for record in withdrawn.records}
-    existing = {(identity_of(record), record.signature is None) for record in counting.records}
+    withdrawn_ids = {normalize_approval(record) for record in withdrawn.records}
+    existing = {(normalize_approval(record), record.signature is None) for record in effective.records}
     added = tuple(
         approval
-        for approval in taken
-        if identity_of(approval) not in withdrawn_ids
-        and (identity_of(approval), approval.signature is None) not in existing
+        for approval in accepted
+        if normalize_approval(approval) not in withdrawn_ids
+        and (normalize_approval(approval), approval.signature is None) not in existing
     )
     if not added:
-        return counting
-    return Approvals(path=own.path, data=own.data, records=(*counting.records, *added))
+        return effective
+    return Approvals(path=change_approvals.path, data=change_approvals.data, records=(*effective.records, *added))
 
 
-def _says_all_of(counted: Approvals, before: Approvals, own: Approvals) -> bool:
+def _is_fully_accepted(effective: Approvals, before: Approvals, change_approvals: Approvals) -> bool:
     """Return whether all of the change's approvals already apply and it removes none."""
-    change_ids = {identity_of(record) for record in own.records}
+    change_ids = {normalize_approval(record) for record in change_approvals.records}
     return (
-        change_ids <= {identity_of(record) for record in counted.records}
-        and {identity_of(record) for record in before.records} <= change_ids
+        change_ids <= {normalize_approval(record) for record in effective.records}
+        and {normalize_approval(record) for record in before.records} <= change_ids
     )
 
 
-def _replayed(
-    ground: Ground, base: BaseApprovals, disk: StandardsOnDisk, policy: Policy, readings: Readings, now: datetime
+def _check_replay(
+    baseline: Baseline,
+    base: BaseApprovals,
+    disk: WorkingTreeContext,
+    policy: Policy,
+    cache: BaseFileCache,
+    now: datetime,
 ) -> tuple[str, str]:
     """Detect a replayed approvals file. Return (why it is a replay, why that is unknown), each possibly empty.
 
@@ -122,31 +138,33 @@ def _replayed(
     truncated history, missing files are assumed to be older than the available ones.
     """
     tip = base.files[0]
-    if tip is not None and tip.place == disk.approvals_place:
+    if tip is not None and tip.version_key == disk.approvals_key:
         return "", ""
-    cache_key = (ground.repository.root, ground.revisions, tuple(member.rules for member in policy.each))
-    if cache_key not in readings.serials:
-        history, is_complete = ground.repository.past_of(ground.tip, (APPROVALS_FILE, *SIGNATURE_FILES))
-        readings.serials[cache_key] = max(_signed_serials(ground, history, policy, now), default=0), is_complete
-    highest, is_complete = readings.serials[cache_key]
+    cache_key = (baseline.repository.root, baseline.revisions, tuple(member.rules for member in policy.layers))
+    if cache_key not in cache.serials:
+        history, is_complete = baseline.repository.list_full_history(baseline.tip, (APPROVALS_FILE, *SIGNATURE_FILES))
+        cache.serials[cache_key] = max(_iter_signed_serials(baseline, history, policy, now), default=0), is_complete
+    highest, is_complete = cache.serials[cache_key]
     if not highest and not is_complete:
-        return "", f"cannot check whether {ground.base} had a newer approvals file because its history is incomplete"
+        return "", f"cannot check whether {baseline.base} had a newer approvals file because its history is incomplete"
     if disk.approvals.serial > highest:
         return "", ""
     return (
         f"its serial number {disk.approvals.serial} is not higher than {highest}, the highest in the history of "
-        f"{ground.base}"
+        f"{baseline.base}"
     ), ""
 
 
-def _signed_serials(ground: Ground, past: Iterable[Commit], policy: Policy, now: datetime) -> Iterator[int]:
-    for revision in {commit.id: commit for commit in (*ground.revisions, *past)}.values():
+def _iter_signed_serials(baseline: Baseline, history: Iterable[Commit], policy: Policy, now: datetime) -> Iterator[int]:
+    for revision in {commit.id: commit for commit in (*baseline.revisions, *history)}.values():
         try:
-            data = ground.repository.plain_file(revision, APPROVALS_FILE)
+            data = baseline.repository.read_regular_file(revision, APPROVALS_FILE)
             approvals = None if data is None else read_approvals(data, path=APPROVALS_FILE)
         except (GitError, ApprovalsError):
             continue
         if approvals is not None and approvals.serial:
-            _, verdict = judged(approvals, signature_at(ground, revision), policy, now)
-            if verdict is not None and verdict.state in _OF_A_KNOWN_KEY:
+            _, verdict = evaluate_optional_signature(
+                approvals, read_committed_signature(baseline, revision), policy, now
+            )
+            if verdict is not None and verdict.state in _AUTHENTIC_STATES:
                 yield approvals.serial

@@ -14,125 +14,128 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.git.model import Commit
-from lockwarden.core.git.paths import inside
+from lockwarden.core.git.paths import to_git_path
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.values.errors import UnknownRevisionError
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 
 HEAD: Final = "HEAD"
 
 
-class Ground(Struct, frozen=True, kw_only=True):
+class Baseline(Struct, frozen=True, kw_only=True):
     """A repository and the commits that `--base` resolves to."""
 
     repository: Repository
     base: str
     """The revision as the user specified it."""
     tip: Commit
-    left: Commit
+    merge_base: Commit
     sides: tuple[tuple[str, Commit], ...]
     """Named commits to compare the lock file with. There are several during a merge."""
 
     @classmethod
-    def of(cls, repository: Repository, base: str) -> Ground:
+    def resolve(cls, repository: Repository, base: str) -> Baseline:
         """Resolve `base` in a repository. Raises UnknownRevisionError or GitError.
 
         During a merge, HEAD compares with both sides but uses only our side's policy and approvals.
         """
-        merge_sides = repository.sides() if base == HEAD else ()
+        merge_sides = repository.find_merge_sides() if base == HEAD else ()
         if merge_sides:
             ours = merge_sides[0].revision
             sides = tuple((side.label, side.revision) for side in merge_sides)
-            return cls(repository=repository, base=base, tip=ours, left=ours, sides=sides)
-        tip = repository.commit_at(base)
-        merge_base = repository.left_at(tip)
-        return cls(repository=repository, base=base, tip=tip, left=merge_base, sides=((base, merge_base),))
+            return cls(repository=repository, base=base, tip=ours, merge_base=ours, sides=sides)
+        tip = repository.resolve_commit(base)
+        merge_base = repository.find_merge_base(tip)
+        return cls(repository=repository, base=base, tip=tip, merge_base=merge_base, sides=((base, merge_base),))
 
     @classmethod
-    def pinned(cls, repository: Repository, outer: Ground) -> Ground | None:
+    def resolve_submodule(cls, repository: Repository, outer: Baseline) -> Baseline | None:
         """Return the submodule commits pinned by the outer baseline, or None if the submodule is new.
 
         The submodule's own branches are ignored because the change controls its remote. Raises UnknownRevisionError for
         an unfetched commit, or GitError.
         """
-        git_path = inside(repository.root, outer.repository.root) or b""
-        merge_base = outer.submodule_at(outer.left, git_path, repository)
+        git_path = to_git_path(repository.root, outer.repository.root) or b""
+        merge_base = outer.find_submodule_commit(outer.merge_base, git_path, repository)
         if merge_base is None:
-            git_path, merge_base = outer.moved_from(repository)
+            git_path, merge_base = outer.find_moved_submodule(repository)
         if merge_base is None:
             return None
-        tip = outer.submodule_at(outer.tip, git_path, repository) or merge_base
-        return cls(repository=repository, base=outer.base, tip=tip, left=merge_base, sides=((outer.base, merge_base),))
+        tip = outer.find_submodule_commit(outer.tip, git_path, repository) or merge_base
+        return cls(
+            repository=repository, base=outer.base, tip=tip, merge_base=merge_base, sides=((outer.base, merge_base),)
+        )
 
-    def submodule_at(self, revision: Commit, place: bytes, inner: Repository) -> Commit | None:
+    def find_submodule_commit(self, revision: Commit, git_path: bytes, inner: Repository) -> Commit | None:
         """Return the submodule commit that a revision pins at `git_path`, or None.
 
         `inner` is the checked-out submodule. Raises UnknownRevisionError if it lacks the commit.
         """
-        id_ = self.repository.submodule_at(revision, place)
+        id_ = self.repository.get_submodule_commit(revision, git_path)
         if id_ is None:
             return None
         try:
-            return replace(inner.commit_at(id_), name=self.base)
+            return replace(inner.resolve_commit(id_), name=self.base)
         except UnknownRevisionError as error:
-            display_path = reveal(os.fsdecode(place))
+            display_path = escape_controls(os.fsdecode(git_path))
             raise UnknownRevisionError(
-                f"{self.called(revision)} pins the submodule {display_path} to {id_[:12]}, which has not been fetched",
+                f"{self.describe_revision(revision)} pins the submodule {display_path} to "
+                f"{id_[:12]}, which has not been fetched",
                 code=error.code,
                 hint=f"run `git -C {shlex.quote(display_path)} fetch origin {id_}`",
             ) from error
 
-    def moved_from(self, inner: Repository) -> tuple[bytes, Commit | None]:
+    def find_moved_submodule(self, inner: Repository) -> tuple[bytes, Commit | None]:
         """Return the old path and commit of a removed submodule whose commit exists in `inner`."""
-        for git_path in self.repository.submodules_gone(self.left):
+        for git_path in self.repository.list_removed_submodules(self.merge_base):
             with contextlib.suppress(UnknownRevisionError):
-                return git_path, self.submodule_at(self.left, git_path, inner)
+                return git_path, self.find_submodule_commit(self.merge_base, git_path, inner)
         return b"", None
 
     @property
     def revisions(self) -> tuple[Commit, ...]:
         """The commits whose policies apply."""
-        return (self.tip,) if self.tip.id == self.left.id else (self.tip, self.left)
+        return (self.tip,) if self.tip.id == self.merge_base.id else (self.tip, self.merge_base)
 
-    def called(self, revision: Commit) -> str:
+    def describe_revision(self, revision: Commit) -> str:
         """Return the display name of the tip or the merge base."""
         return self.base if revision.id == self.tip.id else f"where this branch left {self.base}"
 
 
-class KnownGrounds(Struct, frozen=True):
+class BaselineCache(Struct, frozen=True):
     """Resolves each baseline once. Call `clear` if refs may have moved."""
 
-    _of: dict[tuple[Path, str], Ground | UnknownRevisionError] = msgspec.field(default_factory=dict)
-    _pinned: dict[tuple[Path, Path, str], Ground | None] = msgspec.field(default_factory=dict)
+    _baselines: dict[tuple[Path, str], Baseline | UnknownRevisionError] = msgspec.field(default_factory=dict)
+    _submodules: dict[tuple[Path, Path, str], Baseline | None] = msgspec.field(default_factory=dict)
 
-    def forget(self) -> None:
-        self._of.clear()
-        self._pinned.clear()
+    def clear(self) -> None:
+        self._baselines.clear()
+        self._submodules.clear()
 
-    def of(self, repository: Repository, base: str) -> Ground:
+    def resolve(self, repository: Repository, base: str) -> Baseline:
         """A cached `Baseline.resolve`."""
         key = (repository.root, base)
-        if key not in self._of:
+        if key not in self._baselines:
             try:
-                self._of[key] = Ground.of(repository, base)
+                self._baselines[key] = Baseline.resolve(repository, base)
             except UnknownRevisionError as error:
-                self._of[key] = error
-        result = self._of[key]
+                self._baselines[key] = error
+        result = self._baselines[key]
         if isinstance(result, UnknownRevisionError):
             raise result
         return result
 
-    def pinned(self, inner: Repository, outer: Ground) -> Ground | None:
+    def resolve_submodule(self, inner: Repository, outer: Baseline) -> Baseline | None:
         """A cached `Baseline.resolve_submodule`."""
         key = (inner.root, outer.repository.root, outer.base)
-        if key not in self._pinned:
-            self._pinned[key] = Ground.pinned(inner, outer)
-        return self._pinned[key]
+        if key not in self._submodules:
+            self._submodules[key] = Baseline.resolve_submodule(inner, outer)
+        return self._submodules[key]
 
 
-def grounds_of(
-    repositories: Sequence[Repository], base: str, *, path: Path, directory: Path, known: KnownGrounds
-) -> tuple[Ground, ...]:
+def resolve_baselines(
+    repositories: Sequence[Repository], base: str, *, path: Path, directory: Path, cache: BaselineCache
+) -> tuple[Baseline, ...]:
     """Return a file's baselines, outermost first. `repositories` is innermost first. Raises GitError.
 
     If an outer repository tracks an inner one's path, as a submodule or as files, a change to the outer one controls
@@ -143,33 +146,35 @@ def grounds_of(
     for repository in repositories[1:]:
         inner = chain[-1]
         try:
-            revisions = known.of(repository, base).revisions
+            revisions = cache.resolve(repository, base).revisions
         except UnknownRevisionError:
             if directory == inner.root or inner.root in directory.parents:
                 break
             revisions = ()
-        kinds = [repository.kind_at(commit, inner.root) for commit in (*_heads(repository), *revisions)]
-        if not any(kinds) and not _by_link(repository, inner, path):
+        kinds = [repository.get_entry_kind(commit, inner.root) for commit in (*_iter_head(repository), *revisions)]
+        if not any(kinds) and not _enters_through_symlink(repository, inner, path):
             break
         chain.append(repository)
-    baselines = [known.of(chain[-1], base)]
+    baselines = [cache.resolve(chain[-1], base)]
     for inner in reversed(chain[:-1]):
         outer = baselines[-1]
-        pinned = None if _by_link(outer.repository, inner, path) else known.pinned(inner, outer)
+        pinned = (
+            None if _enters_through_symlink(outer.repository, inner, path) else cache.resolve_submodule(inner, outer)
+        )
         if pinned is None:
             break
         baselines.append(pinned)
     return tuple(baselines)
 
 
-def _by_link(outer: Repository, inner: Repository, path: Path) -> bool:
+def _enters_through_symlink(outer: Repository, inner: Repository, path: Path) -> bool:
     """Return whether `path` reaches `inner` through a symlink elsewhere in `outer`."""
-    inner_path = inside(inner.root, outer.root) or b""
-    return any(not name.startswith(inner_path + b"/") for name in outer.names(path))
+    inner_path = to_git_path(inner.root, outer.root) or b""
+    return any(not name.startswith(inner_path + b"/") for name in outer.get_path_aliases(path))
 
 
-def _heads(repository: Repository) -> Iterator[Commit]:
+def _iter_head(repository: Repository) -> Iterator[Commit]:
     try:
-        yield repository.commit_at(HEAD)
+        yield repository.resolve_commit(HEAD)
     except UnknownRevisionError:
         return

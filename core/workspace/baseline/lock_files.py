@@ -16,18 +16,18 @@ from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.review.changes.client_changes import client_problems
+from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.changes.registry_moves import moves
+from lockwarden.core.review.changes.registry_moves import find_registry_moves
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.workspace.baseline.baselines import Ground
-from lockwarden.core.workspace.baseline.history import earlier_lock_file
+from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.baseline.history import parse_base_lock_file
 
 _SUBMODULE: Final = "submodule"
-UNREADABLE: Final = frozenset(
+UNREADABLE_FILE_CODES: Final = frozenset(
     {
         _SUBMODULE,
         ProblemCode.BASE_UNREADABLE,
@@ -42,65 +42,67 @@ UNREADABLE: Final = frozenset(
 """Error codes for an unusable committed file, as opposed to a Git failure."""
 
 
-class KnownSides(Struct, frozen=True):
+class BaseLockFileCache(Struct, frozen=True):
     """Reads each lock file's base version once, until `clear` is called."""
 
-    _there: dict[tuple[Path, str, str, bytes], FileAtRevision | GitError | None] = msgspec.field(default_factory=dict)
+    _files: dict[tuple[Path, str, str, bytes], FileAtRevision | GitError | None] = msgspec.field(default_factory=dict)
 
-    def forget(self) -> None:
-        self._there.clear()
+    def clear(self) -> None:
+        self._files.clear()
 
-    def of(self, ground: Ground, lock_file: LockFile, second_reader: SecondReader) -> tuple[BaseSide, ...]:
+    def load_sides(self, baseline: Baseline, lock_file: LockFile, second_reader: SecondReader) -> tuple[BaseSide, ...]:
         """Return the lock file on each side of the base. Raises GitError if Git fails."""
         return tuple(
-            self._side(ground.repository, lock_file, revision, second_reader, name=name)
-            for name, revision in ground.sides
+            self._load_side(baseline.repository, lock_file, revision, second_reader, name=name)
+            for name, revision in baseline.sides
         )
 
-    def client(self, ground: Ground, lock_file: LockFile) -> Client | None:
+    def detect_client(self, baseline: Baseline, lock_file: LockFile) -> Client | None:
         """Return the client in the base lock file's header, preferring our side, or None. Raises GitError."""
-        files = (self._file(ground.repository, revision, lock_file) for _, revision in ground.sides)
+        files = (self._read_file(baseline.repository, revision, lock_file) for _, revision in baseline.sides)
         clients = (client_named_in(file.data) for file in files if isinstance(file, FileAtRevision))
         return next((client for client in clients if client is not None), None)
 
-    def _side(
+    def _load_side(
         self, repository: Repository, lock_file: LockFile, revision: Commit, second_reader: SecondReader, *, name: str
     ) -> BaseSide:
         """Load one side. An unreadable file is recorded instead of raised, since the change did not cause it."""
         side = BaseSide(name=name, commit=revision.id, ref=revision.ref, lock_file=None)
-        base_file = self._file(repository, revision, lock_file)
+        base_file = self._read_file(repository, revision, lock_file)
         if base_file is None:
             return side
         if isinstance(base_file, GitError):
-            return replace(side, unreadable=base_file.message, elsewhere=base_file.code == _SUBMODULE)
+            return replace(side, unreadable=base_file.message, in_removed_repository=base_file.code == _SUBMODULE)
         side = replace(side, client=client_named_in(base_file.data), renamed_from=base_file.renamed_from or "")
         path, client = lock_file.path, lock_file.client
         try:
             earlier = (
                 replace(lock_file, path=f"{path} at {name}")  # Most lock files are unchanged, so skip parsing.
                 if base_file.data == lock_file.data
-                else earlier_lock_file(
+                else parse_base_lock_file(
                     base_file.data, second_reader, path=side.renamed_from or path, name=name, client=client
                 )
             )
         except GitError as error:
             return replace(side, unreadable=error.message)
-        return replace(side, lock_file=earlier, moved=moves(earlier, lock_file))
+        return replace(side, lock_file=earlier, moved=find_registry_moves(earlier, lock_file))
 
-    def _file(self, repository: Repository, revision: Commit, lock_file: LockFile) -> FileAtRevision | GitError | None:
+    def _read_file(
+        self, repository: Repository, revision: Commit, lock_file: LockFile
+    ) -> FileAtRevision | GitError | None:
         """Return the file at a revision, the error that makes it unusable, or None if it is missing."""
         key = (repository.root, revision.id, lock_file.path, lock_file.data)
-        if key not in self._there:
+        if key not in self._files:
             try:
-                self._there[key] = repository.file_at(revision, Path(lock_file.path), now=lock_file.data)
+                self._files[key] = repository.read_file(revision, Path(lock_file.path), current_data=lock_file.data)
             except GitError as error:
-                if error.code not in UNREADABLE:
+                if error.code not in UNREADABLE_FILE_CODES:
                     raise
-                self._there[key] = error
-        return self._there[key]
+                self._files[key] = error
+        return self._files[key]
 
 
-def unreadable_at(side: BaseSide) -> Problem:
+def build_unreadable_base_problem(side: BaseSide) -> Problem:
     return Problem(
         code=ProblemCode.BASE_UNREADABLE,
         severity=Severity.WARNING,
@@ -109,10 +111,12 @@ def unreadable_at(side: BaseSide) -> Problem:
     )
 
 
-def about_the_file(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Client | None) -> Iterator[Problem]:
+def check_file_changes(
+    sides: Sequence[BaseSide], lock_file: LockFile, *, explicit_client: Client | None
+) -> Iterator[Problem]:
     """Yield problems for an unreadable, new or renamed lock file, or a change of client."""
     for side in sides:
-        if side.elsewhere:
+        if side.in_removed_repository:
             yield Problem(
                 code=ProblemCode.LOCK_FILE_NOT_LOOKED_AT,
                 severity=Severity.WARNING,
@@ -121,7 +125,7 @@ def about_the_file(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cli
                 "regular files cannot pass this check",
             )
         elif side.unreadable:
-            yield unreadable_at(side)
+            yield build_unreadable_base_problem(side)
         elif side.lock_file is None:
             yield Problem(
                 code=ProblemCode.LOCK_FILE_NEW,
@@ -134,4 +138,4 @@ def about_the_file(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cli
                 severity=Severity.NOTE,
                 message=f"the lock file was moved from {side.renamed_from} since {side.name}",
             )
-    yield from client_problems(sides, lock_file, given=given)
+    yield from check_client_change(sides, lock_file, override=explicit_client)

@@ -10,73 +10,76 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.git.listing import files_of
+from lockwarden.core.git.listing import list_commit_files
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.objects import read_object
-from lockwarden.core.git.paths import entry_of, inside
+from lockwarden.core.git.paths import resolve_parent, to_git_path
 from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.trees import names_at
+from lockwarden.core.git.trees import list_tree_directory
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.positions import decode
-from lockwarden.core.lockfile.read import client_of
-from lockwarden.core.review.changes.model import BaseSide, comparable, removed_entries
-from lockwarden.core.review.changes.removal_rules import absence_problems, unknown_absence_problem
-from lockwarden.core.system.configuration_files import required_on_disk
-from lockwarden.core.tfconfig.files import body_of
+from lockwarden.core.lockfile.read import detect_lock_file_client
+from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sides, find_removed_entries
+from lockwarden.core.review.changes.removal_rules import check_removed_entries as evaluate_removals
+from lockwarden.core.review.changes.removal_rules import check_unreadable_removal as evaluate_unreadable_removal
+from lockwarden.core.system.configuration_files import read_requirements_from_disk
+from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.names import is_configuration, is_test
-from lockwarden.core.tfconfig.requirements import SourceFile, module_of
+from lockwarden.core.tfconfig.requirements import SourceFile, build_module
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values.errors import GitError
 
-_MOST_CALLERS: Final = 500
+_MAX_CALLER_FILES: Final = 500
 """Limit on base configuration files searched for a module call, nearest first."""
 _CALLER_BYTES: Final = 1024 * 1024
 """Size limit per file."""
 
 
-def about_absence(
+def check_removed_entries(
     repository: Repository,
     lock_file: LockFile,
     sides: Sequence[BaseSide],
     *,
-    place: bytes | None = None,
+    git_path: bytes | None = None,
     moved: bool = False,
 ) -> tuple[Problem, ...]:
     """Return problems caused by removing entries. Reads nothing if none was removed. Raises GitError.
 
     `git_path` is the lock file's path in the base, if different. `moved` means that it is known to have moved.
     """
-    sides = comparable(sides)
-    removed = tuple(removed_entries(lock_file, sides))
+    sides = filter_comparable_sides(sides)
+    removed = tuple(find_removed_entries(lock_file, sides))
     base_lock_file = sides[0].lock_file if sides else None
     if not removed or base_lock_file is None:
         return ()
     directory = Path(lock_file.path).parent
-    client = client_of(decode(base_lock_file.data))
+    client = detect_lock_file_client(decode(base_lock_file.data))
     within = repository.root
     required, required_by_other = (
-        required_on_disk(directory, within=within, client=reader) for reader in (client, client.other)
+        read_requirements_from_disk(directory, within=within, client=reader) for reader in (client, client.other)
     )
-    base_path = place if place is not None else _place(Path(lock_file.path), sides, repository)
+    base_path = git_path if git_path is not None else _get_base_path(Path(lock_file.path), sides, repository)
     had_configuration = (
-        moved or required.found or any(_had_configuration(repository, side.commit, base_path) for side in sides)
+        moved
+        or required.has_configuration
+        or any(_had_configuration(repository, side.commit, base_path) for side in sides)
     )
     still_required = any(required.requires(provider.address) for provider in removed)
     return tuple(
-        absence_problems(
+        evaluate_removals(
             removed,
             lock_file,
             required,
             base=sides[0].name,
             had_configuration=had_configuration,
             by_other_client=required_by_other,
-            called_by=_caller(repository, sides[0].commit, base_path) if still_required else "",
+            called_by=_find_module_caller(repository, sides[0].commit, base_path) if still_required else "",
         )
     )
 
 
-def about_what_is_unknown(
-    repository: Repository, lock_file: LockFile, sides: Sequence[BaseSide], *, place: bytes, moved: bool = False
+def check_unreadable_removal(
+    repository: Repository, lock_file: LockFile, sides: Sequence[BaseSide], *, git_path: bytes, moved: bool = False
 ) -> tuple[Problem, ...]:
     """Check whether a deleted lock file whose base version is unreadable may still be needed.
 
@@ -88,43 +91,46 @@ def about_what_is_unknown(
     directory = Path(lock_file.path).parent
     client = lock_file.client
     required = tuple(
-        required_on_disk(directory, within=repository.root, client=reader) for reader in (client, client.other)
+        read_requirements_from_disk(directory, within=repository.root, client=reader)
+        for reader in (client, client.other)
     )
-    had_configuration = moved or any(_had_configuration(repository, side.commit, place) for side in unreadable)
-    problem = unknown_absence_problem(required, base=unreadable[0].name, had_configuration=had_configuration)
+    had_configuration = moved or any(_had_configuration(repository, side.commit, git_path) for side in unreadable)
+    problem = evaluate_unreadable_removal(required, base=unreadable[0].name, had_configuration=had_configuration)
     return () if problem is None else (problem,)
 
 
-def _place(path: Path, sides: Iterable[BaseSide], repository: Repository) -> bytes:
+def _get_base_path(path: Path, sides: Iterable[BaseSide], repository: Repository) -> bytes:
     renamed = next((side.renamed_from for side in sides if side.renamed_from), "")
-    return os.fsencode(renamed) if renamed else inside(entry_of(path), repository.root) or b""
+    return os.fsencode(renamed) if renamed else to_git_path(resolve_parent(path), repository.root) or b""
 
 
-def _had_configuration(repository: Repository, commit: str, place: bytes) -> bool:
+def _had_configuration(repository: Repository, commit: str, git_path: bytes) -> bool:
     """Return whether the lock file's directory had Terraform, OpenTofu or generator configuration at a commit."""
-    names = map(os.fsdecode, names_at(repository.git, commit, place.rpartition(b"/")[0]))
+    names = map(os.fsdecode, list_tree_directory(repository.git, commit, git_path.rpartition(b"/")[0]))
     return any(is_configuration(name) or (name.endswith(".hcl") and name != LOCK_FILE_NAME) for name in names)
 
 
-def _caller(repository: Repository, commit: str, place: bytes) -> str:
+def _find_module_caller(repository: Repository, commit: str, git_path: bytes) -> str:
     """Return a file that calls the lock file's directory as a module, or an empty string.
 
     Searches only the base commit, because the change could add a caller on disk. Raises GitError.
     """
-    directory = posixpath.dirname(os.fsdecode(place))
+    directory = posixpath.dirname(os.fsdecode(git_path))
     if not directory:
         return ""
     name = os.fsencode(posixpath.basename(directory))
-    listed = files_of(repository.git, commit, lambda path: _may_call(os.fsdecode(path), directory))
+    listed = list_commit_files(repository.git, commit, lambda path: _may_call(os.fsdecode(path), directory))
     files = {os.fsdecode(entry.path): entry.id for entry in listed if entry.kind is ObjectKind.FILE}
-    for path in sorted(files, key=lambda candidate: (-_shared(candidate, directory), candidate))[:_MOST_CALLERS]:
+    for path in sorted(files, key=lambda candidate: (-_count_common_prefix(candidate, directory), candidate))[
+        :_MAX_CALLER_FILES
+    ]:
         try:
             data = read_object(
-                repository.git, files[path], "blob", limit=_CALLER_BYTES, doing="search for module calls"
+                repository.git, files[path], "blob", limit=_CALLER_BYTES, operation="search for module calls"
             )
             if name not in data:
                 continue
-            module = module_of([SourceFile(body=body_of(data, path), override=False, test=False)])
+            module = build_module([SourceFile(body=parse_configuration(data, path), override=False, test=False)])
         except (GitError, UnreadableProblem):
             continue
         caller_directory = posixpath.dirname(path)
@@ -136,11 +142,11 @@ def _caller(repository: Repository, commit: str, place: bytes) -> str:
     return ""
 
 
-def _may_call(path: str, folder: str) -> bool:
+def _may_call(path: str, directory: str) -> bool:
     name = posixpath.basename(path)
-    return is_configuration(name) and not is_test(name) and posixpath.dirname(path) != folder
+    return is_configuration(name) and not is_test(name) and posixpath.dirname(path) != directory
 
 
-def _shared(path: str, folder: str) -> int:
-    pairs = zip(path.split("/"), folder.split("/"), strict=False)
+def _count_common_prefix(path: str, directory: str) -> int:
+    pairs = zip(path.split("/"), directory.split("/"), strict=False)
     return sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))

@@ -7,16 +7,16 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, MAX_BYTES, NO_APPROVALS, SIGNATURE_FILES, Approvals
-from lockwarden.core.system.atomic_writing import reason_of
-from lockwarden.core.system.project_files import is_anothers, read_own_file, save_own_file, upwards
+from lockwarden.core.system.atomic_writing import describe_os_error
+from lockwarden.core.system.project_files import is_owned_by_other_user, read_project_file, save_project_file, walk_up
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import ApprovalsError, SaveError
 
-MAX_SIGNATURE: Final = 64 * 1024
+MAX_SIGNATURE_BYTES: Final = 64 * 1024
 """A typical detached signature is 1 to 2 KiB."""
 
 
-def approvals_path(lock_file: Path, *, root: Path | None) -> Path:
+def locate_approvals(lock_file: Path, *, root: Path | None) -> Path:
     """Return the path of the approvals file, under the repository root if there is one.
 
     Otherwise, search upwards for a file that no other user owns, and default to the lock file's directory.
@@ -24,8 +24,8 @@ def approvals_path(lock_file: Path, *, root: Path | None) -> Path:
     if root is not None:
         return root / APPROVALS_FILE
     lock_directory = lock_file.parent.resolve()
-    candidates = (directory / APPROVALS_FILE for directory in upwards(lock_directory))
-    return next((path for path in candidates if _is_ours(path)), lock_directory / APPROVALS_FILE)
+    candidates = (directory / APPROVALS_FILE for directory in walk_up(lock_directory))
+    return next((path for path in candidates if _has_trusted_owner(path)), lock_directory / APPROVALS_FILE)
 
 
 def read_approvals_file(lock_file: Path, *, root: Path | None) -> Approvals:
@@ -33,7 +33,7 @@ def read_approvals_file(lock_file: Path, *, root: Path | None) -> Approvals:
 
     Raises ApprovalsError if it is unreadable, or if it or its directory is a symlink.
     """
-    path = approvals_path(lock_file, root=root)
+    path = locate_approvals(lock_file, root=root)
     if _is_link(path.parent):
         problem = Diagnostic(
             line=0,
@@ -41,7 +41,7 @@ def read_approvals_file(lock_file: Path, *, root: Path | None) -> Approvals:
             hint="replace the symlink with a directory",
         )
         raise ApprovalsError(path=APPROVALS_FILE, diagnostics=(problem,))
-    data = read_own_file(path, name=APPROVALS_FILE, limit=MAX_BYTES, error=ApprovalsError)
+    data = read_project_file(path, name=APPROVALS_FILE, limit=MAX_BYTES, error=ApprovalsError)
     if data is None:
         return NO_APPROVALS
     from lockwarden.core.approvals.read import read_approvals  # Rarely needed.
@@ -58,7 +58,9 @@ def read_signature_file(path: Path) -> bytes | None:
         return None
     for name in SIGNATURE_FILES:
         try:
-            data = read_own_file(path.with_name(Path(name).name), name=name, limit=MAX_SIGNATURE, error=ApprovalsError)
+            data = read_project_file(
+                path.with_name(Path(name).name), name=name, limit=MAX_SIGNATURE_BYTES, error=ApprovalsError
+            )
         except ApprovalsError:
             return b""
         if data is not None:
@@ -69,7 +71,7 @@ def read_signature_file(path: Path) -> bytes | None:
 def save_signature(path: Path, text: str, *, before: bytes | None) -> Path:
     """Save an SSH signature next to the approvals file, replacing `before`. Raises like `save_approvals`."""
     signature_path = path.with_name(Path(SIGNATURE_FILES[0]).name)
-    save_own_file(signature_path, text.encode(), expected=before)
+    save_project_file(signature_path, text.encode(), expected=before)
     return signature_path
 
 
@@ -87,15 +89,15 @@ def save_approvals(path: Path, data: bytes, *, before: Approvals) -> None:
         directory.mkdir(exist_ok=True)
     except OSError as error:
         raise SaveError(
-            f"cannot create the directory {directory}: {reason_of(error)}",
+            f"cannot create the directory {directory}: {describe_os_error(error)}",
             hint="check that no file has this name and that the parent directory is writable",
         ) from error
-    save_own_file(path, data, expected=before.data if before.path else None)
+    save_project_file(path, data, expected=before.data if before.path else None)
 
 
-def _is_ours(path: Path) -> bool:
+def _has_trusted_owner(path: Path) -> bool:
     """Return whether the path exists and no other user owns it or its directory."""
-    return os.path.lexists(path) and not (is_anothers(path) or is_anothers(path.parent))
+    return os.path.lexists(path) and not (is_owned_by_other_user(path) or is_owned_by_other_user(path.parent))
 
 
 def _is_link(path: Path) -> bool:

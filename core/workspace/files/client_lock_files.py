@@ -8,30 +8,30 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from lockwarden.core.git.paths import folder_with_git
-from lockwarden.core.lockfile.migration import as_it_stands, as_opentofu_reads
+from lockwarden.core.git.paths import find_git_root
+from lockwarden.core.lockfile.migration import apply_opentofu_migration, undo_opentofu_migration
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.read import client_named_in, parse
+from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
-from lockwarden.core.workspace.files.lock_file_reading import read
+from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_path
 
 if TYPE_CHECKING:
-    from lockwarden.core.tfconfig.requirements import Required
+    from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 
 
 def read_for_client(path: Path, second_reader: SecondReader, *, client: Client | None = None) -> LockFile:
     """Read a lock file, or the one in a directory, for `client` or the client in its header. Raises LockFileError."""
-    return as_client_reads(read(path, second_reader, client=client), second_reader, client=client)
+    return reinterpret_for_client(read_lock_file_path(path, second_reader, client=client), second_reader, client=client)
 
 
-def as_client_reads(
+def reinterpret_for_client(
     lock_file: LockFile,
     second_reader: SecondReader,
     *,
     client: Client | None,
-    required: Callable[[], Required] | None = None,
+    required: Callable[[], ConfigurationRequirements] | None = None,
 ) -> LockFile:
     """Reinterpret a parsed lock file for `client` or the client in its header. Performs blocking I/O.
 
@@ -42,37 +42,39 @@ def as_client_reads(
     known_client = client or client_named_in(lock_file.data)
     effective_client = known_client or Client.OPENTOFU
     if lock_file.client is not effective_client:
-        lock_file = parse(lock_file.data, path=lock_file.path, second_reader=second_reader, client=effective_client)
+        lock_file = parse_lock_file(
+            lock_file.data, path=lock_file.path, second_reader=second_reader, client=effective_client
+        )
     is_mapped = bool(lock_file.moved) or any(provider.read_as is not None for provider in lock_file.providers)
     if known_client is not Client.OPENTOFU:
-        return as_it_stands(lock_file) if is_mapped else lock_file
-    needs = _Needs(required or _beside(lock_file))
-    return lock_file if is_mapped else as_opentofu_reads(lock_file, needed=needs, both=needs.both)
+        return undo_opentofu_migration(lock_file) if is_mapped else lock_file
+    needs = _LazyRequirements(required or _create_requirements_loader(lock_file))
+    return lock_file if is_mapped else apply_opentofu_migration(lock_file, needed=needs, both=needs.requires_both)
 
 
-class _Needs:
+class _LazyRequirements:
     """Tests whether a configuration may require a provider, reading it on first use."""
 
-    def __init__(self, required: Callable[[], Required]) -> None:
+    def __init__(self, required: Callable[[], ConfigurationRequirements]) -> None:
         self._required = cache(required)
 
     def __call__(self, address: ProviderAddress) -> bool:
         required = self._required()
-        return not required.found or bool(required.open) or required.requires(address)
+        return not required.has_configuration or bool(required.gaps) or required.requires(address)
 
-    def both(self, old: ProviderAddress, new: ProviderAddress) -> bool:
+    def requires_both(self, old: ProviderAddress, new: ProviderAddress) -> bool:
         """Return whether the configuration requires `new`, and also `old` with an explicit host."""
         required = self._required()
-        return required.requires(new) and not required.leaves_host_open(old)
+        return required.requires(new) and not required.has_implicit_host(old)
 
 
-def _beside(lock_file: LockFile) -> Callable[[], Required]:
+def _create_requirements_loader(lock_file: LockFile) -> Callable[[], ConfigurationRequirements]:
 
-    def load_requirements() -> Required:
-        from lockwarden.core.system.configuration_files import required_on_disk  # Rarely needed.
+    def load_requirements() -> ConfigurationRequirements:
+        from lockwarden.core.system.configuration_files import read_requirements_from_disk  # Rarely needed.
 
         directory = Path(os.path.realpath(Path(lock_file.path).parent))
-        within = folder_with_git(directory / "any") or directory
-        return required_on_disk(directory, within=within, client=Client.OPENTOFU)
+        within = find_git_root(directory / "any") or directory
+        return read_requirements_from_disk(directory, within=within, client=Client.OPENTOFU)
 
     return load_requirements

@@ -12,104 +12,106 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
-from lockwarden.core.lockfile.read import MAX_BYTES, parse, refuse_oversize
+from lockwarden.core.lockfile.read import MAX_BYTES, parse_lock_file, refuse_oversize
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.values.hints import Action, Hint
 
-_INIT: Final = "run `terraform init` or `tofu init` to create one, or specify the path of a lock file"
-_LINK: Final = "fix the symlink, or specify the file's real path"
-_ACCESS: Final = "check the read permissions"
-_NAME: Final = "specify a lock file or its directory"
+_INIT_HINT: Final = "run `terraform init` or `tofu init` to create one, or specify the path of a lock file"
+_SYMLINK_HINT: Final = "fix the symlink, or specify the file's real path"
+_PERMISSIONS_HINT: Final = "check the read permissions"
+_PATH_HINT: Final = "specify a lock file or its directory"
 
 
 _Stamp = tuple[int, int, int, int] | None
 
 
-def read(path: Path, second_reader: SecondReader, *, client: Client | None = None) -> LockFile:
+def read_lock_file_path(path: Path, second_reader: SecondReader, *, client: Client | None = None) -> LockFile:
     """Read and parse a lock file, or the one in a directory, following symlinks.
 
     Raises LockFileError if it is missing or unreadable, and LockFileInvalidError if it is invalid.
     """
     try:
-        file = file_of(path)
+        file = locate_lock_file(path)
     except OSError as error:
-        raise LockFileError(f"cannot read {path}: {error.strerror}", path=str(path), hint=_ACCESS) from error
-    return parse(read_bytes(file), path=str(file), second_reader=second_reader, client=client)
+        raise LockFileError(f"cannot read {path}: {error.strerror}", path=str(path), hint=_PERMISSIONS_HINT) from error
+    return parse_lock_file(read_lock_file_bytes(file), path=str(file), second_reader=second_reader, client=client)
 
 
-def file_of(path: Path) -> Path:
+def locate_lock_file(path: Path) -> Path:
     """Append the lock file's name to a directory path, unless the directory has that name. Raises OSError."""
     return path / LOCK_FILE_NAME if path.name != LOCK_FILE_NAME and path.is_dir() else path
 
 
-def _where_else(path: Path) -> str:
-    from lockwarden.core.system.lock_file_search import first_below
+def _build_missing_hint(path: Path) -> str:
+    from lockwarden.core.system.lock_file_search import find_nested_lock_file
 
-    nested = first_below(path.parent) if path.name == LOCK_FILE_NAME and path.parent.is_dir() else None
+    nested = find_nested_lock_file(path.parent) if path.name == LOCK_FILE_NAME and path.parent.is_dir() else None
     if nested is None:
-        return _INIT
+        return _INIT_HINT
     return Hint(
-        f"use `--recursive` to include lock files in subdirectories, such as {nested}. Otherwise, {_INIT}",
+        f"use `--recursive` to include lock files in subdirectories, such as {nested}. Otherwise, {_INIT_HINT}",
         Action.SEARCH_RECURSIVELY,
         path=nested,
-        alternative=_INIT,
+        alternative=_INIT_HINT,
     )
 
 
-def read_bytes(path: Path) -> bytes:
+def read_lock_file_bytes(path: Path) -> bytes:
     """Read a regular file of at most MAX_BYTES. Raises LockFileError."""
     name = str(path)
     try:
         descriptor = open_to_read(path, follow=True)
         try:
             if not stat.S_ISREG(os.fstat(descriptor).st_mode):
-                raise LockFileError(f"{name} is not a regular file", path=name, hint=_NAME)
+                raise LockFileError(f"{name} is not a regular file", path=name, hint=_PATH_HINT)
             with open(descriptor, "rb", closefd=False) as file:
                 data = file.read(MAX_BYTES + 1)
         finally:
             os.close(descriptor)
     except (FileNotFoundError, NotADirectoryError) as error:
         if path.is_symlink():
-            message, hint = f"{name} is a broken symlink", _LINK
+            message, hint = f"{name} is a broken symlink", _SYMLINK_HINT
         else:
-            message, hint = f"lock file not found: {name}", _where_else(path)
+            message, hint = f"lock file not found: {name}", _build_missing_hint(path)
         raise LockFileError(message, path=name, hint=hint) from error
     except OSError as error:
         if error.errno == errno.ELOOP:
-            raise LockFileError(f"cannot read {name}: too many levels of symlinks", path=name, hint=_LINK) from error
-        raise LockFileError(f"cannot read {name}: {error.strerror}", path=name, hint=_ACCESS) from error
+            raise LockFileError(
+                f"cannot read {name}: too many levels of symlinks", path=name, hint=_SYMLINK_HINT
+            ) from error
+        raise LockFileError(f"cannot read {name}: {error.strerror}", path=name, hint=_PERMISSIONS_HINT) from error
     except ValueError as error:
-        raise LockFileError(f"invalid path: {name!r}", path=name, hint=_NAME) from error
+        raise LockFileError(f"invalid path: {name!r}", path=name, hint=_PATH_HINT) from error
     refuse_oversize(data, name)
     return data
 
 
-class SeenFiles:
+class FileChangeDetector:
     """Detects changes by polling. Rereads a file only if its inode, size or modification time changed."""
 
     def __init__(self) -> None:
-        self._known: dict[Path, tuple[_Stamp, bytes, bool]] = {}
+        self._cache: dict[Path, tuple[_Stamp, bytes, bool]] = {}
 
-    def differs(self, path: Path, known: bytes) -> bool:
+    def differs(self, path: Path, expected: bytes) -> bool:
         """Return whether the file is missing or no longer contains `expected`. Usually costs one `stat` call.
 
         Misses a same-size write within the timestamp resolution, so saving compares the contents again.
         """
-        stamp, cached = _stamp(path), self._known.get(path)
-        if cached is not None and cached[0] == stamp and cached[1] is known:
+        stamp, cached = _read_stamp(path), self._cache.get(path)
+        if cached is not None and cached[0] == stamp and cached[1] is expected:
             return cached[2]
         try:
-            differs = stamp is None or read_bytes(path) != known
+            differs = stamp is None or read_lock_file_bytes(path) != expected
         except LockFileError:
             differs = True
-        self._known[path] = (stamp, known, differs)
+        self._cache[path] = (stamp, expected, differs)
         return differs
 
 
-def _stamp(path: Path) -> _Stamp:
+def _read_stamp(path: Path) -> _Stamp:
     try:
         status = path.stat()
     except (OSError, ValueError):
@@ -117,7 +119,7 @@ def _stamp(path: Path) -> _Stamp:
     return status.st_dev, status.st_ino, status.st_size, status.st_mtime_ns
 
 
-def is_folder(path: str) -> bool:
+def is_directory(path: str) -> bool:
     try:
         return Path(path).is_dir()
     except (OSError, ValueError):

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
 
-from lockwarden.core.git.paths import way_of
+from lockwarden.core.git.paths import trace_path
 from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME, Policy
-from lockwarden.core.system.project_files import is_anothers, read_own_file, upwards
-from lockwarden.core.system.symlinks import absolute_folder
+from lockwarden.core.system.project_files import is_owned_by_other_user, read_project_file, walk_up
+from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import InputError, PolicyError
 
@@ -31,21 +31,21 @@ class FoundPolicy(Struct, frozen=True, kw_only=True):
     name: str
     """The display path: as specified, or relative to the repository root or the lock file's directory."""
     data: bytes
-    in_reach: bool
+    untrusted: bool
     """Whether the change under review can modify the file."""
     chosen_by: str = ""
     """The option or variable that selected the file. Empty if it was found by searching."""
 
 
-class SearchedPolicy(Struct, frozen=True, kw_only=True):
+class PolicySearchResult(Struct, frozen=True, kw_only=True):
     """The selected policy file and any that were skipped."""
 
-    found: FoundPolicy | None
-    anothers: tuple[Path, ...] = ()
+    policy_file: FoundPolicy | None
+    skipped: tuple[Path, ...] = ()
     """Nearer policies that were ignored because another user owns them."""
 
 
-def named_policy(option: str | None, environ: Mapping[str, str]) -> tuple[str, str] | None:
+def get_explicit_policy(option: str | None, environ: Mapping[str, str]) -> tuple[str, str] | None:
     """Return the explicit policy path and the option or variable that set it, or None. Raises InputError."""
     for text, chosen_by in ((option, POLICY_OPTION), (environ.get(POLICY_VARIABLE), POLICY_VARIABLE)):
         if text is not None:
@@ -58,7 +58,7 @@ def named_policy(option: str | None, environ: Mapping[str, str]) -> tuple[str, s
     return None
 
 
-def named_from(directory: Path, text: str) -> Path:
+def resolve_policy_path(directory: Path, text: str) -> Path:
     """Make a path absolute, collapsing only its leading `..` components.
 
     Later ones are preserved because a change could turn the preceding directory into a symlink.
@@ -77,19 +77,19 @@ def find_policy(
     Relative paths are resolved against `directory`. Raises PolicyError if the policy is unreadable or an explicit one
     is missing.
     """
-    explicit_policy = named_policy(option, environ)
+    explicit_policy = get_explicit_policy(option, environ)
     if explicit_policy is None:
-        return search_policy(lock_file, root=root).found
+        return search_policy(lock_file, root=root).policy_file
     text, chosen_by = explicit_policy
-    path = named_from(directory, text)
-    untrusted = root is not None and way_of(path, root).enters
-    policy_file = read_named(path, text, chosen_by, in_reach=untrusted)
+    path = resolve_policy_path(directory, text)
+    untrusted = root is not None and trace_path(path, root).enters
+    policy_file = read_explicit_policy(path, text, chosen_by, untrusted=untrusted)
     if policy_file is None:
-        raise not_there(text, chosen_by)
+        raise build_missing_policy_error(text, chosen_by)
     return policy_file
 
 
-def search_policy(lock_file: Path, *, root: Path | None) -> SearchedPolicy:
+def search_policy(lock_file: Path, *, root: Path | None) -> PolicySearchResult:
     """Find the nearest policy from the lock file's directory up to and including `root`.
 
     Outside a repository, search up to the filesystem root and skip other users' files. If a symlink leads out of the
@@ -97,15 +97,15 @@ def search_policy(lock_file: Path, *, root: Path | None) -> SearchedPolicy:
     """
     start = lock_file.parent.resolve()
     if root is None:
-        return _anywhere(start)
+        return _search_ancestors(start)
     top = root.resolve()
     lexical_parent = Path(os.path.abspath(lock_file)).parent  # noqa: PTH100 - do not follow symlinks
     if start == top or top in start.parents:
-        directories = [*upwards(start, top)]
+        directories = [*walk_up(start, top)]
     else:
         directories = [
             start,
-            *(upwards(lexical_parent, top) if lexical_parent == top or top in lexical_parent.parents else ()),
+            *(walk_up(lexical_parent, top) if lexical_parent == top or top in lexical_parent.parents else ()),
         ]
     for directory in directories:
         name = (
@@ -113,57 +113,57 @@ def search_policy(lock_file: Path, *, root: Path | None) -> SearchedPolicy:
             if directory.is_relative_to(top)
             else POLICY_FILE_NAME
         )
-        policy_file = _in(directory, name)
+        policy_file = _read_from_directory(directory, name)
         if policy_file is not None:
-            return SearchedPolicy(found=policy_file)
-    return SearchedPolicy(found=None)
+            return PolicySearchResult(policy_file=policy_file)
+    return PolicySearchResult(policy_file=None)
 
 
-def _anywhere(start: Path) -> SearchedPolicy:
+def _search_ancestors(start: Path) -> PolicySearchResult:
     skipped: list[Path] = []
-    for directory in upwards(start):
+    for directory in walk_up(start):
         path = directory / POLICY_FILE_NAME
-        if is_anothers(path):
+        if is_owned_by_other_user(path):
             skipped.append(path)
             continue
-        policy_file = _in(directory, POLICY_FILE_NAME if directory == start else str(path))
+        policy_file = _read_from_directory(directory, POLICY_FILE_NAME if directory == start else str(path))
         if policy_file is not None:
-            return SearchedPolicy(found=policy_file, anothers=tuple(skipped))
-    return SearchedPolicy(found=None, anothers=tuple(skipped))
+            return PolicySearchResult(policy_file=policy_file, skipped=tuple(skipped))
+    return PolicySearchResult(policy_file=None, skipped=tuple(skipped))
 
 
-def _in(folder: Path, name: str) -> FoundPolicy | None:
-    path = folder / POLICY_FILE_NAME
-    data = read_own_file(path, name=name, limit=MAX_BYTES, error=PolicyError)
-    return None if data is None else FoundPolicy(path=path, name=name, data=data, in_reach=True)
+def _read_from_directory(directory: Path, name: str) -> FoundPolicy | None:
+    path = directory / POLICY_FILE_NAME
+    data = read_project_file(path, name=name, limit=MAX_BYTES, error=PolicyError)
+    return None if data is None else FoundPolicy(path=path, name=name, data=data, untrusted=True)
 
 
-def read_named(path: Path, text: str, chosen_by: str, *, in_reach: bool) -> FoundPolicy | None:
+def read_explicit_policy(path: Path, text: str, chosen_by: str, *, untrusted: bool) -> FoundPolicy | None:
     """Read an explicit policy, or return None if it is missing.
 
     Raises PolicyError if it is unreadable, or is a symlink at an untrusted path.
     """
-    data = read_own_file(path, name=text, limit=MAX_BYTES, error=PolicyError, follow_links=not in_reach)
+    data = read_project_file(path, name=text, limit=MAX_BYTES, error=PolicyError, follow_links=not untrusted)
     return (
-        None if data is None else FoundPolicy(path=path, name=text, data=data, in_reach=in_reach, chosen_by=chosen_by)
+        None if data is None else FoundPolicy(path=path, name=text, data=data, untrusted=untrusted, chosen_by=chosen_by)
     )
 
 
-def not_there(text: str, chosen_by: str, where: str = "") -> PolicyError:
+def build_missing_policy_error(text: str, chosen_by: str, where: str = "") -> PolicyError:
     message = f"the policy file set by {chosen_by} does not exist{where}"
     return PolicyError(path=text, diagnostics=(Diagnostic(line=0, message=message, hint="check the path"),))
 
 
-def load_policy(found: FoundPolicy, *, known: Iterable[str] = ()) -> Policy:
+def load_policy(policy_file: FoundPolicy, *, known: Iterable[str] = ()) -> Policy:
     """Parse a policy file from disk. Raises PolicyError."""
-    from lockwarden.core.workspace.files.policy_named_files import on_disk
+    from lockwarden.core.workspace.files.policy_named_files import create_disk_reader
 
-    directory = found.path.parent
-    files = on_disk(directory, follow_links=not found.in_reach)
-    return policy_of(found.data, path=found.name, folder=directory, files=files, known=known)
+    directory = policy_file.path.parent
+    files = create_disk_reader(directory, follow_links=not policy_file.untrusted)
+    return build_policy(policy_file.data, path=policy_file.name, directory=directory, files=files, known=known)
 
 
-def policy_of(data: bytes, *, path: str, folder: Path, files: NamedFile, known: Iterable[str] = ()) -> Policy:
+def build_policy(data: bytes, *, path: str, directory: Path, files: NamedFile, known: Iterable[str] = ()) -> Policy:
     """Parse a policy located in `directory`, on disk or at a revision. Raises PolicyError.
 
     Mirror paths are normalized like source paths so that the two can be compared.
@@ -174,9 +174,9 @@ def policy_of(data: bytes, *, path: str, folder: Path, files: NamedFile, known: 
     return read_policy(
         data,
         path=path,
-        folder=folder,
+        folder=directory,
         known=known,
         named_file=files,
-        folder_of=absolute_folder,
+        folder_of=make_absolute_directory,
         read_gpg_key=read_gpg_key,
     )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import lru_cache
 
-from lockwarden.core.system.environment import clock, environment
+from lockwarden.core.system.environment import get_environ, get_utc_now
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.signing_keys import KeyValidity
 
@@ -21,8 +21,8 @@ def read_gpg_key(data: bytes) -> tuple[KeyValidity, ...]:
     """
     from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg  # slow to import and rarely needed
 
-    verifier = SignatureVerifier(find_gpg(environment()), clock=clock, lax_armor=True)
-    defect, keys = verifier.keys_now(data.decode("utf-8-sig", "replace"))
+    verifier = SignatureVerifier(find_gpg(get_environ()), clock=get_utc_now, lax_armor=True)
+    defect, keys = verifier.inspect_keys(data.decode("utf-8-sig", "replace"))
     if defect:
         raise InputError(
             f"`public_key` is not a usable GPG public key: {defect}",

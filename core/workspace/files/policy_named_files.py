@@ -12,44 +12,44 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.git.model import Commit
-from lockwarden.core.git.paths import way_of
+from lockwarden.core.git.paths import trace_path
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.policy.other_signers import NamedFile
-from lockwarden.core.system.project_files import read_own_file
+from lockwarden.core.system.project_files import read_project_file
 from lockwarden.core.values.errors import GitError, InputError, OwnFileError
 
 MAX_BYTES: Final = 1024 * 1024
 """Size limit per file. Sigstore's public trusted root is about 7 kB."""
 
 
-def on_disk(folder: Path, *, follow_links: bool) -> NamedFile:
+def create_disk_reader(directory: Path, *, follow_links: bool) -> NamedFile:
     """Return a reader for files relative to a policy on disk. Set `follow_links` only for trusted paths."""
 
     def read(name: str) -> bytes:
-        return _read(folder / name, name, follow_links=follow_links)
+        return _read(directory / name, name, follow_links=follow_links)
 
     return read
 
 
-def at_revision(repository: Repository, revision: Commit, policy: str) -> NamedFile:
+def create_revision_reader(repository: Repository, revision: Commit, policy: str) -> NamedFile:
     """Return a reader that uses the policy's commit, and the disk only for absolute paths outside the repository."""
 
     def read_blob(git_path: bytes) -> bytes | None:
-        result = repository.linked_file(revision, git_path)
+        result = repository.read_linked_file(revision, git_path)
         return None if result is None else result[1]
 
-    committed = committed_beside(policy, read_blob)
+    committed = create_commit_reader(policy, read_blob)
 
     def read(name: str) -> bytes:
         path = Path(name)
-        if path.is_absolute() and not way_of(path, repository.root).enters:
+        if path.is_absolute() and not trace_path(path, repository.root).enters:
             return _read(path, name, follow_links=True)
         return committed(name)
 
     return read
 
 
-def committed_beside(policy: str, there: Callable[[bytes], bytes | None]) -> NamedFile:
+def create_commit_reader(policy: str, read_blob: Callable[[bytes], bytes | None]) -> NamedFile:
     """Return a reader that resolves paths within the policy's commit, ignoring untrusted symlinks on disk.
 
     `read_blob` returns the contents of a committed path and may raise GitError.
@@ -59,22 +59,22 @@ def committed_beside(policy: str, there: Callable[[bytes], bytes | None]) -> Nam
         git_path = posixpath.normpath(posixpath.join(posixpath.dirname(policy), name))
         inside = not git_path.startswith("/") and git_path.partition("/")[0] != os.pardir
         try:
-            data = there(os.fsencode(git_path)) if inside else None
+            data = read_blob(os.fsencode(git_path)) if inside else None
         except GitError as error:
             raise InputError(f"cannot read “{name}” from the policy's commit: {error.message}") from error
         if data is None:
-            raise InputError(f"“{name}” does not exist in the policy's commit", hint=_BESIDE)
-        return _within_limit(data, name)
+            raise InputError(f"“{name}” does not exist in the policy's commit", hint=_COMMIT_HINT)
+        return _check_size(data, name)
 
     return read
 
 
-_BESIDE: Final = "commit the file together with the policy, and use a path relative to the policy's directory"
+_COMMIT_HINT: Final = "commit the file together with the policy, and use a path relative to the policy's directory"
 
 
 def _read(path: Path, name: str, *, follow_links: bool) -> bytes:
     try:
-        data = read_own_file(path, name=name, limit=MAX_BYTES, error=OwnFileError, follow_links=follow_links)
+        data = read_project_file(path, name=name, limit=MAX_BYTES, error=OwnFileError, follow_links=follow_links)
     except OwnFileError as error:
         problem = error.diagnostics[0]
         raise InputError(f"cannot use “{name}”: {problem.message}", hint=problem.hint) from error
@@ -82,10 +82,10 @@ def _read(path: Path, name: str, *, follow_links: bool) -> bytes:
         raise InputError(
             f"file not found: “{name}”", hint="check the path, which is relative to the policy's directory"
         )
-    return _within_limit(data, name)
+    return _check_size(data, name)
 
 
-def _within_limit(data: bytes, name: str) -> bytes:
+def _check_size(data: bytes, name: str) -> bytes:
     if not 0 < len(data) <= MAX_BYTES:
         raise InputError(f"“{name}” is empty or larger than the limit of {MAX_BYTES} bytes")
     return data

@@ -11,30 +11,30 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.git.listing import Listed, tracked
-from lockwarden.core.git.paths import entry_of, folder_with_git, inside
+from lockwarden.core.git.listing import ListedFile, list_tracked_files
+from lockwarden.core.git.paths import find_git_root, resolve_parent, to_git_path
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.names import is_lock_file_name
-from lockwarden.core.reports.model.result import LeftOut
-from lockwarden.core.system.lock_file_search import FoundLockFile, LinkedFolder, UnreadableFolder, files_below
+from lockwarden.core.reports.model.result import SkippedPaths
+from lockwarden.core.system.lock_file_search import FoundLockFile, LinkedDirectory, UnreadableDirectory, walk_lock_files
 from lockwarden.core.values.errors import GitError, LockFileError, LockwardenError
 
-_SECONDS: Final = 10.0
+_IGNORE_TIMEOUT: Final = 10.0
 """Crafted ignore patterns can make `git check-ignore` hang."""
 _LINKS: Final = "symlinks to directories outside the tree were not followed"
 _IGNORED: Final = "lock files ignored by Git were skipped"
 _MISSING: Final = "lock files tracked by Git are missing from the working tree"
 
 
-class Tracking(Struct, frozen=True, kw_only=True):
+class RepositoryIndex(Struct, frozen=True, kw_only=True):
     """A repository's tracked lock files, symlinks and submodules."""
 
     repository: Repository
-    listed: Mapping[bytes, Listed]
+    entries: Mapping[bytes, ListedFile]
 
-    def place(self, path: Path) -> bytes | None:
+    def to_git_path(self, path: Path) -> bytes | None:
         """Return a file's repository path, or None if it is outside the working tree."""
-        return inside(entry_of(path), self.repository.root)
+        return to_git_path(resolve_parent(path), self.repository.root)
 
 
 class TrackedLockFiles(Struct, frozen=True, kw_only=True):
@@ -42,12 +42,12 @@ class TrackedLockFiles(Struct, frozen=True, kw_only=True):
 
     top: Path
     files: tuple[str | LockFileError, ...]
-    nothing: LockFileError | None
+    empty_error: LockFileError | None
     """The error to report if no lock file was found."""
-    left_out: tuple[LeftOut, ...]
-    tracking: Tracking | None
+    skipped: tuple[SkippedPaths, ...]
+    index: RepositoryIndex | None
     """The index of the repository that contains `top`."""
-    kept: Mapping[bytes, str]
+    selected: Mapping[bytes, str]
     """The selected files by repository path."""
 
 
@@ -56,24 +56,24 @@ def is_lock_file(path: bytes) -> bool:
     return is_lock_file_name(os.fsdecode(path[path.rfind(b"/") + 1 :]))
 
 
-def prefix_of(top: Path, root: Path) -> bytes | None:
+def get_git_prefix(top: Path, root: Path) -> bytes | None:
     """Return a directory's repository path prefix, or None if it is outside `root`."""
-    directory = inside(Path(os.path.realpath(top)), root)
+    directory = to_git_path(Path(os.path.realpath(top)), root)
     return directory + b"/" if directory else directory
 
 
-def _tracked_below(top: Path, tracking: Tracking) -> set[bytes]:
-    prefix = prefix_of(top, tracking.repository.root)
-    return {path for path in tracking.listed if prefix is not None and path.startswith(prefix) and is_lock_file(path)}
+def _find_tracked_lock_files(top: Path, index: RepositoryIndex) -> set[bytes]:
+    prefix = get_git_prefix(top, index.repository.root)
+    return {path for path in index.entries if prefix is not None and path.startswith(prefix) and is_lock_file(path)}
 
 
-def tree_of(top: Path, open_repository: Callable[[Path], Repository]) -> TrackedLockFiles:
+def search_tree(top: Path, open_repository: Callable[[Path], Repository]) -> TrackedLockFiles:
     """Find the lock files under `top`. Performs blocking I/O.
 
     Tracked files are always included. Untracked files that are ignored or in download caches are skipped and counted.
     If Git fails, nothing is skipped and a note is added.
     """
-    return _Search(top, open_repository).tree()
+    return _Search(top, open_repository).run()
 
 
 class _Search:
@@ -83,58 +83,58 @@ class _Search:
         self._top = top
         self._open_repository = open_repository
         self._counts: Counter[tuple[str, str]] = Counter()
-        self._told: list[LeftOut] = []
-        self._open: dict[Path, Tracking | None] = {}
+        self._notes: list[SkippedPaths] = []
+        self._indexes: dict[Path, RepositoryIndex | None] = {}
 
-    def tree(self) -> TrackedLockFiles:
-        entries = list(files_below(self._top))
+    def run(self) -> TrackedLockFiles:
+        entries = list(walk_lock_files(self._top))
         lock_files = [entry for entry in entries if isinstance(entry, FoundLockFile)]
-        index = self._tracking(folder_with_git(self._top))
-        selected = self._kept(lock_files)
+        index = self._get_index(find_git_root(self._top))
+        selected = self._select(lock_files)
         files: list[str | LockFileError] = []
         for entry in entries:
             match entry:
-                case UnreadableFolder(path=path, reason=reason):
+                case UnreadableDirectory(path=path, reason=reason):
                     message = f"cannot list {path}: {reason}"
                     files.append(LockFileError(message, path=str(path), hint="check the read permissions"))
                 case FoundLockFile(path=path) if path in selected:
                     files.append(str(path))
-                case LinkedFolder(path=path) if not self._leads_inside(path, index):
+                case LinkedDirectory(path=path) if not self._points_inside(path, index):
                     self._count(1, "symlink to a directory outside the tree was not followed", _LINKS)
                 case _:
                     pass
         by_git_path = {
             git_path: str(path)
             for path in selected
-            if index is not None and (git_path := index.place(path)) is not None
+            if index is not None and (git_path := index.to_git_path(path)) is not None
         }
         if index is not None:
             self._count(
-                len(_tracked_below(self._top, index) - by_git_path.keys()),
+                len(_find_tracked_lock_files(self._top, index) - by_git_path.keys()),
                 "lock file tracked by Git is missing from the working tree",
                 _MISSING,
             )
         return TrackedLockFiles(
             top=self._top,
             files=tuple(files),
-            nothing=None if files else self._nothing(bool(lock_files)),
-            left_out=(*self._told, *self._counted()),
-            tracking=index,
-            kept=by_git_path,
+            empty_error=None if files else self._build_empty_error(bool(lock_files)),
+            skipped=(*self._notes, *self._summarize_counts()),
+            index=index,
+            selected=by_git_path,
         )
 
-    def _kept(self, found: Iterable[FoundLockFile]) -> Collection[Path]:
+    def _select(self, lock_files: Iterable[FoundLockFile]) -> Collection[Path]:
         by_repository: defaultdict[Path | None, list[FoundLockFile]] = defaultdict(list)
-        enclosing_root = folder_with_git(self._top)
-        for file in found:
+        enclosing_root = find_git_root(self._top)
+        for file in lock_files:
             by_repository[file.repository or enclosing_root].append(file)
         selected: set[Path] = set()
         for directory, files in by_repository.items():
-            index = self._tracking(directory)
+            index = self._get_index(directory)
             if index is None:
                 selected |= {file.path for file in files}
                 continue
-            tracked_paths = {file.path for file in files if index.place(file.path) in index.listed}
+            tracked_paths = {file.path for file in files if index.to_git_path(file.path) in index.entries}
             in_caches = [file for file in files if file.cache and file.path not in tracked_paths]
             for file in in_caches:
                 location = f"under {file.cache}"
@@ -142,57 +142,58 @@ class _Search:
                     1, f"untracked lock file {location} was skipped", f"untracked lock files {location} were skipped"
                 )
             untracked = {file.path for file in files if not file.cache} - tracked_paths
-            ignored = self._ignored(index.repository, untracked)
+            ignored = self._filter_ignored(index.repository, untracked)
             self._count(len(ignored), "lock file ignored by Git was skipped", _IGNORED)
             selected |= tracked_paths | (untracked - ignored)
         return selected
 
-    def _tracking(self, folder: Path | None) -> Tracking | None:
+    def _get_index(self, directory: Path | None) -> RepositoryIndex | None:
         """Return the repository's index, or None if there is no repository or Git fails."""
-        if folder is None:
+        if directory is None:
             return None
-        root = Path(os.path.realpath(folder))
-        if root not in self._open:
-            self._open[root] = self._opened(root)
-        return self._open[root]
+        root = Path(os.path.realpath(directory))
+        if root not in self._indexes:
+            self._indexes[root] = self._read_index(root)
+        return self._indexes[root]
 
-    def _opened(self, folder: Path) -> Tracking | None:
+    def _read_index(self, directory: Path) -> RepositoryIndex | None:
         try:
-            repository = self._open_repository(folder)
-            entries = {entry.path: entry for entry in tracked(repository.git, is_lock_file)}
+            repository = self._open_repository(directory)
+            entries = {entry.path: entry for entry in list_tracked_files(repository.git, is_lock_file)}
         except LockwardenError as error:
-            self._say(
-                f"including all lock files in {folder} because the tracked files could not be listed: {error.message}"
+            self._add_note(
+                f"including all lock files in {directory} because the tracked files "
+                f"could not be listed: {error.message}"
             )
             return None
-        return Tracking(repository=repository, listed=entries)
+        return RepositoryIndex(repository=repository, entries=entries)
 
-    def _ignored(self, repository: Repository, paths: Collection[Path]) -> frozenset[Path]:
-        limits = replace(repository.git.limits, seconds=_SECONDS)
+    def _filter_ignored(self, repository: Repository, paths: Collection[Path]) -> frozenset[Path]:
+        limits = replace(repository.git.limits, seconds=_IGNORE_TIMEOUT)
         bounded = replace(repository, git=replace(repository.git, limits=limits))
         try:
-            return bounded.ignored(paths)
+            return bounded.filter_ignored(paths)
         except GitError as error:
-            self._say(f"Git's ignore rules were not applied: {error.message}")
+            self._add_note(f"Git's ignore rules were not applied: {error.message}")
             return frozenset()
 
-    def _leads_inside(self, link: Path, own: Tracking | None) -> bool:
-        root = own.repository.root if own is not None else Path(os.path.realpath(self._top))
+    def _points_inside(self, link: Path, index: RepositoryIndex | None) -> bool:
+        root = index.repository.root if index is not None else Path(os.path.realpath(self._top))
         target = Path(os.path.realpath(link))
         return target == root or root in target.parents
 
-    def _say(self, message: str) -> None:
-        self._told.append(LeftOut(count=0, message=message))
+    def _add_note(self, message: str) -> None:
+        self._notes.append(SkippedPaths(count=0, message=message))
 
-    def _count(self, number: int, one: str, many: str) -> None:
+    def _count(self, number: int, singular: str, plural: str) -> None:
         if number:
-            self._counts[one, many] += number
+            self._counts[singular, plural] += number
 
-    def _counted(self) -> Iterator[LeftOut]:
+    def _summarize_counts(self) -> Iterator[SkippedPaths]:
         for (singular, plural), count in sorted(self._counts.items()):
-            yield LeftOut(count=count, message=f"1 {singular}" if count == 1 else f"{count} {plural}")
+            yield SkippedPaths(count=count, message=f"1 {singular}" if count == 1 else f"{count} {plural}")
 
-    def _nothing(self, ignored: bool) -> LockFileError:
+    def _build_empty_error(self, ignored: bool) -> LockFileError:
         location = f"in {self._top} or its subdirectories"
         message = f"Git ignores every lock file {location}" if ignored else f"no lock file found {location}"
         if ignored and not any(plural == _IGNORED for _, plural in self._counts):

@@ -11,32 +11,32 @@ from msgspec import Struct
 
 from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.git.paths import way_of
+from lockwarden.core.git.paths import trace_path
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.context import StandardFile
+from lockwarden.core.review.context import ContextFile
 from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.line_ends import with_line_feeds
+from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.workspace.files.approvals_files import approvals_path, read_approvals_file, read_signature_file
+from lockwarden.core.workspace.files.approvals_files import locate_approvals, read_approvals_file, read_signature_file
 from lockwarden.core.workspace.files.policy_files import (
     FoundPolicy,
-    SearchedPolicy,
-    named_from,
-    not_there,
-    read_named,
+    PolicySearchResult,
+    build_missing_policy_error,
+    read_explicit_policy,
+    resolve_policy_path,
     search_policy,
 )
 
 
-def sha256_of(data: bytes) -> str:
+def compute_sha256_hex(data: bytes) -> str:
     return hashlib.sha256(data).hexdigest()
 
 
-class StandardsOnDisk(Struct, frozen=True, kw_only=True):
+class WorkingTreeContext(Struct, frozen=True, kw_only=True):
     """The policy and approvals on disk for one lock file."""
 
-    found: FoundPolicy | None
+    policy_file: FoundPolicy | None
     policy: Policy
     approvals: Approvals
     approvals_path: Path
@@ -45,68 +45,70 @@ class StandardsOnDisk(Struct, frozen=True, kw_only=True):
     problems: tuple[Problem, ...]
 
     @property
-    def outside(self) -> bool:
+    def has_external_policy(self) -> bool:
         """Whether the user selected a policy that no change to the repository can modify."""
-        return self.found is not None and not self.found.in_reach
+        return self.policy_file is not None and not self.policy_file.untrusted
 
     @property
-    def policy_place(self) -> tuple[Path, bytes] | None:
+    def policy_key(self) -> tuple[Path, bytes] | None:
         """The policy's path and normalized contents, or None."""
-        return None if self.found is None else (self.found.path, with_line_feeds(self.found.data))
+        return None if self.policy_file is None else (self.policy_file.path, convert_crlf_to_lf(self.policy_file.data))
 
     @property
-    def approvals_place(self) -> tuple[Path, bytes] | None:
+    def approvals_key(self) -> tuple[Path, bytes] | None:
         """The approvals file's path and normalized contents, or None."""
-        return (self.approvals_path, with_line_feeds(self.approvals.data)) if self.approvals.path else None
+        return (self.approvals_path, convert_crlf_to_lf(self.approvals.data)) if self.approvals.path else None
 
     @property
-    def policy_files(self) -> tuple[StandardFile, ...]:
+    def policy_files(self) -> tuple[ContextFile, ...]:
         """The policy's report entry, if any."""
-        policy_file = self.found
+        policy_file = self.policy_file
         if policy_file is None:
             return ()
         return (
-            StandardFile(path=policy_file.name, digest=sha256_of(policy_file.data), outside=not policy_file.in_reach),
+            ContextFile(
+                path=policy_file.name, digest=compute_sha256_hex(policy_file.data), outside=not policy_file.untrusted
+            ),
         )
 
 
-def on_disk(
-    place: Path,
+def load_working_tree_context(
+    lock_path: Path,
     root: Path | None,
-    named: tuple[str, str] | None,
+    explicit_policy: tuple[str, str] | None,
     directory: Path,
     *,
     read: Callable[[FoundPolicy], Policy],
     lenient: bool,
-) -> StandardsOnDisk:
+) -> WorkingTreeContext:
     """Load a lock file's policy and approvals from disk. Raises PolicyError or ApprovalsError.
 
     A missing explicit policy is an error, unless `lenient` is set and its path is inside the repository.
     """
-    if named is None:
-        result = search_policy(place, root=root)
+    if explicit_policy is None:
+        result = search_policy(lock_path, root=root)
     else:
-        text, chosen_by = named
-        path = named_from(directory, text)
-        untrusted = root is not None and way_of(path, root).enters
-        result = SearchedPolicy(found=read_named(path, text, chosen_by, in_reach=untrusted))
-        if result.found is None and not (lenient and untrusted):
-            raise not_there(text, chosen_by)
-    policy_file = result.found
-    approvals = read_approvals_file(place, root=root)
-    approvals_file = approvals_path(place, root=root)
-    return StandardsOnDisk(
-        found=policy_file,
+        text, chosen_by = explicit_policy
+        path = resolve_policy_path(directory, text)
+        untrusted = root is not None and trace_path(path, root).enters
+        result = PolicySearchResult(policy_file=read_explicit_policy(path, text, chosen_by, untrusted=untrusted))
+        if result.policy_file is None and not (lenient and untrusted):
+            raise build_missing_policy_error(text, chosen_by)
+    policy_file = result.policy_file
+    approvals = read_approvals_file(lock_path, root=root)
+    approvals_file = locate_approvals(lock_path, root=root)
+    return WorkingTreeContext(
+        policy_file=policy_file,
         policy=NO_POLICY if policy_file is None else read(policy_file),
         approvals=approvals,
         approvals_path=approvals_file,
         signature=read_signature_file(approvals_file) if approvals.path else None,
-        problems=tuple(_passed_over(result)),
+        problems=tuple(_report_skipped(result)),
     )
 
 
-def _passed_over(searched: SearchedPolicy) -> Iterator[Problem]:
-    for path in searched.anothers:
+def _report_skipped(result: PolicySearchResult) -> Iterator[Problem]:
+    for path in result.skipped:
         yield Problem(
             code=ProblemCode.POLICY_OF_ANOTHER_USER,
             severity=Severity.WARNING,

@@ -13,11 +13,11 @@ from adversarial.attack import BASE, HOST_BLOCK, TRUSTED, Attack
 from adversarial.scene import BOTH
 from fakes.driving import Driver, drive
 
-from lockwarden.cli.interactive.launch import ReviewOnScreen, app_for
-from lockwarden.core.audit.options import GivenOptions, read_options
-from lockwarden.core.audit.process_runtime import guarded_runtime
+from lockwarden.cli.interactive.launch import LaunchOptions, build_app
+from lockwarden.core.audit.options import RawOptions, parse_audit_options
+from lockwarden.core.audit.process_runtime import build_guarded_runtime
 from lockwarden.core.values.platforms import Platform
-from lockwarden.tui.screens.base_picker import BasesScreen
+from lockwarden.tui.screens.base_picker import BasePickerScreen
 
 PLATFORMS = BOTH[1::2]
 
@@ -33,12 +33,12 @@ def reviewed(attack: Attack) -> Iterator[Callable[..., None]]:
                 patch.delenv(name)
             for name, value in {**attack.scene.environment, **environ}.items():
                 patch.setenv(name, value)
-            given = GivenOptions(platform=PLATFORMS, no_cache=True)
-            options = read_options(given, directory=Path.cwd(), current=Platform.parse("linux_amd64"))
+            given = RawOptions(platform=PLATFORMS, no_cache=True)
+            options = parse_audit_options(given, directory=Path.cwd(), current=Platform.parse("linux_amd64"))
             named = (".",)
-            runtime_for = partial(guarded_runtime, paths=named)
-            app = app_for(
-                ReviewOnScreen(
+            runtime_for = partial(build_guarded_runtime, paths=named)
+            app = build_app(
+                LaunchOptions(
                     paths=(attack.scene.lock_file,),
                     options=options,
                     runtime=runtime_for(options),
@@ -52,7 +52,7 @@ def reviewed(attack: Attack) -> Iterator[Callable[..., None]]:
 
 async def compare(d: Driver, base: str) -> None:
     await d.press("b")
-    await d.reach(BasesScreen)
+    await d.reach(BasePickerScreen)
     await d.settle()
     await d.press("tab")
     await d.fill(base)

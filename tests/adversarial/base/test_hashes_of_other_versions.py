@@ -10,7 +10,7 @@ from adversarial.parties import Parties
 from adversarial.scene import BOTH, Scene, entry, packages
 from builders.three_providers import HOST
 
-from lockwarden.demo.lockfile import lock_text
+from lockwarden.demo.lockfile import render_demo_lock_file
 
 
 def test_a_version_line_that_changes_while_hashes_stay_is_an_error_offline_too(
@@ -30,7 +30,7 @@ def test_a_version_line_that_changes_while_hashes_stay_is_an_error_offline_too(
         assert not any("drop it" in text for text in reasons)
     beside = scene.folder / "beside"
     beside.mkdir()
-    (beside / ".terraform.lock.hcl").write_text(lock_text([entry(old)]))
+    (beside / ".terraform.lock.hcl").write_text(render_demo_lock_file([entry(old)]))
     one_run = scene.run("check", ".", "beside", "--offline", "--format", "json")
     assert one_run.code == 1
     assert "hashes-of-another-version" in one_run.codes("widget")
@@ -76,7 +76,7 @@ def test_hashes_that_the_bases_history_has_for_another_version_are_an_error_offl
         scene.lock(entry(now))
         beside = scene.folder / "beside"
         beside.mkdir(exist_ok=True)
-        (beside / ".terraform.lock.hcl").write_text(lock_text([replace(wrong, version=version)]))
+        (beside / ".terraform.lock.hcl").write_text(render_demo_lock_file([replace(wrong, version=version)]))
         done = scene.run("check", "beside", *BASE, "--offline", "--format", "json")
         assert done.codes("widget") - {"change-new-provider"} == codes, done.told
         assert done.code == (1 if codes else 3)
@@ -156,7 +156,7 @@ def test_another_providers_hashes_are_told_as_that_and_are_no_smaller_a_finding(
     assert not any("belongs" in text for row in alone.provider("widget")["hashes"] for text in row["reasons"])
     beside = scene.folder / "beside"
     beside.mkdir()
-    (beside / ".terraform.lock.hcl").write_text(lock_text([entry(gadget)]))
+    (beside / ".terraform.lock.hcl").write_text(render_demo_lock_file([entry(gadget)]))
     two_files = scene.run("check", ".", "beside", *BOTH, "--format", "json")
     scene.lock(entry(widget, *theirs), entry(gadget))
     one_file = scene.check(*BOTH, expected=1)

@@ -9,7 +9,7 @@ from adversarial.committed import BASE, Commit
 from adversarial.parties import Parties
 from adversarial.scene import Scene, entry, packages, unsigned
 
-from lockwarden.demo.lockfile import lock_text
+from lockwarden.demo.lockfile import render_demo_lock_file
 
 _LFS = f"version https://git-lfs.github.com/spec/v1\noid sha256:{64 * 'a'}\nsize 1\n"
 BROKEN = ["provider {\n", "<<<<<<< HEAD\n", _LFS]
@@ -27,7 +27,7 @@ def test_a_lock_file_that_could_not_be_read_at_the_base_is_reviewed_as_a_whole_a
     beside.write_text(broken)
     scene.lock(entry(release))
     commit()
-    beside.write_text(lock_text([entry(release)]))
+    beside.write_text(render_demo_lock_file([entry(release)]))
     repaired = scene.run("check", ".", "beside", *BASE, "--format", "json")
     assert repaired.code == 0, repaired.told
     assert [each["code"] for each in repaired.report["lock_files"][1]["problems"]] == ["base-unreadable"]
@@ -79,11 +79,11 @@ def test_one_that_moves_while_it_is_repaired_is_compared_with_nothing(
     scene.serve(release)
     before, after = (scene.folder / name / ".terraform.lock.hcl" for name in ("before", "after"))
     before.parent.mkdir()
-    before.write_text(lock_text([entry(release)]).replace("  version", "  version = 1\n  version"))
+    before.write_text(render_demo_lock_file([entry(release)]).replace("  version", "  version = 1\n  version"))
     scene.lock(entry(release))
     commit()
     before.parent.rename(after.parent)
-    after.write_text(lock_text([entry(release)]))
+    after.write_text(render_demo_lock_file([entry(release)]))
     done = scene.run("check", "-r", *BASE, "--format", "json")
     assert done.code == 0, done.told
     files = {each["path"]: each for each in done.report["lock_files"]}
@@ -110,7 +110,7 @@ def test_a_lock_file_that_was_a_link_out_of_the_repository_at_the_base_stops_no_
     scene.lock(entry(release))
     commit()
     beside.unlink()
-    beside.write_text(lock_text([entry(release)]))
+    beside.write_text(render_demo_lock_file([entry(release)]))
     done = scene.run("check", ".", "beside", *BASE, "--format", "json")
     assert done.code == 0, done.told
     (told,) = done.report["lock_files"][1]["problems"]

@@ -107,7 +107,7 @@ def test_packages_behind_a_password_of_netrc_are_open_to_terraform_alone(scene: 
     def guarded(respond: Respond) -> Respond:
         def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
             closed = path.endswith(".zip") and headers.get("authorization") != "Basic bWU6cHc="  # me:pw
-            return Response.of_status(401, text="who?") if closed else respond(host, path, headers)
+            return Response.from_status(401, text="who?") if closed else respond(host, path, headers)
 
         return answer
 

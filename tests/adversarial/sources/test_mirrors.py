@@ -11,15 +11,15 @@ from adversarial.scene import BOTH, LINUX, Scene, entry, packages, unsigned
 from builders.three_providers import MIRROR
 from servers.https import Respond
 
-from lockwarden.demo.mirrors import Mirrored, write_packed
+from lockwarden.demo.mirrors import MirroredRelease, write_packed
 from lockwarden.demo.releases import Release
 from lockwarden.demo.world import Response
 
 FROM_BOTH = ("--source", "direct", "--source", MIRROR)
 
 
-def mirrored(release: Release, **listed: tuple[str, ...]) -> Mirrored:
-    return Mirrored(address=release.address, version=release.version, packages=release.packages, listed=listed)
+def mirrored(release: Release, **listed: tuple[str, ...]) -> MirroredRelease:
+    return MirroredRelease(address=release.address, version=release.version, packages=release.packages, listed=listed)
 
 
 def test_a_mirror_that_serves_other_bytes_the_second_time_is_found_out_when_it_is_asked_anew(
@@ -33,7 +33,7 @@ def test_a_mirror_that_serves_other_bytes_the_second_time_is_found_out_when_it_i
         def answer(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if host.startswith("mirror.") and path.endswith(".zip"):
                 served.append(path)
-                return respond(host, path, headers) if len(served) == 1 else Response.of_bytes(hostile.archive)
+                return respond(host, path, headers) if len(served) == 1 else Response.from_bytes(hostile.archive)
             return respond(host, path, headers)
 
         return answer

@@ -29,12 +29,12 @@ class Change:
 
     def __call__(self, world: World) -> World:
         answers = {
-            self._release.metadata_path(platform): Response.of_json(
+            self._release.metadata_path(platform): Response.from_json(
                 {**self._release.metadata(platform), **self._properties}
             )
             for platform in self._release.packages
         }
-        return world.with_answers(self._release.host, answers)
+        return world.with_responses(self._release.host, answers)
 
 
 class Redirect:
@@ -116,7 +116,7 @@ def test_the_token_of_a_registry_is_seen_by_nobody_else(scene: Scene, parties: P
 def test_neither_a_signed_query_nor_a_token_is_in_any_report(scene: Scene, parties: Parties, form: str) -> None:
     release = parties.release("widget")
     path = release.package_path("linux_amd64")
-    forbidden = {path: Response.of_status(403, text=f"no: {TOKEN}")}
+    forbidden = {path: Response.from_status(403, text=f"no: {TOKEN}")}
     scene.serve(
         release,
         answers=lambda world: Change(
@@ -125,7 +125,7 @@ def test_neither_a_signed_query_nor_a_token_is_in_any_report(scene: Scene, parti
                 "download_url": f"{path}?{SIGNED_QUERY}#part",
                 "shasums_url": f"{release.sums_path}?{SIGNED_QUERY}",
             },
-        )(world).with_answers(HOST, forbidden),
+        )(world).with_responses(HOST, forbidden),
     )
     scene.lock(entry(release))
     done = scene.check("-v", *BOTH, expected=3, form=form)
@@ -161,10 +161,10 @@ def test_an_answer_without_end_is_cut_at_its_limit(scene: Scene, parties: Partie
     chunked = ("Transfer-Encoding", "chunked")
     answers = {
         versions.versions_path: Response(headers=JSON, body=b'{"versions":[' + b" " * (12 * MIB)),
-        sums.sums_path: Response.of_bytes(b"\n" * (17 * MIB)),
+        sums.sums_path: Response.from_bytes(b"\n" * (17 * MIB)),
         unannounced.versions_path: Response(headers=(*JSON, chunked), body=b'{"versions":[' + b" " * (12 * MIB)),
     }
-    scene.serve(versions, sums, unannounced, answers=lambda world: world.with_answers(HOST, answers))
+    scene.serve(versions, sums, unannounced, answers=lambda world: world.with_responses(HOST, answers))
     scene.lock(entry(versions), entry(sums), entry(unannounced))
     done = scene.check_to_its_end(*BOTH, expected=3)
     for name in names:
@@ -181,7 +181,7 @@ def test_json_that_would_break_a_parser_is_no_answer(scene: Scene, parties: Part
     }
     releases = {name: parties.release(name) for name in bodies}
     answers = {releases[name].versions_path: Response(headers=JSON, body=body) for name, body in bodies.items()}
-    scene.serve(*releases.values(), answers=lambda world: world.with_answers(HOST, answers))
+    scene.serve(*releases.values(), answers=lambda world: world.with_responses(HOST, answers))
     scene.lock(*map(entry, releases.values()))
     done = scene.check(*BOTH, expected=3)
     for name in bodies:

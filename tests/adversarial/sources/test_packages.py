@@ -146,15 +146,15 @@ def test_a_package_that_comes_in_another_form_than_announced_confirms_nothing_an
                 return right
             match fault:
                 case "gzip":
-                    return Response.of_bytes(gzip.compress(right.body))
+                    return Response.from_bytes(gzip.compress(right.body))
                 case "html":
                     return Response(headers=(("Content-Type", "text/html"),), body=b"<html>Log in</html>")
                 case "truncated":
                     raise Broken(Breakage.CLOSE, response=right, after=len(right.body) // 2)
                 case "longer":
-                    return Response.of_bytes(right.body + bytes(10))
+                    return Response.from_bytes(right.body + bytes(10))
                 case "empty":
-                    return Response.of_bytes(b"")
+                    return Response.from_bytes(b"")
                 case _:
                     return Response(status=204)
 

@@ -13,8 +13,8 @@ from builders.three_providers import MIRROR
 from servers.https import Respond
 from servers.no_connections import over_connections
 
-from lockwarden.demo.mirrors import Mirrored, write_unpacked
-from lockwarden.demo.packages import archive_name
+from lockwarden.demo.mirrors import MirroredRelease, write_unpacked
+from lockwarden.demo.packages import format_archive_name
 from lockwarden.demo.releases import DISCOVERY, HashesShape
 from lockwarden.demo.world import Response
 
@@ -72,8 +72,8 @@ def test_a_signature_over_another_document_is_bad_and_the_list_counts_for_nothin
 
 def test_a_list_of_what_are_no_versions_is_not_called_an_empty_one(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
-    versions = Response.of_json({"versions": [{"version": "one"}, {"version": "v1.0.0"}]})
-    scene.serve(release, answers=lambda world: world.with_answers(release.host, {release.versions_path: versions}))
+    versions = Response.from_json({"versions": [{"version": "one"}, {"version": "v1.0.0"}]})
+    scene.serve(release, answers=lambda world: world.with_responses(release.host, {release.versions_path: versions}))
     scene.lock(entry(release))
     done = scene.check(*LINUX, expected=3)
     assert done.codes("widget") == {"versions-invalid"}
@@ -89,7 +89,7 @@ def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, 
     Nor does a mirror that holds the packages of one platform, as mirrors do.
     """
     release = parties.release("widget")
-    gone, nothing = Response(status=404, body=b"{}"), Response.of_json({})
+    gone, nothing = Response(status=404, body=b"{}"), Response.from_json({})
     linux, darwin = (release.metadata_path(platform) for platform in PLATFORMS)
     answers = {
         "one platform": {darwin: gone},
@@ -97,11 +97,11 @@ def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, 
         "provider": {release.versions_path: gone},
         "services": {DISCOVERY: nothing},
         "discovery": {DISCOVERY: gone},
-        "versions": {release.versions_path: Response.of_json({"versions": [{"version": "one"}]})},
+        "versions": {release.versions_path: Response.from_json({"versions": [{"version": "one"}]})},
     }[what]
     own = release.packages["linux_amd64"]
-    held = Mirrored(address=release.address, version=release.version, packages={"linux_amd64": own})
-    scene.serve(release, at_mirror=[held], answers=lambda world: world.with_answers(release.host, answers))
+    held = MirroredRelease(address=release.address, version=release.version, packages={"linux_amd64": own})
+    scene.serve(release, at_mirror=[held], answers=lambda world: world.with_responses(release.host, answers))
     scene.lock(entry(release))
     write_unpacked(scene.folder / "held", [held])
     for mirror, known in ((MIRROR, own.hashes), (scene.folder / "held", (own.h1,))):
@@ -120,7 +120,7 @@ def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, 
 
 
 def test_a_file_with_two_digests_in_a_signed_list_is_believed_neither_way(scene: Scene, parties: Parties) -> None:
-    release, name = parties.release("widget"), archive_name("widget", "1.0.0", "linux_amd64")
+    release, name = parties.release("widget"), format_archive_name("widget", "1.0.0", "linux_amd64")
     hostile = packages("widget", build="hostile")["linux_amd64"]
     sums = f"{hostile.digest}  {name}\n".encode() + release.sums
     signature = parties.maker.sign(parties.author, sums, at=days_ago(2))
@@ -180,7 +180,7 @@ def test_another_file_of_the_signed_list_is_not_the_package_of_the_platform_that
     release = parties.sign(replace(unsigned("widget"), other_files={DEBUG: debug.archive}))
     mine, other = release.packages["darwin_arm64"], release.packages["linux_amd64"]
     given, name, code = {
-        "other platform": (other, archive_name("widget", "1.0.0", "linux_amd64"), "answer-for-other-platform"),
+        "other platform": (other, format_archive_name("widget", "1.0.0", "linux_amd64"), "answer-for-other-platform"),
         "other file": (debug, DEBUG, "shasum-contradicts-sums"),
     }[instead]
     answer = release.metadata("darwin_arm64") | {
@@ -188,8 +188,8 @@ def test_another_file_of_the_signed_list_is_not_the_package_of_the_platform_that
         "shasum": given.digest,
         "download_url": release.file_path(name),
     }
-    answers = {release.metadata_path("darwin_arm64"): Response.of_json(answer)}
-    scene.serve(release, answers=lambda world: world.with_answers(release.host, answers))
+    answers = {release.metadata_path("darwin_arm64"): Response.from_json(answer)}
+    scene.serve(release, answers=lambda world: world.with_responses(release.host, answers))
     scene.lock(entry(release, *entry(release).hashes, debug.h1))
     done = scene.check(*BOTH, expected=1)
     assert done.codes("widget") == {code}
@@ -228,8 +228,8 @@ def test_what_a_registry_gave_for_one_platform_does_not_stand_for_an_equal_packa
 ) -> None:
     made = unsigned("widget")
     release = parties.sign(replace(made, packages=dict.fromkeys(made.packages, made.packages["linux_amd64"])))
-    gone = {release.package_path("darwin_arm64"): Response.of_status(404, text="gone")}
-    scene.serve(release, answers=lambda world: world.with_answers(release.files_host, gone))
+    gone = {release.package_path("darwin_arm64"): Response.from_status(404, text="gone")}
+    scene.serve(release, answers=lambda world: world.with_responses(release.files_host, gone))
     scene.lock(entry(release))
     scene.check_any(*first)
     done = scene.check("--platform", "darwin_arm64", expected=3)

@@ -14,7 +14,7 @@ from adversarial.scene import BOTH, LINUX, Scene, days_ago, entry, packages, uns
 from adversarial.sources.test_mirrors import FROM_BOTH, mirrored
 from builders.three_providers import MIRROR
 
-from lockwarden.demo.packages import archive_name
+from lockwarden.demo.packages import format_archive_name
 from lockwarden.demo.releases import Release
 from lockwarden.demo.world import Response, World
 
@@ -32,14 +32,14 @@ def replay(scene: Scene, parties: Parties, written: str, beside: bytes = b"", fo
     release = replace(unsigned("widget", version="1.0.1"), offered=(parties.author,))
     sums = release.sums.replace(HONEST.encode(), written.encode()) + beside
     answers = {
-        release.sums_path: Response.of_bytes(sums),
-        release.signature_path: Response.of_bytes(parties.maker.sign(parties.author, sums, at=days_ago(2))),
+        release.sums_path: Response.from_bytes(sums),
+        release.signature_path: Response.from_bytes(parties.maker.sign(parties.author, sums, at=days_ago(2))),
     }
     for platform in release.packages:
-        usual = archive_name("widget", "1.0.1", platform).replace(HONEST, written)
+        usual = format_archive_name("widget", "1.0.1", platform).replace(HONEST, written)
         named = release.metadata(platform) | {"filename": form.format(platform) if form else usual}
-        answers[release.metadata_path(platform)] = Response.of_json(named)
-    scene.serve(release, answers=lambda world: world.with_answers(release.host, answers))
+        answers[release.metadata_path(platform)] = Response.from_json(named)
+    scene.serve(release, answers=lambda world: world.with_responses(release.host, answers))
     scene.lock(entry(release))
     pin(scene, parties.author.fingerprint)
     return release
@@ -96,13 +96,13 @@ def test_a_list_that_says_no_release_passes_with_a_warning(scene: Scene, parties
     release = replay(scene, parties, HONEST)
     sums = release.sums.replace(b"terraform-provider-widget_1.0.1_", b"plugin-")
     answers = {
-        release.sums_path: Response.of_bytes(sums),
-        release.signature_path: Response.of_bytes(parties.maker.sign(parties.author, sums, at=days_ago(2))),
+        release.sums_path: Response.from_bytes(sums),
+        release.signature_path: Response.from_bytes(parties.maker.sign(parties.author, sums, at=days_ago(2))),
     }
     for platform in release.packages:
         named = release.metadata(platform) | {"filename": f"plugin-{platform}.zip"}
-        answers[release.metadata_path(platform)] = Response.of_json(named)
-    scene.serve(release, answers=lambda world: world.with_answers(release.host, answers))
+        answers[release.metadata_path(platform)] = Response.from_json(named)
+    scene.serve(release, answers=lambda world: world.with_responses(release.host, answers))
     done = scene.check(*BOTH, expected=0)
     assert len(done.confirmed("widget")) == 4
     assert done.codes("widget") == {"sums-of-no-release"}
@@ -112,18 +112,18 @@ Answers = Callable[[Release, Parties], dict[str, Response]]
 
 
 def does_not_answer(release: Release, parties: Parties) -> dict[str, Response]:
-    return {release.metadata_path("plan9_amd64"): Response.of_status(503)}
+    return {release.metadata_path("plan9_amd64"): Response.from_status(503)}
 
 
 def has_none(release: Release, parties: Parties) -> dict[str, Response]:
-    return {release.metadata_path("plan9_amd64"): Response.of_status(404)}
+    return {release.metadata_path("plan9_amd64"): Response.from_status(404)}
 
 
 def names_a_file_that_no_list_has(release: Release, parties: Parties) -> dict[str, Response]:
     made_up = replace(release, packages={**release.packages, "plan9_amd64": PLANTED})
     return {
-        release.metadata_path("plan9_amd64"): Response.of_json(made_up.metadata("plan9_amd64")),
-        release.package_path("plan9_amd64"): Response.of_bytes(PLANTED.archive),
+        release.metadata_path("plan9_amd64"): Response.from_json(made_up.metadata("plan9_amd64")),
+        release.package_path("plan9_amd64"): Response.from_bytes(PLANTED.archive),
     }
 
 
@@ -132,9 +132,9 @@ def has_a_list_of_its_own_without_a_key(release: Release, parties: Parties) -> d
     own = {"shasums_url": "/own/SHA256SUMS", "shasums_signature_url": "/own/SHA256SUMS.sig"}
     return {
         **names_a_file_that_no_list_has(release, parties),
-        release.metadata_path("plan9_amd64"): Response.of_json(made_up.metadata("plan9_amd64") | own),
-        "/own/SHA256SUMS": Response.of_bytes(made_up.sums),
-        "/own/SHA256SUMS.sig": Response.of_bytes(release.signature),
+        release.metadata_path("plan9_amd64"): Response.from_json(made_up.metadata("plan9_amd64") | own),
+        "/own/SHA256SUMS": Response.from_bytes(made_up.sums),
+        "/own/SHA256SUMS.sig": Response.from_bytes(release.signature),
     }
 
 
@@ -159,10 +159,10 @@ def test_unsigned_claims_never_extend_a_signed_list_whatever_their_platform_answ
     }
     claimed["plan9_amd64"] = {"hashes": list(PLANTED.hashes), "package_size": len(PLANTED.archive)}
     changed = {
-        release.metadata_path(platform): Response.of_json(release.metadata(platform) | {"packages": claimed})
+        release.metadata_path(platform): Response.from_json(release.metadata(platform) | {"packages": claimed})
         for platform in release.packages
     } | answers(release, parties)
-    scene.serve(release, answers=lambda world: world.with_answers(release.host, changed))
+    scene.serve(release, answers=lambda world: world.with_responses(release.host, changed))
     own = [text for package in release.packages.values() for text in package.hashes]
     scene.lock(entry(release, *own, PLANTED.zh))
     done = scene.check(*BOTH, expected=code)
@@ -177,10 +177,10 @@ def test_where_the_versions_name_no_platforms_the_signed_list_says_which_package
     scene: Scene, parties: Parties
 ) -> None:
     release = parties.release("widget")
-    bare = Response.of_json({"versions": [{"version": "1.0.0"}]})
+    bare = Response.from_json({"versions": [{"version": "1.0.0"}]})
 
     def answers(world: World) -> World:
-        return world.with_answers(release.host, {release.versions_path: bare})
+        return world.with_responses(release.host, {release.versions_path: bare})
 
     scene.serve(release, answers=answers)
     own = [text for package in release.packages.values() for text in package.hashes]

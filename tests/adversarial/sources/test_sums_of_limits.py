@@ -24,7 +24,7 @@ from lockwarden.core.archives.inspection import ArchiveFacts, inspect_open_archi
 from lockwarden.core.lockfile.tokens import LockScanner
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace import lock_files
-from lockwarden.demo.packages import archive_name
+from lockwarden.demo.packages import format_archive_name
 from lockwarden.demo.world import Response
 
 PLANTED = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
@@ -55,7 +55,7 @@ def test_a_lock_file_that_is_refused_leaves_nothing_in_memory(tmp_path: Path) ->
     gc.disable()
     try:
         for _ in range(3):
-            assert lock_files.load(str(path), SECOND_READER).lock_file is None
+            assert lock_files.load_lock_file(str(path), SECOND_READER).lock_file is None
         assert not [scanner for scanner in gc.get_objects() if isinstance(scanner, LockScanner)], (
             "it holds all that was read"
         )
@@ -85,7 +85,9 @@ def test_what_was_not_asked_when_the_time_is_up_is_unchecked_and_said(scene: Sce
 
 def test_a_signed_list_of_too_many_lines_is_no_answer(scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
-    made_up = "".join(f"{number:064x}  {archive_name('widget', '1.0.0', f'os{number}_a')}\n" for number in range(3_000))
+    made_up = "".join(
+        f"{number:064x}  {format_archive_name('widget', '1.0.0', f'os{number}_a')}\n" for number in range(3_000)
+    )
     sums = release.sums + made_up.encode()
     signature = parties.maker.sign(parties.author, sums, at=days_ago(2))
     scene.serve(release, answers=with_documents(release, sums, signature))
@@ -99,11 +101,11 @@ def test_too_many_reported_hashes_are_no_answer(scene: Scene, parties: Parties) 
     release = parties.release("widget")
     reported = [f"h1:{number}" for number in range(5_001)]
     answers = {
-        release.metadata_path("linux_amd64"): Response.of_json(
+        release.metadata_path("linux_amd64"): Response.from_json(
             {**release.metadata("linux_amd64"), "hashes": reported},
         )
     }
-    scene.serve(release, answers=lambda world: world.with_answers(HOST, answers))
+    scene.serve(release, answers=lambda world: world.with_responses(HOST, answers))
     scene.lock(entry(release))
     done = scene.check(*LINUX, expected=3)
     assert done.verdicts("widget")[release.packages["linux_amd64"].h1] == "unchecked"
@@ -118,12 +120,12 @@ def test_documents_that_are_too_large_together_are_no_answer(scene: Scene, parti
     named = [{"os": f"os{number}", "arch": "a"} for number in range(40)]
     versions = {"versions": [{"version": "1.0.0", "protocols": ["5.0"], "platforms": named}]}
     padding = " " * MIB
-    answers = {release.versions_path: Response.of_json(versions)}
+    answers = {release.versions_path: Response.from_json(versions)}
     for each in named:
         path = release.metadata_path(f"{each['os']}_{each['arch']}")
         body = json.dumps({**release.metadata("linux_amd64"), **each}) + padding
         answers[path] = Response(headers=(("Content-Type", "application/json"),), body=body.encode())
-    scene.serve(release, answers=lambda world: world.with_answers(HOST, answers))
+    scene.serve(release, answers=lambda world: world.with_responses(HOST, answers))
     scene.lock(entry(release))
     done = scene.check("--platform", "os0_a", expected=3)
     assert "unchecked" in done.verdicts("widget").values()
@@ -139,7 +141,7 @@ def test_a_package_that_comes_compressed_is_cut_and_stays_nowhere(scene: Scene, 
     )
     scene.serve(
         release,
-        answers=lambda world: world.with_answers(release.files_host, {release.package_path("linux_amd64"): bomb}),
+        answers=lambda world: world.with_responses(release.files_host, {release.package_path("linux_amd64"): bomb}),
     )
     scene.lock(entry(release))
     done = scene.check_to_its_end(*LINUX, expected=3)
@@ -172,7 +174,7 @@ def test_bytes_that_a_mirror_swaps_between_hashing_and_looking_are_seen_by_neith
     release = parties.release("widget")
     right, hostile = release.packages["linux_amd64"], packages("widget", build="hostile")["linux_amd64"]
     mirror = tmp_path / "mirror"
-    path = mirror / HOST / "acme" / "widget" / archive_name("widget", "1.0.0", "linux_amd64")
+    path = mirror / HOST / "acme" / "widget" / format_archive_name("widget", "1.0.0", "linux_amd64")
     path.parent.mkdir(parents=True)
     path.write_bytes(right.archive)
     scene.serve(release)

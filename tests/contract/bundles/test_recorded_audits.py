@@ -31,24 +31,24 @@ from conformance.recordings import CASES
 from msgspec.structs import replace
 from servers.golden import GoldenWorld
 
-from lockwarden.cli.interactive.demo import demo_runtime, options_for
+from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.bundles.archive import read_bundle
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.policy.model import OtherKey, Policy, Rule
 from lockwarden.core.reports.markdown.report import markdown_report
-from lockwarden.core.reports.text.report import text_report
-from lockwarden.core.review.context import Standards
+from lockwarden.core.reports.text.report import render_text_report
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import SignatureScheme
-from lockwarden.core.workspace.lock_files import load
+from lockwarden.core.workspace.lock_files import load_lock_file
 from lockwarden.demo.builder import DemoWorld
 from lockwarden.demo.keys import KeyMaker
-from lockwarden.demo.lockfile import LockEntry, lock_text
-from lockwarden.demo.releases import registry_sites
+from lockwarden.demo.lockfile import LockEntry, render_demo_lock_file
+from lockwarden.demo.releases import build_registry_sites
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Response, World
 
@@ -75,11 +75,11 @@ def lock_file_of(three: ThreeProviders, *planted: str, names: tuple[str, ...] = 
         for release in three.releases
         if release.name in names
     ]
-    return lock_text(entries)
+    return render_demo_lock_file(entries)
 
 
-def policy_of(three: ThreeProviders, **more: Any) -> Standards:
-    return Standards(policy=Policy(path=".lockwarden.hcl", keys=(pinned(three.key.fingerprint),), **more))
+def policy_of(three: ThreeProviders, **more: Any) -> ReviewContext:
+    return ReviewContext(policy=Policy(path=".lockwarden.hcl", keys=(pinned(three.key.fingerprint),), **more))
 
 
 class GoldenTransport(httpx.AsyncBaseTransport):
@@ -91,14 +91,14 @@ class GoldenTransport(httpx.AsyncBaseTransport):
 
 
 def demo(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -> Case:
-    options, runtime = options_for(demo_world), demo_runtime(demo_world, latency=0.0)
+    options, runtime = build_demo_options(demo_world), build_demo_runtime(demo_world, latency=0.0)
     folders = (
         SourceSpec(kind=SourceKind.FILESYSTEM_MIRROR, location=str(demo_world.filesystem_mirror)),
         SourceSpec(kind=SourceKind.PLUGIN_CACHE, location=str(demo_world.unpacked_mirror)),
         SourceSpec(kind=SourceKind.INSTALLED, location=str(folder / "absent")),
     )
     return Case(
-        loaded=(load(str(demo_world.lock_file), SECOND_READER),),
+        loaded=(load_lock_file(str(demo_world.lock_file), SECOND_READER),),
         options=replace(options, sources=(*options.sources, *folders)),
         runtime=runtime,
     )
@@ -111,7 +111,7 @@ def pinned_key(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -> Ca
 
 
 def mirror_in_its_place(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -> Case:
-    standards = Standards(policy=Policy(path=".lockwarden.hcl", mirrors=(trusted_mirror(MIRROR),)))
+    standards = ReviewContext(policy=Policy(path=".lockwarden.hcl", mirrors=(trusted_mirror(MIRROR),)))
     text = lock_file_of(three, PLANTED_H1)
     return Case.of([loaded_of(text, standards)], WorldTransport(three.world()), AT_MIRROR)
 
@@ -130,7 +130,7 @@ def recorded_world(demo_world: DemoWorld, three: ThreeProviders, folder: Path) -
         facts = CASES["registry"][name]["facts"]
         hashes = [facts["linux_amd64"]["h1_directory"], facts["linux_amd64"]["zh"]] if "linux_amd64" in facts else []
         entries.append(LockEntry(address=f"example.test/acme/{name}", version="1.2.3", hashes=(*hashes, PLANTED_ZH)))
-    return Case.of([loaded_of(lock_text(entries))], GoldenTransport(), ORIGIN)
+    return Case.of([loaded_of(render_demo_lock_file(entries))], GoldenTransport(), ORIGIN)
 
 
 SCENES: dict[str, Callable[[DemoWorld, ThreeProviders, Path], Case]] = {
@@ -152,10 +152,10 @@ def test_an_audit_and_one_from_its_bundle_are_equal_but_for_age(
     assert but_for_age(again) == but_for_age(live)
     assert again.exit_code is live.exit_code
     assert verdicts(again) == verdicts(live)
-    for report in (text_report(again), markdown_report(again)):
+    for report in (render_text_report(again), markdown_report(again)):
         assert "3 days ago" in report
     # Of this machine it holds nothing.
-    assert not any(str(path).encode() in data for path in (Path.home(), Path.cwd(), tmp_path, demo_world.folder))
+    assert not any(str(path).encode() in data for path in (Path.home(), Path.cwd(), tmp_path, demo_world.directory))
     # Nobody vouches for it: nothing is confirmed that a key of the policy has not signed, and nothing is objected to.
     alone = case.answered(data)
     assert confirmed(alone) <= confirmed(live)
@@ -193,7 +193,7 @@ def test_evidence_of_another_lock_file_proves_nothing(three: ThreeProviders) -> 
     other = loaded_of(lock_file_of(three, PLANTED_H1)).lock_file
     assert other is not None
     with pytest.raises(InputError, match="was made for another lock file than infra/"):
-        opened(data).hold([other])
+        opened(data).check_lock_files([other])
 
 
 def _changed(raw: Any, chance: random.Random) -> None:
@@ -265,9 +265,9 @@ def test_a_forged_registry_and_forged_facts_confirm_nothing(three: ThreeProvider
     other = key_maker.make("Three Providers <three@example.test>", created=MADE - timedelta(days=30))
     sums = release.sums + f"{PLANTED_ZH[3:]}  terraform-provider-one_{release.version}_freebsd_amd64.zip\n".encode()
     signature = key_maker.sign(other, sums, at=MADE)
-    documents = {release.sums_path: Response.of_bytes(sums), release.signature_path: Response.of_bytes(signature)}
-    forged = World.of([*registry_sites((dataclasses.replace(release, offered=(other,)),))])
-    lying = Case.of([loaded_of(text)], WorldTransport(forged.with_answers(release.files_host, documents)), ORIGIN)
+    documents = {release.sums_path: Response.from_bytes(sums), release.signature_path: Response.from_bytes(signature)}
+    forged = World.from_sites([*build_registry_sites((dataclasses.replace(release, offered=(other,)),))])
+    lying = Case.of([loaded_of(text)], WorldTransport(forged.with_responses(release.files_host, documents)), ORIGIN)
     live, data = lying.recorded()
     assert f"{release.address} {PLANTED_ZH}" in confirmed(live)  # so it would be, from a registry that lies
 
@@ -277,7 +277,7 @@ def test_a_forged_registry_and_forged_facts_confirm_nothing(three: ThreeProvider
             package["package"]["facts"]["h1_archive"] = PLANTED_H1[3:]
 
     with_facts = resealed(read_bundle(data, "evidence.tar"), facts)
-    for standards in (policy_of(three), Standards()):
+    for standards in (policy_of(three), ReviewContext()):
         assert confirmed(lying.held_against(standards).answered(with_facts)) == set()
     honest = Case.of([loaded_of(text, policy_of(three))], WorldTransport(three.world()), ORIGIN)
     _, data = honest.recorded()
@@ -298,7 +298,7 @@ def test_a_key_of_the_policy_vouches_for_its_providers_alone(three: ThreeProvide
             owner="Build team",
             providers=(ProviderPattern.parse(providers),),
         )
-        held = case.held_against(Standards(policy=Policy(path=".lockwarden.hcl", other_keys=(key,))))
+        held = case.held_against(ReviewContext(policy=Policy(path=".lockwarden.hcl", other_keys=(key,))))
         told = confirmed(held.answered(data, fingerprint=fingerprint))
         assert told == {each for each in confirmed(live) if each.split()[0].rsplit("/")[-1] in whose}
         assert confirmed(held.answered(data, fingerprint="SHA256:another")) == set()

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.platforms import Platform
 
 
@@ -33,8 +33,8 @@ class Bench:
     def environ(self) -> dict[str, str]:
         return {"HOME": str(self.home), "PATH": f"{self.programs}:/usr/bin:/bin", "NOTES": str(self.folder)}
 
-    def surroundings(self, **environ: str) -> Surroundings:
-        return Surroundings(
+    def surroundings(self, **environ: str) -> ClientEnvironment:
+        return ClientEnvironment(
             environ=self.environ | environ,
             account_home="",
             platform=Platform("linux", "amd64"),

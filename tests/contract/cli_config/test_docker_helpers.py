@@ -11,9 +11,9 @@ import pytest
 from lockwarden.core.cli_config.credentials.docker_helpers import find_docker_helper
 from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits
 from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
-from lockwarden.core.cli_config.credentials.stores import oci_credential_store
+from lockwarden.core.cli_config.credentials.stores import create_oci_credential_store
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import BasicCredential
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
@@ -31,7 +31,7 @@ class Bench(Protocol):
     programs: Path
     environ: dict[str, str]
 
-    def surroundings(self, **environ: str) -> Surroundings: ...
+    def surroundings(self, **environ: str) -> ClientEnvironment: ...
 
     def program(self, path: Path, *lines: str) -> Path: ...
 
@@ -47,7 +47,7 @@ def store(
     (bench.home / ".docker").mkdir(exist_ok=True)
     (bench.home / ".docker" / "config.json").write_text(json.dumps(content), encoding="utf-8")
     surroundings = bench.surroundings(**environ)
-    return oci_credential_store(load_cli_config(surroundings), surroundings, limits=limits)
+    return create_oci_credential_store(load_cli_config(surroundings), surroundings, limits=limits)
 
 
 def test_a_helper_is_asked_for_the_registry_once_and_by_its_url(bench: Bench) -> None:
@@ -57,7 +57,7 @@ def test_a_helper_is_asked_for_the_registry_once_and_by_its_url(bench: Bench) ->
         answer = found.find("r.test:5000", repository)
         assert isinstance(answer.credential, BasicCredential)
         assert (answer.credential.username, answer.credential.password.expose()) == ("me", "hidden")
-        assert answer.shown == f"credsStore “one” ({bench.home}/.docker/config.json)"
+        assert answer.description == f"credsStore “one” ({bench.home}/.docker/config.json)"
         assert "hidden" not in repr(answer) + repr(found)
     assert bench.note("asked") == "get\nhttps://r.test:5000"
 
@@ -76,11 +76,13 @@ def test_a_helper_that_knows_nothing_means_anonymous_and_nothing_else_is_tried(b
     bench.docker_helper(f"echo '{ANSWER}'", name="two")
     answer = store(bench, {"credHelpers": {"r.test": "one"}, "credsStore": "two"}).find("r.test", "x")
     assert answer.credential is None
-    assert answer.shown == f"anonymous: nothing known to credHelpers entry “one” ({bench.home}/.docker/config.json)"
+    assert (
+        answer.description == f"anonymous: nothing known to credHelpers entry “one” ({bench.home}/.docker/config.json)"
+    )
 
 
 def test_no_source_at_all_means_anonymous(bench: Bench) -> None:
-    assert store(bench, {}).find("r.test", "x").shown == "anonymous"
+    assert store(bench, {}).find("r.test", "x").description == "anonymous"
 
 
 def test_property_names_count_in_any_case(bench: Bench) -> None:
@@ -164,4 +166,7 @@ def test_a_named_file_that_cannot_be_used_fails_every_lookup(bench: Bench) -> No
     files = 'oci_default_credentials { docker_style_config_files = ["none.json"] }\n'
     with pytest.raises(NoAnswerError, match=r"none\.json does not exist, although the configuration names it"):
         store(bench, {}, config=block + files).find("r.test", "x")
-    assert store(bench, {}, config=block).find("r.test", "x").shown == f"oci_credentials block ({bench.home}/.tofurc:1)"
+    assert (
+        store(bench, {}, config=block).find("r.test", "x").description
+        == f"oci_credentials block ({bench.home}/.tofurc:1)"
+    )

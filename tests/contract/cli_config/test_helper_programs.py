@@ -41,27 +41,27 @@ def all_gone(bench: Bench) -> Iterator[Callable[[], bool]]:
 
 def test_a_program_gets_its_arguments_the_input_and_the_environment_and_no_shell(bench: Bench) -> None:
     program = bench.program(bench.folder / "a b;c", 'printf "%s|" "$@" "$HOME" "$(pwd)"', "cat")
-    output = run_helper(program, ["$(id)", "x y"], environ=bench.environ, folder=bench.home, given=b"https://r.test")
-    assert output.printed.decode() == f"$(id)|x y|{bench.home}|{bench.home}|https://r.test"
-    assert (output.exit_code, output.complained) == (0, False)
+    output = run_helper(program, ["$(id)", "x y"], environ=bench.environ, directory=bench.home, stdin=b"https://r.test")
+    assert output.stdout.decode() == f"$(id)|x y|{bench.home}|{bench.home}|https://r.test"
+    assert (output.exit_code, output.has_stderr) == (0, False)
     assert "r.test" not in repr(output)
 
 
 def test_without_input_there_is_an_end_of_it_and_never_the_terminals(bench: Bench) -> None:
     program = bench.program(bench.folder / "p", "cat", "echo end")
-    assert run_helper(program, [], environ=bench.environ, folder=bench.home, limits=LONG).printed == b"end\n"
+    assert run_helper(program, [], environ=bench.environ, directory=bench.home, limits=LONG).stdout == b"end\n"
 
 
 def test_a_program_that_does_not_read_its_input_is_no_trouble(bench: Bench) -> None:
     program = bench.program(bench.folder / "p", "exec 0<&-", "echo ok")
-    output = run_helper(program, [], environ=bench.environ, folder=bench.home, given=b"x" * 10_000)
-    assert output.printed == b"ok\n"
+    output = run_helper(program, [], environ=bench.environ, directory=bench.home, stdin=b"x" * 10_000)
+    assert output.stdout == b"ok\n"
 
 
 def test_the_exit_code_and_the_error_stream_are_a_result(bench: Bench) -> None:
     program = bench.program(bench.folder / "p", "echo hidden >&2", "exit 3")
-    output = run_helper(program, [], environ=bench.environ, folder=bench.home / "missing")
-    assert (output.exit_code, output.printed, output.complained) == (3, b"", True)
+    output = run_helper(program, [], environ=bench.environ, directory=bench.home / "missing")
+    assert (output.exit_code, output.stdout, output.has_stderr) == (3, b"", True)
 
 
 @pytest.mark.parametrize(
@@ -80,7 +80,7 @@ def test_a_program_that_hangs_or_floods_is_ended_with_all_that_it_started(
 ) -> None:
     program = bench.program(bench.folder / "p", WATCHED, *lines)
     with pytest.raises(NoAnswerError) as caught:
-        run_helper(program, [], environ=bench.environ, folder=bench.home, limits=limits)
+        run_helper(program, [], environ=bench.environ, directory=bench.home, limits=limits)
     assert (caught.value.code, caught.value.stage) == (code, Stage.CREDENTIALS)
     assert caught.value.message.startswith(f"the credentials helper {program} ")
     assert caught.value.message.endswith(message)
@@ -98,7 +98,7 @@ def test_what_cannot_be_started_is_named(bench: Bench, kind: str) -> None:
         if kind == "no program":
             path.write_bytes(b"\x7fELF nonsense")
     with pytest.raises(NoAnswerError, match="cannot be started: ") as caught:
-        run_helper(path, [], environ=bench.environ, folder=bench.home)
+        run_helper(path, [], environ=bench.environ, directory=bench.home)
     assert caught.value.code == "helper-not-started"
 
 
@@ -111,7 +111,7 @@ def test_an_interrupted_run_leaves_no_program_behind(bench: Bench, all_gone: Cal
     before = signal.signal(signal.SIGUSR1, interrupt)
     try:
         with pytest.raises(KeyboardInterrupt):
-            run_helper(program, [], environ=bench.environ, folder=bench.home, given=b"begun", limits=LONG)
+            run_helper(program, [], environ=bench.environ, directory=bench.home, stdin=b"begun", limits=LONG)
     finally:
         signal.signal(signal.SIGUSR1, before)
     assert all_gone()

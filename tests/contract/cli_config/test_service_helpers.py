@@ -9,10 +9,10 @@ from typing import Protocol
 import pytest
 
 from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits
-from lockwarden.core.cli_config.credentials.stores import find_helper, token_store
+from lockwarden.core.cli_config.credentials.stores import create_token_store, find_helper
 from lockwarden.core.cli_config.credentials.tokens import TokenStore
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.errors import NoAnswerError
 
 LIMITS = HelperLimits(seconds=60, output_bytes=1000)
@@ -27,7 +27,7 @@ class Bench(Protocol):
     home: Path
     plugins: Path
 
-    def surroundings(self, **environ: str) -> Surroundings: ...
+    def surroundings(self, **environ: str) -> ClientEnvironment: ...
 
     def service_helper(self, *lines: str, name: str = "terraform-credentials-h") -> Path: ...
 
@@ -42,7 +42,7 @@ def configured(bench: Bench) -> Callable[..., TokenStore]:
         text = f'credentials_helper "h" {{ args = [{arguments}] }}\n'
         (bench.home / ".tofurc").write_text(text, encoding="utf-8")
         surroundings = bench.surroundings(**environ)
-        return token_store(load_cli_config(surroundings), surroundings, limits=limits)
+        return create_token_store(load_cli_config(surroundings), surroundings, limits=limits)
 
     return make
 

@@ -10,9 +10,9 @@ import pytest
 from servers.https import HttpsServer
 from servers.terraform import Workspace
 
-from lockwarden.core.cli_config.credentials.stores import token_store
+from lockwarden.core.cli_config.credentials.stores import create_token_store
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.errors import NoAnswerError
 from lockwarden.core.values.platforms import Platform
 
@@ -55,10 +55,10 @@ def test_terraform_sends_the_token_that_is_found_here(
     assert requests
     sent = {request.authorization for request in requests}
 
-    surroundings = Surroundings(
+    surroundings = ClientEnvironment(
         environ=environment, account_home="", platform=Platform("linux", "amd64"), directory=str(workspace.folder)
     )
-    tokens = token_store(load_cli_config(surroundings).checked(), surroundings)
+    tokens = create_token_store(load_cli_config(surroundings).raise_for_errors(), surroundings)
     if case == "a helper that fails":
         # terraform asks the registry all the same, without a token
         with pytest.raises(NoAnswerError, match="failed with exit code 1"):

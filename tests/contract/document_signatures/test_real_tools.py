@@ -12,7 +12,7 @@ from builders.document_signing import NAMESPACE, Minisigner, Signer, ed25519, ev
 
 from lockwarden.core.signing.ssh.allowed_signers import read_allowed_signers
 from lockwarden.core.signing.ssh.minisign import read_minisign_key, read_minisign_signature
-from lockwarden.core.signing.ssh.ssh_keys import read_key
+from lockwarden.core.signing.ssh.ssh_keys import parse_ssh_key
 from lockwarden.core.signing.ssh.ssh_signature import read_ssh_signature
 from lockwarden.core.signing.ssh.verification import is_good_minisign, is_good_ssh
 
@@ -93,11 +93,11 @@ def test_a_line_lets_sign_whom_ssh_keygen_lets(tmp_path: Path, principals: str, 
     line = f"{principals} {options} {signer.public}"
     theirs = verifies(tmp_path, line, signer.over(DOCUMENT), *(["-O", f"verify-time={at}"] if at else []))
     now = datetime.strptime(at, "%Y%m%d%H%M%SZ").replace(tzinfo=UTC) if at else None
-    found = read_allowed_signers(line.encode(), path="allowed").of(read_key(signer.blob))
+    found = read_allowed_signers(line.encode(), path="allowed").find_by_key(parse_ssh_key(signer.blob))
     ours = any(
-        allowed_signer.names("ada@example.test")
-        and (not allowed_signer.namespaces or allowed_signer.serves(NAMESPACE))
-        and (now is None or not (allowed_signer.begins_later(now) or allowed_signer.has_ended(now)))
+        allowed_signer.matches_principal("ada@example.test")
+        and (not allowed_signer.namespaces or allowed_signer.allows_namespace(NAMESPACE))
+        and (now is None or not (allowed_signer.is_not_yet_valid(now) or allowed_signer.has_expired(now)))
         for allowed_signer in found
     )
     assert ours is theirs

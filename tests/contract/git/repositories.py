@@ -90,5 +90,5 @@ class Work:
     def data_at(self, name: str, path: str = LOCK) -> bytes | None:
         """The bytes that our reader finds for a path at a revision."""
         repository = self.repository()
-        found = repository.file_at(repository.resolve(name), self.folder / path)
+        found = repository.read_file(repository.resolve(name), self.folder / path)
         return None if found is None else found.data

@@ -88,9 +88,9 @@ def test_a_tree_that_unfolds_without_end_is_cut_off(work: Work) -> None:
     work.write(LOCK, lock_text())
     repository = work.repository(limits=GitLimits(listing_bytes=5_000_000))
     revision = repository.resolve(commit)
-    assert repository.file_at(revision, work.folder / LOCK) is None
+    assert repository.read_file(revision, work.folder / LOCK) is None
     with pytest.raises(GitError) as caught:
-        repository.file_at(revision, work.folder / LOCK, now=lock_text())
+        repository.read_file(revision, work.folder / LOCK, current_data=lock_text())
     assert caught.value.code == "too-large"
 
 
@@ -100,4 +100,4 @@ def test_a_folder_with_too_many_files_is_an_error(work: Work) -> None:
     work.commit()
     repository = work.repository(limits=GitLimits(object_bytes=1000))
     with pytest.raises(GitError, match="larger than the limit of 1000 bytes"):
-        repository.file_at(repository.resolve("HEAD"), work.folder / "1")
+        repository.read_file(repository.resolve("HEAD"), work.folder / "1")

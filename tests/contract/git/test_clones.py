@@ -16,7 +16,7 @@ from contract.git.repositories import LOCK, Home, Work, lock_text
 from lockwarden.core.git.clones import open_clone
 from lockwarden.core.organisation.committed_context import OrganisationPolicy
 from lockwarden.core.organisation.committed_lock_files import CommittedState, LockFileReader, StateReader
-from lockwarden.core.organisation.repositories import places_of
+from lockwarden.core.organisation.repositories import find_repositories
 from lockwarden.core.values.errors import GitError
 
 HEADER = '# This file is maintained automatically by "tofu init".\n'
@@ -31,7 +31,7 @@ def read(home: Home, *words: str, environ: dict[str, str] | None = None) -> tupl
         policy=OrganisationPolicy(None),
         now=datetime(2026, 6, 1, tzinfo=UTC),
     )
-    return tuple(map(reader.read, places_of(words, directory=home.folder)))
+    return tuple(map(reader.read, find_repositories(words, directory=home.folder)))
 
 
 def bare(work: Work, folder: Path) -> Path:
@@ -199,6 +199,6 @@ def test_the_committed_signature_decides_where_a_clones_policy_wants_approvals_s
         place = bare(work, home.folder / f"{number}.git") if without_tree else work.folder
         (state,) = read(home, str(place))
         (file,) = state.files
-        standards = file.loaded.standards
+        standards = file.loaded.context
         assert len(standards.approvals.records) == counted
         assert [problem.code for problem in standards.problems] == told

@@ -11,7 +11,7 @@ from lockwarden.core.git.model import GitLimits
 
 def contents(work: Work, start: str = "HEAD", limits: GitLimits | None = None) -> list[bytes]:
     repository = work.repository(limits=limits)
-    return list(repository.earlier_files(repository.commit_at(start), LOCK))
+    return list(repository.iter_earlier_files(repository.resolve_commit(start), LOCK))
 
 
 @pytest.fixture

@@ -36,7 +36,7 @@ ODD_NAMES = [
 def failure(work: Work, name: str, path: str = LOCK, *, limits: GitLimits | None = None) -> GitError:
     repository = work.repository(limits=limits)
     with pytest.raises(GitError) as caught:
-        repository.file_at(repository.resolve(name), work.folder / path)
+        repository.read_file(repository.resolve(name), work.folder / path)
     assert caught.value.message.isprintable()
     assert caught.value.hint
     return caught.value
@@ -49,7 +49,7 @@ def test_a_file_is_read_as_it_was_committed(work: Work) -> None:
     work.commit()
     path.write_bytes(b"not committed")
     repository = work.repository()
-    found = repository.file_at(repository.resolve("HEAD~1"), path, now=b"not committed")
+    found = repository.read_file(repository.resolve("HEAD~1"), path, current_data=b"not committed")
     assert found is not None
     assert (found.path, found.data) == (f"live/{LOCK}", lock_text("h1:one"))
     assert (found.renamed_from, found.linked_to) == (None, None)
@@ -73,11 +73,11 @@ def test_any_name_is_taken_literally(work: Work) -> None:
     repository = work.repository()
     head = repository.resolve("HEAD")
     for place in (place for name in ODD_NAMES for place in (name, f"deep/{name}/{name}x")):
-        found = repository.file_at(head, work.folder / place)
+        found = repository.read_file(head, work.folder / place)
         assert found is not None, place
         assert found.path == place
         assert found.data == place.removeprefix("deep/").encode("utf-8", "surrogateescape")
-        past = repository.recent_revisions(work.folder / place)
+        past = repository.list_recent_revisions(work.folder / place)
         assert [(revision.revision.id, revision.path) for revision in past] == [(head.id, place)]
 
 
@@ -100,7 +100,7 @@ def test_a_sha256_repository_is_read_alike(home: Home) -> None:
     assert work.data_at(id_, f"live/{LOCK}") == lock_text()
     (work.folder / "live").rename(work.folder / "prod")
     repository = work.repository()
-    found = repository.file_at(repository.resolve("HEAD"), work.folder / "prod" / LOCK, now=lock_text())
+    found = repository.read_file(repository.resolve("HEAD"), work.folder / "prod" / LOCK, current_data=lock_text())
     assert found is not None
     assert found.renamed_from == f"live/{LOCK}"
 
@@ -120,7 +120,7 @@ def test_a_clone_of_depth_one_reads_its_one_commit(home: Home, work: Work) -> No
     id_ = work.commit()
     clone = home.clone(work.folder, "clone", "--depth=1")
     assert clone.data_at("HEAD") == lock_text("h1:two")
-    past = clone.repository().recent_revisions(clone.folder / LOCK)
+    past = clone.repository().list_recent_revisions(clone.folder / LOCK)
     assert [revision.revision.id for revision in past] == [id_]
 
 
@@ -186,7 +186,7 @@ def test_a_huge_file_is_an_error_and_never_unpacked(work: Work) -> None:
     work.write(LOCK, lock_text())
     work.commit()
     repository = work.repository(limits=small)
-    assert repository.file_at(repository.resolve("HEAD"), path) is not None
+    assert repository.read_file(repository.resolve("HEAD"), path) is not None
     work.write(LOCK, lock_text() + b"\n")
     work.commit()
     assert failure(work, "HEAD", limits=small).code == "too-large"
@@ -239,7 +239,7 @@ def test_a_name_that_climbs_is_never_followed_out_of_the_tree(work: Work, tmp_pa
     commit = work.git("hash-object", "-w", "-t", "commit", "--stdin", "--literally", given=commit_of(tree))
     repository = work.repository()
     with pytest.raises(GitError) as caught:
-        repository.file_at(repository.resolve(commit), work.folder / ".." / "secret")
+        repository.read_file(repository.resolve(commit), work.folder / ".." / "secret")
     assert caught.value.code == "outside"
     os.symlink("../secret", work.folder / LOCK)  # noqa: PTH211
-    assert repository.file_at(repository.resolve(commit), work.folder / LOCK, now=b"secret") is None
+    assert repository.read_file(repository.resolve(commit), work.folder / LOCK, current_data=b"secret") is None

@@ -8,7 +8,7 @@ import pytest
 from contract.git.repositories import Home, Work
 
 from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.paths import way_of
+from lockwarden.core.git.paths import trace_path
 from lockwarden.core.values.errors import GitError
 
 RULES = ".lockwarden.hcl"
@@ -23,7 +23,7 @@ def test_the_nearest_upwards_counts_and_what_lies_above_a_link_still_does(work: 
     repository = work.repository()
     head = repository.resolve("HEAD")
     found = {
-        place: repository.nearest_file(head, place.encode(), RULES)
+        place: repository.read_nearest_file(head, place.encode(), RULES)
         for place in ("live/eu/x", "live/gone/deep/x", "x", "linked/eu/x", "live/eu/main.tf/x")
     }
     assert found == {
@@ -33,10 +33,10 @@ def test_the_nearest_upwards_counts_and_what_lies_above_a_link_still_does(work: 
         "linked/eu/x": (RULES, b"root"),
         "live/eu/main.tf/x": (f"live/{RULES}", b"live"),
     }
-    assert repository.nearest_file(head, b"live/x", "nothing") is None
-    assert repository.kind_at(head, work.folder / "linked" / "eu") is ObjectKind.SYMLINK
-    assert repository.kind_at(head, work.folder / "gone") is None
-    assert repository.kind_at(head, work.folder) is None
+    assert repository.read_nearest_file(head, b"live/x", "nothing") is None
+    assert repository.get_entry_kind(head, work.folder / "linked" / "eu") is ObjectKind.SYMLINK
+    assert repository.get_entry_kind(head, work.folder / "gone") is None
+    assert repository.get_entry_kind(head, work.folder) is None
 
 
 def test_a_link_in_the_place_of_a_file_is_an_error_and_is_not_passed_over(work: Work) -> None:
@@ -48,12 +48,12 @@ def test_a_link_in_the_place_of_a_file_is_an_error_and_is_not_passed_over(work: 
     repository = work.repository()
     head = repository.resolve("HEAD")
     with pytest.raises(GitError, match="is a symbolic link there") as caught:
-        repository.nearest_file(head, b"live/x", RULES)
+        repository.read_nearest_file(head, b"live/x", RULES)
     assert caught.value.code == "not-a-file"
     with pytest.raises(GitError, match="is a symbolic link there"):
-        repository.plain_file(head, ".lockwarden/approvals.hcl")
-    assert repository.plain_file(head, RULES) == b"root"
-    assert repository.plain_file(head, "nowhere/x") is None
+        repository.read_regular_file(head, ".lockwarden/approvals.hcl")
+    assert repository.read_regular_file(head, RULES) == b"root"
+    assert repository.read_regular_file(head, "nowhere/x") is None
 
 
 def test_files_behind_a_link_are_gone_from_their_own_place(work: Work) -> None:
@@ -62,13 +62,13 @@ def test_files_behind_a_link_are_gone_from_their_own_place(work: Work) -> None:
     work.commit()
     repository = work.repository()
     head = repository.resolve("HEAD")
-    assert repository.gone(head, "x") == ()
+    assert repository.list_deleted_files(head, "x") == ()
     (work.folder / "one" / "x").unlink()
     (work.folder / "one").rmdir()
     (work.folder / "one").symlink_to("two")
     (work.folder / "three" / "y").unlink()
-    assert repository.gone(head, "x") == (b"one/x",)
-    assert repository.gone(head, "y") == (b"three/y",)
+    assert repository.list_deleted_files(head, "x") == (b"one/x",)
+    assert repository.list_deleted_files(head, "y") == (b"three/y",)
 
 
 @pytest.mark.parametrize(
@@ -96,5 +96,5 @@ def test_a_path_has_the_name_that_is_written_and_each_that_a_link_gives_it(
     (top / "root" / "out").symlink_to(top / "elsewhere")
     (top / "root" / "circle").symlink_to("circle")
     (top / "into").symlink_to(top / "root" / "a")
-    way = way_of(Path(f"{top}/{path}"), top / "root")
+    way = trace_path(Path(f"{top}/{path}"), top / "root")
     assert ([name.decode() for name in way.names], way.enters) == (names, enters)

@@ -23,7 +23,7 @@ def test_a_lock_file_in_a_subfolder_lies_in_the_repository_above(work: Work) -> 
         repository = find_repository(given, work.environ)
         assert repository is not None
         assert repository.root == work.folder
-    assert work.repository().relative(path) == f"live/eu/{LOCK}"
+    assert work.repository().get_relative_path(path) == f"live/eu/{LOCK}"
 
 
 def test_a_folder_outside_every_repository_has_none(home: Home) -> None:
@@ -104,9 +104,11 @@ def test_git_itself_is_told_to_take_no_folder_for_a_repository_by_its_look(home:
     if version < (2, 38):
         pytest.skip("git knows safe.bareRepository since 2.38")
     shutil.copytree(work.folder / ".git", work.folder / "live")
-    asked = Git.at(work.folder / "live", work.environ).ask("-c", "core.bare=true", "rev-parse", "HEAD", doing="look")
-    assert (asked.exit_code, asked.printed) == (128, b"")
-    assert "bare repository" in asked.complaint
+    asked = Git.create(work.folder / "live", work.environ).run(
+        "-c", "core.bare=true", "rev-parse", "HEAD", operation="look"
+    )
+    assert (asked.exit_code, asked.stdout) == (128, b"")
+    assert "bare repository" in asked.stderr
 
 
 def test_a_submodule_is_a_repository_of_its_own(home: Home, work: Work) -> None:
@@ -126,22 +128,22 @@ def test_a_link_into_a_repository_leads_there_and_a_link_in_one_stays(home: Home
     outside = home.folder / LOCK
     outside.symlink_to(target)
     repository = work.repository(outside)
-    assert (repository.root, repository.relative(outside)) == (work.folder, f"shared/{LOCK}")
+    assert (repository.root, repository.get_relative_path(outside)) == (work.folder, f"shared/{LOCK}")
     inside = work.folder / LOCK
     inside.symlink_to(home.folder / "elsewhere")
-    assert work.repository(inside).relative(inside) == LOCK
+    assert work.repository(inside).get_relative_path(inside) == LOCK
 
 
 def test_links_in_a_circle_are_no_trouble(work: Work) -> None:
     (work.folder / "a").symlink_to("b")
     (work.folder / "b").symlink_to("a")
-    assert work.repository(work.folder / "a").relative(work.folder / "a") == "a"
+    assert work.repository(work.folder / "a").get_relative_path(work.folder / "a") == "a"
 
 
 def test_what_is_no_path_or_outside_is_said(home: Home, work: Work) -> None:
     for path in (home.folder / LOCK, work.folder, Path("x\0y")):
         with pytest.raises(GitError) as caught:
-            work.repository().relative(path)
+            work.repository().get_relative_path(path)
         assert caught.value.code == "outside"
         assert "\0" not in caught.value.message
 
@@ -193,7 +195,7 @@ def test_only_safe_directory_is_taken_from_git_config_count(work: Work) -> None:
     environ = {**work.environ, "GIT_CONFIG_COUNT": "3"}
     for index, (key, value) in enumerate(entries):
         environ |= {f"GIT_CONFIG_KEY_{index}": key, f"GIT_CONFIG_VALUE_{index}": value}
-    settings = Git.at(work.folder, environ).tell("config", "--list", doing="list settings").splitlines()
+    settings = Git.create(work.folder, environ).check_output("config", "--list", operation="list settings").splitlines()
     relevant = [line for line in settings if line.startswith((b"safe.directory", b"core.pager"))]
     assert relevant == [b"safe.directory=/a", b"safe.directory="]
 

@@ -105,7 +105,9 @@ def test_an_id_goes_by_no_name(clone: Work) -> None:
     for name in (id_, id_[:12], f"{id_}~1"):
         assert clone.repository().resolve(name).ref == ""
     assert clone.repository().resolve(id_).id == id_
-    assert clone.repository().left_at(clone.repository().resolve("origin/main")).ref == "refs/remotes/origin/main"
+    assert (
+        clone.repository().find_merge_base(clone.repository().resolve("origin/main")).ref == "refs/remotes/origin/main"
+    )
 
 
 @pytest.mark.parametrize("kind", ["tags", "heads"])
@@ -173,7 +175,7 @@ def test_a_made_up_graph_of_commits_changes_neither_which_one_is_meant_nor_where
     clone.git(
         "update-ref", "refs/remotes/origin/main", clone.git("commit-tree", "-p", first, "-m", "on", "HEAD^{tree}")
     )
-    assert repository.left_at(repository.commit_at("origin/main")).id == first
+    assert repository.find_merge_base(repository.resolve_commit("origin/main")).id == first
 
 
 def set_parent(graph: Path, commit: str, parent: str) -> None:

@@ -11,7 +11,7 @@ TEN = tuple(f"zh:{number:064x}" for number in range(10))
 
 
 def subjects(work: Work, path: str = LOCK, *, limit: int = 50, now: bytes | None = None) -> list[tuple[str, str]]:
-    past = work.repository().recent_revisions(work.folder / path, limit=limit, now=now)
+    past = work.repository().list_recent_revisions(work.folder / path, limit=limit, current_data=now)
     return [(revision.revision.subject, revision.path) for revision in past]
 
 
@@ -23,7 +23,7 @@ def test_only_commits_that_changed_the_file_are_offered_newest_first(work: Work)
         work.commit(f"Other {number}")
     assert subjects(work) == [("Lock 2", LOCK), ("Lock 1", LOCK), ("Lock 0", LOCK)]
     assert subjects(work, limit=2) == [("Lock 2", LOCK), ("Lock 1", LOCK)]
-    first = work.repository().recent_revisions(work.folder / LOCK)[0].revision
+    first = work.repository().list_recent_revisions(work.folder / LOCK)[0].revision
     assert (first.name, first.short) == (work.git("rev-parse", "--short", "HEAD~1"),) * 2
 
 
@@ -41,10 +41,10 @@ def test_the_history_goes_on_under_every_earlier_path(work: Work) -> None:
     expected = [(f"{what} {number}", paths[number]) for number in (2, 1, 0) for what in ("Changed", "At")]
     assert subjects(work, paths[2]) == expected
     repository = work.repository()
-    for revision in repository.recent_revisions(work.folder / paths[2]):
-        assert repository.file_at(revision.revision, repository.root / revision.path) is not None
+    for revision in repository.list_recent_revisions(work.folder / paths[2]):
+        assert repository.read_file(revision.revision, repository.root / revision.path) is not None
     assert subjects(work, paths[2], limit=3) == expected[:3]
-    limited = work.repository(limits=GitLimits(renames=2)).recent_revisions(work.folder / paths[2])
+    limited = work.repository(limits=GitLimits(renames=2)).list_recent_revisions(work.folder / paths[2])
     assert [revision.path for revision in limited] == [path for path in (paths[2], paths[1]) for _ in range(2)]
 
 
@@ -153,7 +153,7 @@ def test_the_default_branch_and_the_upstream_are_suggested(home: Home, work: Wor
     clone.git("push", "--quiet", "--set-upstream", "origin", "feature")
     offered = [
         (suggestion.revision.name, suggestion.revision.id, suggestion.reason)
-        for suggestion in clone.repository().suggestions()
+        for suggestion in clone.repository().suggest_base_branches()
     ]
     assert offered == [
         ("origin/main", main, "the default branch"),
@@ -164,16 +164,16 @@ def test_the_default_branch_and_the_upstream_are_suggested(home: Home, work: Wor
 def test_a_branch_is_suggested_once_and_one_that_is_gone_not_at_all(home: Home, work: Work) -> None:
     work.commit("Main")
     clone = home.clone(work.folder, "clone")
-    assert [suggestion.revision.name for suggestion in clone.repository().suggestions()] == ["origin/main"]
+    assert [suggestion.revision.name for suggestion in clone.repository().suggest_base_branches()] == ["origin/main"]
     clone.git("update-ref", "-d", "refs/remotes/origin/main")
-    assert clone.repository().suggestions() == ()
+    assert clone.repository().suggest_base_branches() == ()
 
 
 @pytest.mark.parametrize("detached", [True, False])
 def test_without_a_remote_the_local_default_branch_is_suggested(work: Work, detached: bool) -> None:
-    assert work.repository().suggestions() == ()
+    assert work.repository().suggest_base_branches() == ()
     work.commit("Main")
-    assert work.repository().suggestions() == ()
+    assert work.repository().suggest_base_branches() == ()
     work.git("checkout", "--quiet", *(["--detach"] if detached else ["-b", "feature"]))
     work.commit("Feature")
-    assert [suggestion.revision.name for suggestion in work.repository().suggestions()] == ["main"]
+    assert [suggestion.revision.name for suggestion in work.repository().suggest_base_branches()] == ["main"]

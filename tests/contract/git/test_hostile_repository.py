@@ -11,7 +11,7 @@ from contract.git.hostile import HOOKS, Trap, set_trap
 from contract.git.repositories import LOCK, Home, lock_text
 
 from lockwarden.core.git import executable as program
-from lockwarden.core.git.identity import identity
+from lockwarden.core.git.identity import read_git_identity
 from lockwarden.core.git.repository import Repository, find_repository
 from lockwarden.core.values.errors import GitError, UnknownRevisionError
 
@@ -81,8 +81,8 @@ def test_opening_and_resolving_runs_nothing(trap: Trap) -> None:
 
 
 def test_a_command_that_would_verify_signatures_runs_nothing(trap: Trap) -> None:
-    git = program.Git.at(trap.work.folder, trap.environ)
-    printed = git.tell("log", "-3", "--format=%H", trap.signed, doing="list commits")
+    git = program.Git.create(trap.work.folder, trap.environ)
+    printed = git.check_output("log", "-3", "--format=%H", trap.signed, operation="list commits")
     assert trap.signed in printed.decode("ascii").split()
     assert trap.marks() == set()
 
@@ -92,10 +92,10 @@ def test_reading_files_runs_nothing(trap: Trap) -> None:
     first, second, signed = (repository.resolve(commit) for commit in trap.commits)
     path = trap.work.folder / LOCK
     for revision in (second, signed):
-        found = repository.file_at(revision, path, now=lock_text("h1:now"))
+        found = repository.read_file(revision, path, current_data=lock_text("h1:now"))
         assert found is not None
         assert found.data == lock_text()
-    renamed = repository.file_at(first, path, now=lock_text())
+    renamed = repository.read_file(first, path, current_data=lock_text())
     assert renamed is not None
     assert renamed.renamed_from == f"old/{LOCK}"
     assert trap.marks() == set()
@@ -104,10 +104,12 @@ def test_reading_files_runs_nothing(trap: Trap) -> None:
 def test_what_a_partial_clone_lacks_is_an_error_and_never_fetched(trap: Trap) -> None:
     repository = opened(trap)
     with pytest.raises(GitError) as caught:
-        repository.file_at(repository.resolve(trap.commits[0]), trap.work.folder / trap.lost)
+        repository.read_file(repository.resolve(trap.commits[0]), trap.work.folder / trap.lost)
     assert caught.value.code == "missing-object", caught.value.message
     with pytest.raises(GitError) as caught:
-        repository.file_at(repository.resolve(trap.commits[0]), trap.work.folder / LOCK, now=lock_text("h1:like lost"))
+        repository.read_file(
+            repository.resolve(trap.commits[0]), trap.work.folder / LOCK, current_data=lock_text("h1:like lost")
+        )
     assert caught.value.code == "missing-object", caught.value.message
     assert trap.marks() == set()
 
@@ -142,10 +144,10 @@ def test_what_a_partial_clone_lacks_is_not_fetched_as_long_as_one_of_two_guards_
     }
     trap = set_trap(home, url=urls[kind])
     for name in missing:
-        monkeypatch.delitem(program._FIXED, name, raising=False)
+        monkeypatch.delitem(program._FORCED_VARIABLES, name, raising=False)
     repository = opened(trap)
     with pytest.raises(GitError) as caught:
-        repository.file_at(repository.resolve(trap.commits[0]), trap.work.folder / trap.lost)
+        repository.read_file(repository.resolve(trap.commits[0]), trap.work.folder / trap.lost)
     assert (caught.value.code == "missing-object") is not asked, caught.value.message
     assert trap.marks() == ({"core.sshCommand"} if asked else set())
 
@@ -155,31 +157,33 @@ def test_what_no_command_of_ours_has_git_do_would_run_nothing_either(
 ) -> None:
     """Each of these is held by one setting alone, should ever a command be asked that comes to it."""
     trap = set_trap(home, url=SSH)
-    monkeypatch.delitem(program._FIXED, PROTOCOL)
-    git = program.Git.at(trap.work.folder, trap.environ)
-    git.tell("update-ref", "refs/heads/new", "HEAD", doing="make a branch")
+    monkeypatch.delitem(program._FORCED_VARIABLES, PROTOCOL)
+    git = program.Git.create(trap.work.folder, trap.environ)
+    git.check_output("update-ref", "refs/heads/new", "HEAD", operation="make a branch")
     assert trap.marks() == set(), "hooks"
-    asked = git.ask("credential", "fill", given=b"protocol=https\nhost=example.test\n\n", doing="ask for a password")
+    asked = git.run(
+        "credential", "fill", stdin=b"protocol=https\nhost=example.test\n\n", operation="ask for a password"
+    )
     assert trap.marks() == set(), "helpers for passwords"
-    assert "terminal prompts disabled" in asked.complaint
-    git.ask("ls-remote", SSH, doing="ask a server")
+    assert "terminal prompts disabled" in asked.stderr
+    git.run("ls-remote", SSH, operation="ask a server")
     assert trap.marks() == set(), "ssh"
-    trap.run([*git._words, "log", "-1"], git.environ, terminal=True)
+    trap.run([*git._base_command, "log", "-1"], git.environ, terminal=True)
     assert trap.marks() == set(), "pagers"
 
 
 def test_the_picker_the_sides_the_standards_and_the_identity_run_nothing(trap: Trap) -> None:
     repository = opened(trap)
     path = trap.work.folder / LOCK
-    past = repository.recent_revisions(path, now=lock_text("h1:now"))
+    past = repository.list_recent_revisions(path, current_data=lock_text("h1:now"))
     assert [(revision.revision.subject, revision.path) for revision in past] == [("Two", LOCK), ("One", f"old/{LOCK}")]
-    assert [suggestion.revision.name for suggestion in repository.suggestions()] == ["origin/main"]
-    assert [side.revision.id for side in repository.sides()] == [trap.signed, trap.commits[0]]
+    assert [suggestion.revision.name for suggestion in repository.suggest_base_branches()] == ["origin/main"]
+    assert [side.revision.id for side in repository.find_merge_sides()] == [trap.signed, trap.commits[0]]
     head = repository.resolve("HEAD")
-    assert repository.nearest_file(head, LOCK.encode(), "main.tf") is not None
-    assert repository.plain_file(head, "nowhere") is None
-    assert repository.gone(head, "nowhere") == ()
-    assert identity(trap.work.folder, trap.environ) == "Ada Example <ada@example.test>"
+    assert repository.read_nearest_file(head, LOCK.encode(), "main.tf") is not None
+    assert repository.read_regular_file(head, "nowhere") is None
+    assert repository.list_deleted_files(head, "nowhere") == ()
+    assert read_git_identity(trap.work.folder, trap.environ) == "Ada Example <ada@example.test>"
     assert trap.marks() == set()
 
 
@@ -204,7 +208,7 @@ def test_an_index_that_has_to_be_looked_at_again_is_not_written(home: Home) -> N
     work.commit()
     os.utime(path, (0, 0))
     before = state(work.folder / ".git")
-    program.Git.at(work.folder, work.environ).tell("status", doing="compare")
+    program.Git.create(work.folder, work.environ).check_output("status", operation="compare")
     assert state(work.folder / ".git") == before
 
 
@@ -212,10 +216,10 @@ def test_reading_writes_nothing(trap: Trap) -> None:
     before = state(trap.work.folder)
     repository = opened(trap)
     path = trap.work.folder / LOCK
-    for revision in repository.recent_revisions(path):
-        repository.file_at(revision.revision, path, now=lock_text())
-    repository.sides()
-    repository.suggestions()
+    for revision in repository.list_recent_revisions(path):
+        repository.read_file(revision.revision, path, current_data=lock_text())
+    repository.find_merge_sides()
+    repository.suggest_base_branches()
     assert state(trap.work.folder) == before
 
 

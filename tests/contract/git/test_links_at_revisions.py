@@ -20,7 +20,7 @@ def link(work: Work, text: str, path: str = LOCK) -> None:
 def code(work: Work, path: str = LOCK) -> str:
     repository = work.repository()
     with pytest.raises(GitError) as caught:
-        repository.file_at(repository.resolve("HEAD"), work.folder / path)
+        repository.read_file(repository.resolve("HEAD"), work.folder / path)
     assert caught.value.message.isprintable()
     return caught.value.code
 
@@ -37,7 +37,7 @@ def test_a_link_inside_the_tree_is_followed_at_its_own_revision(work: Work, text
     work.commit()
     work.write(f"common/{LOCK}", lock_text("h1:after"))
     repository = work.repository()
-    found = repository.file_at(repository.resolve("HEAD"), work.folder / LOCK)
+    found = repository.read_file(repository.resolve("HEAD"), work.folder / LOCK)
     assert found is not None
     assert (found.path, found.linked_to, found.data) == (LOCK, f"common/{LOCK}", lock_text("h1:before"))
 
@@ -98,9 +98,9 @@ def test_as_many_links_as_the_limit_lead_to_a_file_and_one_more_does_not(work: W
     work.commit()
     repository = work.repository(limits=GitLimits(links=2))
     head = repository.resolve("HEAD")
-    assert repository.file_at(head, work.folder / "l2") is not None
+    assert repository.read_file(head, work.folder / "l2") is not None
     with pytest.raises(GitError, match="symbolic links go in a circle there"):
-        repository.file_at(head, work.folder / "l3")
+        repository.read_file(head, work.folder / "l3")
 
 
 def test_a_link_that_goes_a_long_way_round_is_followed_for_a_while_only(work: Work) -> None:
@@ -110,9 +110,9 @@ def test_a_link_that_goes_a_long_way_round_is_followed_for_a_while_only(work: Wo
     work.commit()
     repository = work.repository()
     head = repository.resolve("HEAD")
-    assert repository.file_at(head, work.folder / "far") is not None
+    assert repository.read_file(head, work.folder / "far") is not None
     with pytest.raises(GitError, match="its path is too long"):
-        repository.file_at(head, work.folder / "farther")
+        repository.read_file(head, work.folder / "farther")
 
 
 def test_a_lock_file_that_became_a_link_is_read_as_the_file_that_it_was(work: Work) -> None:
@@ -129,10 +129,10 @@ def test_a_new_link_to_an_old_file_is_compared_with_that_file(work: Work) -> Non
     work.commit()
     link(work, f"../common/{LOCK}", f"live/{LOCK}")
     repository = work.repository()
-    found = repository.file_at(repository.resolve("HEAD"), work.folder / "live" / LOCK)
+    found = repository.read_file(repository.resolve("HEAD"), work.folder / "live" / LOCK)
     assert found is not None
     assert (found.path, found.linked_to) == (f"live/{LOCK}", f"common/{LOCK}")
-    past = repository.recent_revisions(work.folder / "live" / LOCK)
+    past = repository.list_recent_revisions(work.folder / "live" / LOCK)
     assert [revision.revision.id for revision in past] == [repository.resolve("HEAD").id]
 
 

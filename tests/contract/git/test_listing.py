@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from contract.git.repositories import LOCK, Home, lock_text
 
-from lockwarden.core.git.listing import Listed, files_of, tracked
+from lockwarden.core.git.listing import ListedFile, list_commit_files, list_tracked_files
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.repository import find_repository
-from lockwarden.core.git.trees import names_at
+from lockwarden.core.git.trees import list_tree_directory
 
 
 def wanted(path: bytes) -> bool:
@@ -29,7 +29,7 @@ def test_lock_files_links_and_submodules_are_listed_with_any_name(home: Home) ->
     found = find_repository(work.folder, home.environ)
     assert found is not None
     commit = found.resolve("HEAD").id
-    listed = tracked(found.git, wanted)
+    listed = list_tracked_files(found.git, wanted)
     kinds = {each.path: each.kind for each in listed}
     assert kinds == {
         f"-x/{LOCK}".encode(): ObjectKind.FILE,
@@ -39,10 +39,10 @@ def test_lock_files_links_and_submodules_are_listed_with_any_name(home: Home) ->
         b"sub": ObjectKind.SUBMODULE,
     }
     assert [each.path for each in listed if not each.checked_out] == [f"-x/{LOCK}".encode()]
-    there = files_of(found.git, commit, wanted)
+    there = list_commit_files(found.git, commit, wanted)
     assert {each.path: each.kind for each in there} == kinds
-    assert Listed(path=b"sub", kind=ObjectKind.SUBMODULE, id="5" * 40) in there
-    assert names_at(found.git, commit, b"plain") == (LOCK.encode(), b"main.tf")
-    assert names_at(found.git, commit, odd.encode("utf-8", "surrogateescape")) == (LOCK.encode(),)
-    assert names_at(found.git, commit, b"gone") == ()
-    assert b"link" in names_at(found.git, commit, b"")
+    assert ListedFile(path=b"sub", kind=ObjectKind.SUBMODULE, id="5" * 40) in there
+    assert list_tree_directory(found.git, commit, b"plain") == (LOCK.encode(), b"main.tf")
+    assert list_tree_directory(found.git, commit, odd.encode("utf-8", "surrogateescape")) == (LOCK.encode(),)
+    assert list_tree_directory(found.git, commit, b"gone") == ()
+    assert b"link" in list_tree_directory(found.git, commit, b"")

@@ -14,8 +14,8 @@ def states(
     work: Work, path: str = LOCK, *, limit: int = 20, now: bytes = b"", repository: Repository | None = None
 ) -> list[tuple[str, str]]:
     asked = repository or work.repository()
-    start = asked.commit_at("HEAD")
-    past = asked.earlier_states(work.folder / path, limit=limit, now=now, start=start)
+    start = asked.resolve_commit("HEAD")
+    past = asked.list_earlier_versions(work.folder / path, limit=limit, current_data=now, start=start)
     return [(revision.revision.subject, revision.path) for revision in past]
 
 
@@ -82,7 +82,7 @@ def test_one_list_of_commits_serves_all_files_of_a_name(work: Work) -> None:
 
 
 def test_no_more_commits_are_read_than_may_be(work: Work, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("lockwarden.core.git.mainline.MOST", 2)
+    monkeypatch.setattr("lockwarden.core.git.mainline.MAX_MAINLINE_COMMITS", 2)
     for number in range(4):
         locked(work, LOCK, f"h1:{number}", subject=f"Lock {number}")
     assert [subject for subject, _ in states(work)] == ["Lock 3", "Lock 2"]

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.git.process import git_bounds
+from lockwarden.core.git.process import build_process_limits
 from lockwarden.core.module_audit.fetch.git_packages import GitPackages
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
-from lockwarden.core.module_audit.fetch.trees import tree_in
+from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.modules.model.resolution import GitRepository, Unresolved
 from lockwarden.core.values.errors import ArchiveError
 
@@ -46,7 +46,7 @@ class Elsewhere:
     def check_out(self, commit: str, *, seconds: float = 60.0) -> tuple[Unresolved | None, Path]:
         folder = self.folder / f"into-{commit[:8]}"
         folder.mkdir(exist_ok=True)
-        packages = GitPackages(self.environ, bounds=git_bounds(seconds=seconds, output_bytes=1024 * 1024))
+        packages = GitPackages(self.environ, limits=build_process_limits(seconds=seconds, output_bytes=1024 * 1024))
         repository = GitRepository(f"ssh://git@example.test{self.work}", "")
         return asyncio.run(packages.check_out(repository, commit, folder)), folder
 
@@ -63,7 +63,7 @@ def test_no_address_is_ever_an_option(tmp_path: Path) -> None:
     (tmp_path / "into").mkdir()
     environ = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
     repository = GitRepository("--upload-pack=touch", "main")
-    asyncio.run(GitRemotes(environ).commit_of(repository))
+    asyncio.run(GitRemotes(environ).resolve_ref(repository))
     asyncio.run(GitPackages(environ).check_out(repository, "a" * 40, tmp_path / "into"))
     asked = [line for line in told.read_text().splitlines() if repository.url in line]
     assert len(asked) == 2
@@ -80,13 +80,13 @@ def test_one_commit_is_fetched_and_nothing_else_with_the_bytes_of_a_clone(elsewh
     failure, folder = elsewhere.check_out(first)
     assert failure is None
     assert (folder / ".git" / "shallow").read_text() == f"{first}\n"
-    tree = tree_in(folder, name="x")
+    tree = read_package_tree(folder, name="x")
     assert {path: file.content for path, file in tree.files.items()} == {
         ".gitattributes": b"*.tf eol=crlf\n",
         "linked.tf": b"# one\r\n",
         "main.tf": b"# one\r\n",
     }
-    assert all(file.content is None for file in tree_in(folder, name="x", contents=False).files.values())
+    assert all(file.content is None for file in read_package_tree(folder, name="x", contents=False).files.values())
 
 
 def test_a_tree_that_is_too_deep_is_not_checked_out(elsewhere: Elsewhere) -> None:
@@ -125,8 +125,8 @@ def test_what_is_no_package_is_no_tree(tmp_path: Path) -> None:
     folder.mkdir()
     (folder / "link").symlink_to("../outside")
     with pytest.raises(ArchiveError, match="leads out of it"):
-        tree_in(folder, name="x")
+        read_package_tree(folder, name="x")
     (folder / "link").unlink()
     (folder / os.fsdecode(b"\xff")).touch()
     with pytest.raises(ArchiveError, match="not UTF-8"):
-        tree_in(folder, name="x")
+        read_package_tree(folder, name="x")

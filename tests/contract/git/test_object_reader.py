@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from contract.git.repositories import LOCK, Work, lock_text
 
-from lockwarden.core.git.objects import commit_of, object_named, read_object, sizes
+from lockwarden.core.git.objects import read_object, read_object_sizes, resolve_commit_id, resolve_object_id
 from lockwarden.core.git.repository import Repository, find_repository
 from lockwarden.core.values.errors import GitError
 
@@ -28,11 +28,11 @@ def children() -> set[str]:
 
 def test_many_names_are_looked_up_at_once_and_in_their_order(work: Work) -> None:
     git = opened(work).git
-    blob = object_named(git, f"HEAD:{LOCK}", doing="look")
-    found = sizes(git, [blob, "0" * 40] * 500, doing="look")
+    blob = resolve_object_id(git, f"HEAD:{LOCK}", operation="look")
+    found = read_object_sizes(git, [blob, "0" * 40] * 500, operation="look")
     assert found == [("blob", len(lock_text())), None] * 500
-    assert commit_of(git, "HEAD", doing="look") == work.git("rev-parse", "HEAD")
-    assert commit_of(git, f"HEAD:{LOCK}", doing="look") == ""
+    assert resolve_commit_id(git, "HEAD", operation="look") == work.git("rev-parse", "HEAD")
+    assert resolve_commit_id(git, f"HEAD:{LOCK}", operation="look") == ""
 
 
 def test_an_object_that_ends_like_an_answer_is_read_whole(work: Work) -> None:
@@ -40,23 +40,23 @@ def test_an_object_that_ends_like_an_answer_is_read_whole(work: Work) -> None:
     data = b"x missing\n..0 missing\n" * 3
     work.write("odd", data)
     work.commit()
-    blob = object_named(git, "HEAD:odd", doing="look")
-    assert read_object(git, blob, "blob", limit=1000, doing="look") == data
+    blob = resolve_object_id(git, "HEAD:odd", operation="look")
+    assert read_object(git, blob, "blob", limit=1000, operation="look") == data
 
 
 def test_a_git_that_ended_is_started_again(work: Work) -> None:
     git = opened(work).git
     with pytest.raises(GitError):
-        object_named(git, "@{upstream}", doing="look")  # git ends over it
-    assert object_named(git, "HEAD", doing="look") == work.git("rev-parse", "HEAD")
+        resolve_object_id(git, "@{upstream}", operation="look")  # git ends over it
+    assert resolve_object_id(git, "HEAD", operation="look") == work.git("rev-parse", "HEAD")
 
 
 @pytest.mark.skipif(not Path("/proc/self/task").is_dir(), reason="only Linux tells which processes there are")
 def test_no_process_outlives_the_repository_that_it_was_started_for(work: Work) -> None:
     before = children()
     found = opened(work)
-    blob = object_named(found.git, f"HEAD:{LOCK}", doing="look")
-    read_object(found.git, blob, "blob", limit=100_000, doing="look")
+    blob = resolve_object_id(found.git, f"HEAD:{LOCK}", operation="look")
+    read_object(found.git, blob, "blob", limit=100_000, operation="look")
     assert len(children() - before) == 2
     del found
     gc.collect()

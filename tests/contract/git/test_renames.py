@@ -8,7 +8,7 @@ import pytest
 from contract.git.repositories import LOCK, Home, Work, lock_text
 
 from lockwarden.core.git.model import FileAtRevision, GitLimits
-from lockwarden.core.git.renames import similarity
+from lockwarden.core.git.renames import compute_similarity
 
 TEN = tuple(f"zh:{number:064x}" for number in range(10))
 
@@ -16,7 +16,7 @@ TEN = tuple(f"zh:{number:064x}" for number in range(10))
 def found(work: Work, name: str, path: str, *, limits: GitLimits | None = None) -> FileAtRevision | None:
     repository = work.repository(limits=limits)
     file = work.folder / path
-    return repository.file_at(repository.resolve(name), file, now=file.read_bytes())
+    return repository.read_file(repository.resolve(name), file, current_data=file.read_bytes())
 
 
 def old_path(work: Work, name: str, path: str) -> str | None:
@@ -177,8 +177,8 @@ def test_a_rename_in_a_sha256_repository_is_found_alike(home: Home) -> None:
 
 
 def test_similarity_is_the_share_of_common_lines() -> None:
-    assert similarity(b"", b"") == 1.0
-    assert similarity(b"", b"x\n") == 0.0
-    assert similarity(b"aaa\nbbb\n", b"bbb\r\naaa") == 1.0
-    assert similarity(b"aaa\nbbb\n", b"aaa\nccc\n") == 0.5
-    assert similarity(b"aaa\n", b"aaa\naaa\naaa\naaa\n") == 0.25
+    assert compute_similarity(b"", b"") == 1.0
+    assert compute_similarity(b"", b"x\n") == 0.0
+    assert compute_similarity(b"aaa\nbbb\n", b"bbb\r\naaa") == 1.0
+    assert compute_similarity(b"aaa\nbbb\n", b"aaa\nccc\n") == 0.5
+    assert compute_similarity(b"aaa\n", b"aaa\naaa\naaa\naaa\n") == 0.25

@@ -192,7 +192,7 @@ class TestWhereABranchLeftAnother:
         work.commit("of main, later")
         work.git("switch", "--quiet", "topic")
         repository = work.repository()
-        left = repository.left_at(repository.resolve("main"))
+        left = repository.find_merge_base(repository.resolve("main"))
         assert (left.id, left.name) == (shared, "main")
 
     def test_a_revision_that_the_branch_builds_on_is_left_as_it_is(self, work: Work) -> None:
@@ -200,7 +200,7 @@ class TestWhereABranchLeftAnother:
         work.commit()
         repository = work.repository()
         earlier = repository.resolve("HEAD~1")
-        assert repository.left_at(earlier) == earlier
+        assert repository.find_merge_base(earlier) == earlier
 
     def test_so_is_one_of_a_history_of_its_own(self, work: Work) -> None:
         work.commit()
@@ -208,4 +208,4 @@ class TestWhereABranchLeftAnother:
         work.commit("another beginning")
         repository = work.repository()
         main = repository.resolve("main")
-        assert repository.left_at(main) == main
+        assert repository.find_merge_base(main) == main

@@ -21,7 +21,7 @@ def conflict(work: Work) -> tuple[str, str]:
 
 
 def told(work: Work) -> list[tuple[str, str]]:
-    return [(side.revision.id, side.label) for side in work.repository().sides()]
+    return [(side.revision.id, side.label) for side in work.repository().find_merge_sides()]
 
 
 def test_when_nothing_is_in_progress_there_are_no_sides(work: Work) -> None:
@@ -35,7 +35,7 @@ def test_a_merge_has_this_branch_and_the_one_being_merged(work: Work) -> None:
     work.git("merge", "feature", expected=1)
     assert told(work) == [(ours, "main, this branch"), (theirs, "feature, being merged")]
     repository = work.repository()
-    contents = [repository.file_at(side.revision, work.folder / LOCK) for side in repository.sides()]
+    contents = [repository.read_file(side.revision, work.folder / LOCK) for side in repository.find_merge_sides()]
     assert [content.data for content in contents if content] == [lock_text("h1:ours"), lock_text("h1:theirs")]
     work.git("merge", "--abort")
     assert told(work) == []

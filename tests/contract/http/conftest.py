@@ -12,7 +12,7 @@ from contract.http_world import Run, World
 from msgspec.structs import replace
 from servers.authority import Authority
 
-from lockwarden.core.http.host_tokens import CredentialsLookup, no_credentials
+from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
 from lockwarden.core.http.transport.settings import HttpSettings
 
 
@@ -29,7 +29,7 @@ def run(authority: Authority, settings: HttpSettings) -> Run:
         scenario: Callable[[World], Awaitable[None]],
         *,
         tls: bool = True,
-        credentials: CredentialsLookup = no_credentials,
+        credentials: CredentialsLookup = find_no_credentials,
         **changes: Any,
     ) -> None:
         async def main() -> None:

@@ -18,7 +18,7 @@ from servers.proxy import Proxy
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.http.transport.tls import tls_context
+from lockwarden.core.http.transport.tls import create_tls_context
 from lockwarden.core.values.errors import InputError, NoAnswerError, Stage
 
 DISCOVERY = "https://example.test/.well-known/terraform.json"
@@ -104,4 +104,4 @@ def test_a_certificate_file_that_cannot_be_used_is_wrong_usage(content: bytes | 
 
 def test_a_certificate_folder_that_is_not_there_is_wrong_usage(tmp_path: Path) -> None:
     with pytest.raises(InputError, match="SSL_CERT_DIR"):
-        tls_context(ca_folders=str(tmp_path / "nothing"))
+        create_tls_context(ca_directories=str(tmp_path / "nothing"))

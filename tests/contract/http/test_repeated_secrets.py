@@ -54,7 +54,7 @@ def test_what_one_request_was_let_in_with_is_not_shown_of_the_answer_to_another(
     async def scenario(world: World) -> None:
         await world.get(world.server.on("/a", OK), headers=bearing())
         refused = Answer(status=403, body=b'{"message": "no entry with %s"}' % TOKEN.encode())
-        assert "held the credentials" in (await world.get(world.server.on("/b", refused))).said
+        assert "held the credentials" in (await world.get(world.server.on("/b", refused))).server_message
         typed = world.server.on("/c", Answer(headers={"Content-Type": TOKEN}, body=b"{}"))
         assert TOKEN not in (await world.get(typed)).content_type
         error = await world.fails(typed, content_types=frozenset({"application/json"}))

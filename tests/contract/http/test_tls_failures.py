@@ -25,7 +25,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.errors import handshake_failure
+from lockwarden.core.http.transport.errors import describe_handshake_error
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 
@@ -250,7 +250,7 @@ def test_a_server_that_does_not_know_the_client_certificates_issuer_is_told(
 def test_every_other_failure_is_one_sentence_with_a_hint(reason: str | None, code: str, message: str) -> None:
     error = ssl.SSLError(1, "x")
     error.reason = reason  # type: ignore[assignment]
-    words = handshake_failure(error, "mirror.example.test")
+    words = describe_handshake_error(error, "mirror.example.test")
     assert words.code == code
     assert "mirror.example.test" in words.message
     assert re.search(message, words.message)

@@ -19,7 +19,7 @@ from servers.proxy import Proxy, proxying
 
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.http.transport.tls import tls_context
+from lockwarden.core.http.transport.tls import create_tls_context
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 from lockwarden.demo.world import Response
 
@@ -141,7 +141,7 @@ def test_a_private_authority_is_trusted_wherever_it_is_named(
 
 
 def test_without_variables_the_systems_store_is_asked() -> None:
-    assert isinstance(tls_context(), truststore.SSLContext)
+    assert isinstance(create_tls_context(), truststore.SSLContext)
 
 
 @pytest.mark.parametrize("trust", TRUST)

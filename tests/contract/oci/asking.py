@@ -19,12 +19,12 @@ from servers.played import Played, transport_of
 
 from lockwarden.core.cache.local_packages import StoreLimits
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, ignore
-from lockwarden.core.evidence.source_answers import SourceAnswer
+from lockwarden.core.evidence.events import AuditEvent, ignore_event
+from lockwarden.core.evidence.source_answers import SourceResult
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.oci.credentials import OciCredential
-from lockwarden.core.oci.registry import Registries, RegistryRules
+from lockwarden.core.oci.registry import OciClient, RegistryRules
 from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
@@ -70,7 +70,7 @@ class Asking:
 
     def run(
         self,
-        work: Callable[[Registries], Awaitable[_T]],
+        work: Callable[[OciClient], Awaitable[_T]],
         *,
         credentials: Known | None = None,
         rules: RegistryRules | None = None,
@@ -85,7 +85,7 @@ class Asking:
             )
             transport = transport_of(self.server)
             async with HttpClient(settings, sleep=waited, now=time.time, transport=transport) as client:
-                return await work(Registries(client, credentials, rules=rules, now=lambda: self.clock[0]))
+                return await work(OciClient(client, credentials, rules=rules, now=lambda: self.clock[0]))
 
         return asyncio.run(main())
 
@@ -100,12 +100,12 @@ class Asking:
         settings: ClientSettings | None = None,
         credentials: Known | None = None,
         rules: RegistryRules | None = None,
-        report: Callable[[AuditEvent], None] = ignore,
+        report: Callable[[AuditEvent], None] = ignore_event,
         limits: StoreLimits | None = None,
-    ) -> SourceAnswer:
+    ) -> SourceResult:
         """Open the release, check the platforms side by side (or none), and return the finding."""
 
-        async def work(registries: Registries) -> SourceAnswer:
+        async def work(registries: OciClient) -> SourceResult:
             async with PackageStore(None, limits=limits, now=time.time) as store:
                 names = UriTemplate.parse(template)
                 source = OciMirrorSource(registries, store, names, settings or ClientSettings())
@@ -113,7 +113,7 @@ class Asking:
                 async with asyncio.TaskGroup() as group:
                     for platform in platforms if check else ():
                         group.create_task(release.check(platform))
-                return release.source_answer()
+                return release.build_result()
 
         return self.run(work, credentials=credentials, rules=rules)
 
@@ -155,10 +155,10 @@ class Scripted:
             return refused(404, "NAME_UNKNOWN")
         reference = match["reference"]
         if match["kind"] == "tags":
-            return Response.of_json({"name": match["name"], "tags": list(shelf.tags)})
+            return Response.from_json({"name": match["name"], "tags": list(shelf.tags)})
         if match["kind"] == "blobs":
             blob = shelf.blobs.get(reference)
-            return refused(404, "BLOB_UNKNOWN") if blob is None else Response.of_bytes(blob)
+            return refused(404, "BLOB_UNKNOWN") if blob is None else Response.from_bytes(blob)
         found = shelf.manifests.get(shelf.tags.get(reference, reference))
         return refused(404, "MANIFEST_UNKNOWN") if found is None else manifest_response(*found)
 
@@ -172,7 +172,7 @@ def manifest_response(media_type: str, body: bytes, **headers: str) -> Response:
 
 def without_connection() -> Asking:
     """For tests of what answers mean; until something is served, nothing is there."""
-    return Asking(server=Played(lambda host, path, headers: Response.of_status(404, text="not found\n")))
+    return Asking(server=Played(lambda host, path, headers: Response.from_status(404, text="not found\n")))
 
 
 def refused(status: int, *codes: str, **headers: str) -> Response:

@@ -45,7 +45,7 @@ def run(asking: Asking, work: Callable[[HttpClient], Awaitable[Any]]) -> Any:
 
 
 def long_page(host: str, path: str, headers: Mapping[str, str]) -> Response:
-    return redirect("/page") if path == "/moved" else Response.of_bytes(b"x" * 5000)
+    return redirect("/page") if path == "/moved" else Response.from_bytes(b"x" * 5000)
 
 
 def test_a_head_request_has_headers_and_no_body_whatever_length_is_announced(asking: Asking) -> None:
@@ -64,7 +64,7 @@ def test_a_head_request_stays_one_after_a_redirect(asking: Asking) -> None:
 
 def test_a_given_authorization_goes_to_its_own_host_only(asking: Asking) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        return redirect(f"https://{ELSEWHERE}/there") if host == HOST else Response.of_bytes(b"x")
+        return redirect(f"https://{ELSEWHERE}/there") if host == HOST else Response.from_bytes(b"x")
 
     asking.server.serve(respond)
     document = get(asking, PAGE, headers=SECRET)
@@ -76,7 +76,7 @@ def test_a_given_authorization_goes_to_its_own_host_only(asking: Asking) -> None
 
 @pytest.fixture
 def plain_server() -> Any:
-    with serving(lambda host, path, headers: Response.of_bytes(b"x"), context=None) as server:
+    with serving(lambda host, path, headers: Response.from_bytes(b"x"), context=None) as server:
         yield server
 
 
@@ -108,7 +108,7 @@ def test_an_authorization_never_goes_over_plain_http_to_another_machine(asking: 
 
 def test_a_download_carries_headers_and_says_what_a_refusal_means(asking: Asking) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        return Response.of_bytes(b"bytes") if "authorization" in headers else Response.of_status(401)
+        return Response.from_bytes(b"bytes") if "authorization" in headers else Response.from_status(401)
 
     def refused(stream: PackageStream, stage: Stage) -> SourceError:
         return BadAnswerError(
@@ -118,7 +118,7 @@ def test_a_download_carries_headers_and_says_what_a_refusal_means(asking: Asking
     async def work(client: HttpClient) -> int:
         async with PackageStore(None, now=time.time) as store:
             with pytest.raises(BadAnswerError, match="401 text/plain") as caught:
-                await download(client, PAGE, store, unsuccessful=refused)
+                await download(client, PAGE, store, make_error=refused)
             assert caught.value.code is ProblemCode.CHALLENGED
             return (await download(client, PAGE, store, headers=SECRET)).size
 
@@ -131,7 +131,7 @@ def test_a_download_is_held_against_the_size_that_somebody_else_declared(asking:
         async with PackageStore(None, now=time.time) as store:
             await download(client, PAGE, store, declared_size=4)
 
-    asking.server.serve(lambda host, path, headers: Response.of_bytes(b"bytes"))
+    asking.server.serve(lambda host, path, headers: Response.from_bytes(b"bytes"))
     with pytest.raises(BadAnswerError) as caught:
         run(asking, work)
     assert caught.value.code == "long-body"

@@ -18,8 +18,8 @@ from contract.oci.kinds import CONFIG, Shelf, image, index, platform_json
 from servers.oci_registry import DOCKER_LIST, DOCKER_MANIFEST, OCI_INDEX, OCI_MANIFEST, Registry, digest_of
 
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
-from lockwarden.core.evidence.selection import recorded
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.selection import predict_recorded_hashes
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
@@ -95,19 +95,19 @@ def indexed(shelf: Shelf, *entries: dict[str, Any], docker: bool = False) -> Non
     shelf.manifest(index(list(entries), "") | {"mediaType": media_type}, media_type, "1.2.3")
 
 
-def served(asking: Asking, shelf: Shelf, **options: Any) -> SourceAnswer:
+def served(asking: Asking, shelf: Shelf, **options: Any) -> SourceResult:
     asking.server.serve(Scripted({NAME: shelf}).respond)
     return asking.ask(**options)
 
 
-def h1_of(answer: SourceAnswer, platform: Platform = LINUX) -> str:
+def h1_of(answer: SourceResult, platform: Platform = LINUX) -> str:
     package = answer.package(platform)
     assert package is not None
     assert package.h1_directory is not None, answer.problems
     return package.h1_directory.text
 
 
-def told(answer: SourceAnswer) -> str:
+def told(answer: SourceResult) -> str:
     return " ".join(problem.message for problem in answer.problems)
 
 
@@ -161,7 +161,7 @@ def test_its_h1_is_observed_and_no_client_would_install_it(asking: Asking) -> No
     assert (package.basis, package.zh, package.promised) == (Basis.DIRECTORY, None, frozenset())
     assert "no released client installs" in package.client_refusal
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
-    assert recorded(audit, settings=ClientSettings(), platforms=frozenset({LINUX})) == {}
+    assert predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX})) == {}
     terraform = served(asking, shelf, settings=ClientSettings(client=Client.TERRAFORM)).package(LINUX)
     assert terraform is not None
     assert "Terraform knows no OCI mirrors" in terraform.client_refusal

@@ -13,7 +13,7 @@ from contract.oci.kinds import LINUX_ZIP, OTHER, ZIPS, Shelf, docker_list, entry
 from servers.oci_registry import DOCKER_LIST, OCI_INDEX, OCI_MANIFEST, PROVIDER, TARGET
 
 from lockwarden.core.evidence.observations import ListedByMirror
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.oci.media_types import OCI_ARTIFACT, OCI_DESCRIPTOR
 from lockwarden.core.values.platforms import Platform
 
@@ -25,18 +25,18 @@ def asking() -> Asking:
     return without_connection()
 
 
-def served(asking: Asking, build: Callable[[Shelf], Any], **options: Any) -> SourceAnswer:
+def served(asking: Asking, build: Callable[[Shelf], Any], **options: Any) -> SourceResult:
     shelf = Shelf()
     build(shelf)
     asking.server.serve(Scripted({NAME: shelf}).respond)
     return asking.ask(**options)
 
 
-def told(answer: SourceAnswer) -> str:
+def told(answer: SourceResult) -> str:
     return " ".join(problem.message for problem in answer.problems)
 
 
-def listed(answer: SourceAnswer) -> list[tuple[str, str]]:
+def listed(answer: SourceResult) -> list[tuple[str, str]]:
     return [(str(o.platform), hash_.text) for hash_, o in answer.observations if isinstance(o, ListedByMirror)]
 
 

@@ -12,8 +12,8 @@ from contract.oci.asking import HOST, Asking, without_connection
 from contract.oci.kinds import KINDS, VERSIONS, shelf_of
 from servers.oci_registry import Registry
 
-from lockwarden.core.evidence.selection import recorded
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.selection import predict_recorded_hashes
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
@@ -60,7 +60,7 @@ def asking() -> Asking:
     return without_connection()
 
 
-def ask(asking: Asking, registry: Registry, kind: str) -> SourceAnswer:
+def ask(asking: Asking, registry: Registry, kind: str) -> SourceResult:
     if kind in KINDS:
         shelf_of(kind).push(registry, f"kinds/{kind}")
     asking.server.serve(registry.respond)
@@ -83,7 +83,7 @@ def test_a_kind_is_accepted_or_refused_as_by_the_client(kind: str, asking: Askin
     usable = package is not None and package.outcome is Outcome.ANSWERED and not package.client_refusal
     assert usable is (RECORDED[kind]["exit"] == 0)
     audit = Audit(address=PLAIN, version=version_of(kind), source_answers=(answer,))
-    would_lock = recorded(audit, settings=ClientSettings(), platforms=frozenset({LINUX}))
+    would_lock = predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX}))
     assert sorted(hash_.text for hash_ in would_lock) == sorted(RECORDED[kind]["hashes"] or [])
     if usable:
         assert audit.summary == RECORDED[kind]["summary"]

@@ -15,8 +15,8 @@ from servers.oci_registry import TokenGate, basic
 from lockwarden.core.cli_config.parser.templates import parse_template
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.oci import pagination as pages
-from lockwarden.core.oci.catalog import fitting_repositories, list_repositories
-from lockwarden.core.oci.registry import Registries
+from lockwarden.core.oci.catalog import list_matching_repositories, list_repositories
+from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.oci.tags import TagList, list_tags
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError
 from lockwarden.core.values.oci_references import OciRepository
@@ -36,8 +36,8 @@ def asking() -> Asking:
 def tags_of(asking: Asking, respond: Respond, **options: object) -> TagList:
     asking.server.serve(respond)
 
-    async def work(registries: Registries) -> TagList:
-        return await list_tags(registries, registries.pulling(OciRepository.parse(f"{HOST}/{NAME}")))
+    async def work(registries: OciClient) -> TagList:
+        return await list_tags(registries, registries.get_pull_auth(OciRepository.parse(f"{HOST}/{NAME}")))
 
     return asking.run(work, **options)  # type: ignore[arg-type]
 
@@ -163,8 +163,8 @@ def test_a_list_that_is_none_is_an_error(asking: Asking, body: bytes) -> None:
 @pytest.mark.parametrize(
     "answer",
     [
-        Response.of_status(404),
-        Response.of_json({"errors": []}, status=404),
+        Response.from_status(404),
+        Response.from_json({"errors": []}, status=404),
         refused(404, "NAME_UNKNOWN"),
         refused(404, "NAME_INVALID"),
         refused(400, "NAME_INVALID"),
@@ -182,13 +182,13 @@ def test_a_repository_that_is_not_there_is_an_answer(asking: Asking, answer: Res
     [
         (refused(404, "UNSUPPORTED"), BadAnswerError, "http-status"),
         (refused(403, "DENIED"), NoAnswerError, "credentials-required"),
-        (Response.of_status(403), NoAnswerError, "credentials-required"),
+        (Response.from_status(403), NoAnswerError, "credentials-required"),
         (refused(401, "UNAUTHORIZED", WWW_Authenticate='Basic realm="r"'), NoAnswerError, "credentials-required"),
-        (Response.of_status(401), NoAnswerError, "authentication-unknown"),
+        (Response.from_status(401), NoAnswerError, "authentication-unknown"),
         (refused(500, "UNKNOWN"), NoAnswerError, "http-status"),
         (refused(429, "TOOMANYREQUESTS"), NoAnswerError, "http-status"),
-        (Response.of_status(418), BadAnswerError, "http-status"),
-        (Response.of_status(204), NoAnswerError, "http-status"),
+        (Response.from_status(418), BadAnswerError, "http-status"),
+        (Response.from_status(204), NoAnswerError, "http-status"),
     ],
 )
 def test_any_other_refusal_says_nothing_of_what_is_there(
@@ -252,7 +252,7 @@ def test_the_tag_of_a_version_with_metadata_is_asked_for_with_an_underscore(aski
 def repositories(asking: Asking, respond: Respond) -> tuple[str, ...]:
     asking.server.serve(respond)
 
-    async def work(registries: Registries) -> tuple[str, ...]:
+    async def work(registries: OciClient) -> tuple[str, ...]:
         return await list_repositories(registries, HOST)
 
     return asking.run(work, credentials=known())
@@ -271,12 +271,12 @@ def test_the_repositories_of_a_registry_come_in_pages(asking: Asking) -> None:
 
 
 def test_a_catalogue_is_asked_for_with_a_token_of_its_own(asking: Asking) -> None:
-    gate = TokenGate(behind=always(Response.of_json({"repositories": ["a"]})), realm=f"https://{HOST}/token")
+    gate = TokenGate(behind=always(Response.from_json({"repositories": ["a"]})), realm=f"https://{HOST}/token")
     assert repositories(asking, gate.respond) == ("a",)
     assert [scope for _, scope in gate.given] == ["registry:catalog:*"]
 
 
-@pytest.mark.parametrize("answer", [Response.of_status(404), refused(405, "UNSUPPORTED"), Response.of_status(501)])
+@pytest.mark.parametrize("answer", [Response.from_status(404), refused(405, "UNSUPPORTED"), Response.from_status(501)])
 def test_a_registry_that_offers_no_catalogue_says_so(asking: Asking, answer: Response) -> None:
     with pytest.raises(NotThereError, match="does not offer a list of its repositories"):
         repositories(asking, always(answer))
@@ -287,7 +287,7 @@ def test_a_registry_that_offers_no_catalogue_says_so(asking: Asking, answer: Res
     [
         (refused(403, "DENIED"), "credentials-required"),
         (refused(401, "UNAUTHORIZED", WWW_Authenticate='Basic realm="r"'), "credentials-rejected"),
-        (Response.of_status(503), "http-status"),
+        (Response.from_status(503), "http-status"),
     ],
 )
 def test_a_catalogue_that_could_not_be_asked_for_is_not_absent(asking: Asking, answer: Response, code: str) -> None:
@@ -308,8 +308,8 @@ def test_a_catalogue_that_could_not_be_asked_for_is_not_absent(asking: Asking, a
     ids=["each provider has its own", "the template is not understood"],
 )
 def test_where_no_registry_can_be_named_none_is_asked(asking: Asking, names: RepositoryNames, reason: str) -> None:
-    async def work(registries: Registries) -> object:
-        return await fitting_repositories(registries, names)
+    async def work(registries: OciClient) -> object:
+        return await list_matching_repositories(registries, names)
 
     with pytest.raises(NotThereError, match=reason):
         asking.run(work)
@@ -318,4 +318,4 @@ def test_where_no_registry_can_be_named_none_is_asked(asking: Asking, names: Rep
 
 def test_a_catalogue_that_is_none_is_an_error(asking: Asking) -> None:
     with pytest.raises(BadAnswerError):
-        repositories(asking, always(Response.of_json({"repositories": "all"})))
+        repositories(asking, always(Response.from_json({"repositories": "all"})))

@@ -13,7 +13,7 @@ from contract.oci.providers import NAME, TAG, codes, hashed, provider_shelf, ser
 from servers.https import Respond
 from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, PROVIDER, digest_of
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.demo.world import Response
 
 
@@ -57,7 +57,7 @@ def test_a_registry_that_refuses_head_is_asked_for_the_manifest_itself(asking: A
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if asking.server.journal.requests[-1].method == "HEAD":
-            return Response.of_status(status)
+            return Response.from_status(status)
         return scripted.respond(host, path, headers)
 
     source_answer = served(asking, respond)
@@ -76,7 +76,7 @@ def test_a_manifest_that_is_refused_without_head_too_is_no_answer(asking: Asking
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if path != TAG:
             return scripted.respond(host, path, headers)
-        return Response.of_status(405 if asking.server.journal.requests[-1].method == "HEAD" else status)
+        return Response.from_status(405 if asking.server.journal.requests[-1].method == "HEAD" else status)
 
     source_answer = served(asking, respond)
     assert (source_answer.outcome, codes(source_answer)) == (Outcome.NO_ANSWER, [code])
@@ -122,7 +122,7 @@ def test_a_digest_header_without_head_is_held_against_the_bytes(asking: Asking) 
         if path != TAG:
             return scripted.respond(host, path, headers)
         if asking.server.journal.requests[-1].method == "HEAD":
-            return Response.of_status(405)
+            return Response.from_status(405)
         right = scripted.plain(path)
         return manifest_response(OCI_INDEX, right.body, digest=other)
 
@@ -145,7 +145,7 @@ def test_a_digest_that_is_none_is_an_error(asking: Asking) -> None:
     assert codes(served(asking, respond)) == ["digest-unsupported"]
 
 
-def index_answered(asking: Asking, answer: Callable[[Response], Response]) -> SourceAnswer:
+def index_answered(asking: Asking, answer: Callable[[Response], Response]) -> SourceResult:
     """The index is answered in another way when it is asked for by its digest."""
     shelf = provider_shelf()
     scripted = Scripted({NAME: shelf})

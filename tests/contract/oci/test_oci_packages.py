@@ -16,12 +16,12 @@ from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, TARGET, digest_of
 from lockwarden.core.cache.local_packages import StoreLimits
 from lockwarden.core.evidence.events import AuditEvent, PackageChecked
 from lockwarden.core.evidence.observations import ListedByMirror
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.values.severity import Severity
 from lockwarden.demo.world import Response
 
 
-def with_layer(asking: Asking, change: Callable[[dict[str, Any]], dict[str, Any]], **options: Any) -> SourceAnswer:
+def with_layer(asking: Asking, change: Callable[[dict[str, Any]], dict[str, Any]], **options: Any) -> SourceResult:
     """A provider whose Linux package has another layer descriptor."""
     shelf = Shelf()
     layer = change(shelf.blob(LINUX_ZIP, "archive/zip"))
@@ -126,7 +126,7 @@ def test_a_blob_that_is_missing_is_no_answer(asking: Asking) -> None:
     [
         (refused(403, "DENIED"), "credentials-required"),
         (refused(401, "UNAUTHORIZED", WWW_Authenticate='Basic realm="r"'), "credentials-required"),
-        (Response.of_status(503), "http-status"),
+        (Response.from_status(503), "http-status"),
         (redirect("http://elsewhere.example.test/blob"), "redirect-refused"),
         (redirect("file:///etc/passwd"), "redirect-refused"),
         (redirect("https://169.254.169.254/blob"), "redirect-refused"),
@@ -162,7 +162,7 @@ def test_a_manifest_that_could_not_be_read_at_first_is_asked_for_again(asking: A
     linux = next(e["digest"] for e in entries if e["platform"]["os"] == "linux")
     scripted = Scripted({NAME: shelf})
     path = f"/v2/{NAME}/manifests/{linux}"
-    answers = iter([Response.of_status(503), Response.of_status(503)])
+    answers = iter([Response.from_status(503), Response.from_status(503)])
     scripted.special[path] = lambda headers: next(answers, scripted.plain(path))
     source_answer = served(asking, scripted.respond)
     assert hashed(source_answer)
@@ -188,7 +188,7 @@ def test_a_blob_that_is_refused_with_a_fresh_token_could_not_be_had(asking: Aski
     def at_blob(headers: Mapping[str, str]) -> Response:
         return redirect("https://elsewhere.example.test/x") if elsewhere and "authorization" in headers else challenge
 
-    scripted.special |= {blob: at_blob, "/x": challenge, "/token": Response.of_json({"token": "t"})}
+    scripted.special |= {blob: at_blob, "/x": challenge, "/token": Response.from_json({"token": "t"})}
     source_answer = served(asking, scripted.respond)
     assert codes(source_answer) == ["http-status" if elsewhere else "credentials-required"]
     assert len(asking.asked("/token")) == 1

@@ -18,14 +18,14 @@ from servers.oci_registry import Registry, TokenGate, basic, scope_of
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, PackageChecked, PackageProgress
 from lockwarden.core.evidence.observations import Basis, ComputedLocally, ListedByMirror
-from lockwarden.core.evidence.selection import recorded
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
-from lockwarden.core.oci.authentication import Access
-from lockwarden.core.oci.blobs import Blobs
-from lockwarden.core.oci.catalog import fitting_repositories, list_repositories
+from lockwarden.core.evidence.selection import predict_recorded_hashes
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.oci.authentication import RepositoryAuth
+from lockwarden.core.oci.blobs import BlobClient
+from lockwarden.core.oci.catalog import list_matching_repositories, list_repositories
 from lockwarden.core.oci.credentials import OciCredential
 from lockwarden.core.oci.documents import Descriptor
-from lockwarden.core.oci.registry import Registries, RegistryRules
+from lockwarden.core.oci.registry import OciClient, RegistryRules
 from lockwarden.core.oci.tags import list_tags
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
@@ -59,7 +59,7 @@ def gate(behind: Respond, **more: object) -> TokenGate:
     return TokenGate(behind=behind, realm=f"https://{HOST}/token", **more)  # type: ignore[arg-type]
 
 
-def assert_right(answer: SourceAnswer, credentials: str) -> None:
+def assert_right(answer: SourceResult, credentials: str) -> None:
     assert (answer.outcome, answer.problems) == (Outcome.ANSWERED, ())
     assert answer.platforms == frozenset(EVERY)
     for platform in EVERY:
@@ -193,7 +193,7 @@ def test_for_terraform_the_source_does_not_exist(asking: Asking, pushed: Registr
         "Terraform knows no OCI mirrors, so that this source does not exist for it",
     )
     audit = Audit(address=PLAIN, version=Version(1, 2, 3), source_answers=(answer,))
-    assert recorded(audit, settings=settings, platforms=frozenset({LINUX})) == {}
+    assert predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX})) == {}
 
 
 def test_what_happens_is_told_while_it_happens(asking: Asking, pushed: Registry) -> None:
@@ -226,10 +226,10 @@ def test_a_provider_whose_name_cannot_be_mapped_could_not_be_asked(asking: Askin
 def test_a_registry_names_its_repositories_where_it_offers_that(asking: Asking, pushed: Registry) -> None:
     asking.server.serve(pushed.respond)
 
-    async def work(registries: Registries) -> tuple[tuple[str, ...], list[str]]:
+    async def work(registries: OciClient) -> tuple[tuple[str, ...], list[str]]:
         listed = await list_repositories(registries, HOST)
         return listed, [
-            str(repository) for repository in await fitting_repositories(registries, UriTemplate.parse(TEMPLATE))
+            str(repository) for repository in await list_matching_repositories(registries, UriTemplate.parse(TEMPLATE))
         ]
 
     listed, fits = asking.run(work)
@@ -242,7 +242,7 @@ def test_many_who_ask_at_once_share_one_token(asking: Asking, pushed: Registry) 
     guarded = gate(pushed.respond)
     asking.server.serve(guarded.respond)
 
-    async def work(registries: Registries) -> None:
+    async def work(registries: OciClient) -> None:
         access = access_to(registries)
         await asyncio.gather(*(list_tags(registries, access) for _ in range(8)))
 
@@ -250,15 +250,15 @@ def test_many_who_ask_at_once_share_one_token(asking: Asking, pushed: Registry) 
     assert len(guarded.given) == 1
 
 
-def access_to(registries: Registries, name: str = f"{HOST}/{REPOSITORY}") -> Access:
-    return registries.pulling(UriTemplate.parse(name).expand(PLAIN))
+def access_to(registries: OciClient, name: str = f"{HOST}/{REPOSITORY}") -> RepositoryAuth:
+    return registries.get_pull_auth(UriTemplate.parse(name).expand(PLAIN))
 
 
 def test_a_token_is_used_until_it_expires(asking: Asking, pushed: Registry) -> None:
     guarded = gate(pushed.respond, more={"expires_in": 300})
     asking.server.serve(guarded.respond)
 
-    async def work(registries: Registries) -> None:
+    async def work(registries: OciClient) -> None:
         access = access_to(registries)
         for moment in (0.0, 200.0, 269.0, 271.0):
             asking.clock[0] = moment
@@ -276,7 +276,7 @@ def test_a_token_of_one_repository_is_not_used_for_another(asking: Asking, pushe
     guarded = gate(pushed.respond)
     asking.server.serve(guarded.respond)
 
-    async def work(registries: Registries) -> None:
+    async def work(registries: OciClient) -> None:
         for name in ("plain", "other", "plain"):
             await list_tags(registries, access_to(registries, f"{HOST}/mirror/example.test/acme/{name}"))
 
@@ -305,12 +305,12 @@ def test_token_scope_gains_only_read_actions_for_the_same_repository(
     guarded = gate(pushed.respond)
     asking.server.serve(guarded.respond)
 
-    async def work(registries: Registries) -> None:
+    async def work(registries: OciClient) -> None:
         access = access_to(registries)
         await list_tags(registries, access)
         challenge = f'Bearer realm="{guarded.realm}",scope="{challenge_scope.format(resource=resource)}"'
         # A concurrent request, sent before the pull token arrived, must not reuse that token if it needs more.
-        await access.renewed(challenge, "", stage=Stage.PACKAGE)
+        await access.authenticate(challenge, "", stage=Stage.PACKAGE)
 
     asking.run(work, credentials=known())
     assert guarded.given[-1][1] == f"{resource}:{actions}"
@@ -320,7 +320,7 @@ def test_a_token_that_is_taken_back_is_asked_for_anew_once(asking: Asking, pushe
     guarded = gate(pushed.respond)
     asking.server.serve(guarded.respond)
 
-    async def work(registries: Registries) -> None:
+    async def work(registries: OciClient) -> None:
         access = access_to(registries)
         await list_tags(registries, access)
         guarded.given[:] = [("gone", "")]
@@ -338,9 +338,9 @@ def test_a_blob_is_asked_for_with_a_token_too(asking: Asking, pushed: Registry, 
     digest = zh(LINUX).text.replace("zh:", "sha256:")
     layer = Descriptor(media_type="archive/zip", digest=digest, size=len(content))
 
-    async def work(registries: Registries) -> Hash:
+    async def work(registries: OciClient) -> Hash:
         async with PackageStore(tmp_path, now=time.time) as store:
-            return (await Blobs(registries, access_to(registries), store).fetch(layer)).stored.zh
+            return (await BlobClient(registries, access_to(registries), store).fetch(layer)).stored.zh
 
     assert asking.run(work, credentials=known()) == zh(LINUX)
     used = [request.authorization for request in asking.server.journal.requests if "/blobs/" in request.path]
@@ -370,7 +370,7 @@ def test_the_password_is_not_looked_up_twice(asking: Asking, pushed: Registry) -
     asking.server.serve(guarded.respond)
     credentials = known(HOST, password())
 
-    async def work(registries: Registries) -> None:
+    async def work(registries: OciClient) -> None:
         access = access_to(registries)
         for moment in (0.0, 100.0, 200.0):
             asking.clock[0] = moment

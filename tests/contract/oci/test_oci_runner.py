@@ -16,17 +16,17 @@ from contract.oci.kinds import Shelf
 from servers.oci_registry import PASSWORD, Registry, TokenGate, basic
 
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.runner import audit_runner
+from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.source_specs import parse_source_spec
-from lockwarden.core.evidence.events import ignore
+from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.values.clients import ClientSettings
 
 REPOSITORY = "runner/example.test/acme/plain"
 TEMPLATE = "runner/{hostname}/{namespace}/{type}"
-ONLY_LINUX = PlatformChoice(wanted=frozenset({LINUX}))
+ONLY_LINUX = PlatformChoice(requested=frozenset({LINUX}))
 
 
 @pytest.fixture
@@ -41,10 +41,10 @@ def audits(
     host: str, credentials: Known | None, folder: Path, *, insecure: Sequence[str] = (), times: int = 1
 ) -> list[Audit]:
     spec = parse_source_spec(f"oci://{host}/{TEMPLATE}", directory=folder)
-    options = AuditOptions(sources=(spec,), platforms=ONLY_LINUX, keep_cache=False, insecure_hosts=frozenset(insecure))
+    options = AuditOptions(sources=(spec,), platforms=ONLY_LINUX, use_cache=False, insecure_hosts=frozenset(insecure))
     runtime = Runtime(
         environ=dict(os.environ),
-        cache_folder=folder,
+        cache_dir=folder,
         oci_credentials=credentials,
         proxies=getproxies,
         now=lambda: datetime.now(UTC),
@@ -52,7 +52,7 @@ def audits(
     release = ReleasePlan(address=PLAIN, version=VERSION, locked=frozenset())
 
     async def run() -> list[Audit]:
-        async with audit_runner(options, runtime, ignore) as runner:
+        async with open_audit_runner(options, runtime, ignore_event) as runner:
             found: list[Audit] = []
             for _ in range(times):
                 found += await runner.audit([release], specs=[spec], platforms=ONLY_LINUX, settings=ClientSettings())

@@ -17,9 +17,9 @@ from servers.https import Respond
 from servers.oci_registry import PASSWORD, TokenGate, basic, digest_of
 from servers.proxy import Proxy
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.oci.credentials import OciCredential
-from lockwarden.core.oci.registry import Registries, RegistryRules
+from lockwarden.core.oci.registry import OciClient, RegistryRules
 from lockwarden.core.oci.tags import list_tags
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.oci_references import OciRepository
@@ -52,7 +52,7 @@ def strict_storage(behind: Respond) -> Respond:
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if host == ELSEWHERE and "authorization" in headers:
-            return Response.of_status(400, text="Only one auth mechanism allowed")
+            return Response.from_status(400, text="Only one auth mechanism allowed")
         return behind(host, path.removeprefix("/elsewhere"), headers)
 
     return respond
@@ -69,7 +69,7 @@ def leads_elsewhere(part: str, behind: Respond, target: str = f"https://{ELSEWHE
     return respond
 
 
-def hashed(source_answer: SourceAnswer) -> bool:
+def hashed(source_answer: SourceResult) -> bool:
     package = source_answer.package(LINUX)
     return package is not None and len(package.hashes) == 2 and not package.client_refusal
 
@@ -237,7 +237,7 @@ def test_a_link_to_a_next_page_elsewhere_is_not_followed(asking: Asking) -> None
     assert asking.secrets_at() == {HOST: {basic()}}
 
 
-def everything_told(source_answer: SourceAnswer) -> str:
+def everything_told(source_answer: SourceResult) -> str:
     return repr(source_answer)
 
 
@@ -249,7 +249,7 @@ SECRETS = ("s3cret-p", PASSWORD, "token-0", basic().removeprefix("Basic "), "opa
     [
         lambda headers: refused(401, "UNAUTHORIZED", WWW_Authenticate='Basic realm="r"'),
         lambda headers: refused(403, "DENIED"),
-        lambda headers: Response.of_status(418),
+        lambda headers: Response.from_status(418),
         lambda headers: Response(headers=(("Content-Type", "text/html"),), body=b"<html>"),
     ],
 )
@@ -276,7 +276,7 @@ def test_a_signed_url_is_told_without_its_query(asking: Asking) -> None:
     scripted = Scripted({NAME: made})
     for name in (digest, *made.blobs):
         scripted.special[f"/v2/{NAME}/blobs/{name}"] = redirect(f"https://{ELSEWHERE}/signed?X-Signature=s3cret-p")
-    scripted.special["/signed"] = Response.of_status(403)
+    scripted.special["/signed"] = Response.from_status(403)
     asking.server.serve(scripted.respond)
     source_answer = asking.ask()
     assert "answered 403" in " ".join(problem.message for problem in source_answer.problems)
@@ -306,8 +306,8 @@ def test_a_lookup_that_blocks_does_not_stop_others(asking: Asking) -> None:
 
     asking.server.serve(asks_for_password(Scripted({NAME: shelf()}).respond))
 
-    async def work(registries: Registries) -> bool:
-        access = registries.pulling(OciRepository.parse(f"{HOST}/{NAME}"))
+    async def work(registries: OciClient) -> bool:
+        access = registries.get_pull_auth(OciRepository.parse(f"{HOST}/{NAME}"))
         task = asyncio.create_task(list_tags(registries, access))
         await asyncio.to_thread(began.wait, 30)
         still_running = not task.done()

@@ -15,7 +15,7 @@ from servers.https import Respond
 from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, Registry
 
 from lockwarden.core.evidence.observations import OtherSignature
-from lockwarden.core.evidence.source_answers import Audit, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.oci import referrers
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.values.severity import Severity
@@ -49,17 +49,17 @@ def signed() -> Signed:
     return Signed()
 
 
-def asked(asking: Asking, respond: Respond) -> SourceAnswer:
+def asked(asking: Asking, respond: Respond) -> SourceResult:
     asking.server.serve(respond)
     return asking.ask(check=False)
 
 
-def states(answer: SourceAnswer, *keys: object) -> list[str]:
+def states(answer: SourceResult, *keys: object) -> list[str]:
     """Fingerprint and state of each signature under a policy that names these keys."""
     return [f"{signature.signer.fingerprint} {signature.state}" for signature in judged(answer, *keys).other_signatures]
 
 
-def judged(answer: SourceAnswer, *keys: object) -> SourceAnswer:
+def judged(answer: SourceResult, *keys: object) -> SourceResult:
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
     return apply_policy(naming(*keys), audit, NOW).audit.source_answers[0]  # type: ignore[arg-type]
 
@@ -121,7 +121,7 @@ WITHOUT_API: dict[str, Response] = {
     "406": refused(406, "UNSUPPORTED"),
     "501": Response(status=501),
     "a web page": Response(body=b"<!doctype html><html>", headers=(("Content-Type", "text/html"),)),
-    "some JSON": Response.of_json([]),
+    "some JSON": Response.from_json([]),
     "an empty list": manifest_response(OCI_INDEX, b'{"schemaVersion":2,"manifests":[]}'),
     "elsewhere": redirect("https://elsewhere.example.test/web", 303),
     "elsewhere, insecurely": redirect("http://elsewhere.example.test/web", 303),

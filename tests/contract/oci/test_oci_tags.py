@@ -12,10 +12,10 @@ from contract.oci.kinds import LINUX_ZIP, ZIPS, Shelf
 from contract.oci.providers import NAME, TAG, codes, hashed, provider_shelf, served
 
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import ignore
+from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.observations import ComputedLocally
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
-from lockwarden.core.oci.registry import Registries
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.oci_templates import UriTemplate
@@ -28,7 +28,7 @@ def asking() -> Asking:
     return without_connection()
 
 
-def moving(asking: Asking, second: Callable[[], Response]) -> SourceAnswer:
+def moving(asking: Asking, second: Callable[[], Response]) -> SourceResult:
     """The tag is answered in another way from the second time on."""
     scripted = Scripted({NAME: provider_shelf()})
     scripted.special[TAG] = lambda headers: scripted.plain(TAG) if len(asking.asked(TAG)) == 1 else second()
@@ -53,14 +53,14 @@ def test_a_move_that_was_seen_stays_seen_and_is_told_once(asking: Asking) -> Non
     moved_to = manifest_response(*other.manifests[other.provider(zips={"linux_amd64": LINUX_ZIP})["digest"]])
     scripted.special[TAG] = lambda headers: moved_to if len(asking.asked(TAG)) == 2 else scripted.plain(TAG)
 
-    async def work(registries: Registries) -> SourceAnswer:
+    async def work(registries: OciClient) -> SourceResult:
         async with PackageStore(None, now=time.time) as store:
             source = OciMirrorSource(registries, store, UriTemplate.parse(f"{HOST}/{NAME}"), ClientSettings())
-            release = await source.open(PLAIN, VERSION, platforms=(LINUX,), report=ignore)
+            release = await source.open(PLAIN, VERSION, platforms=(LINUX,), report=ignore_event)
             assert release.claimed == {platform: frozenset({zh(platform)}) for platform in (LINUX, DARWIN, WINDOWS)}
             for platform in (LINUX, DARWIN, LINUX):
                 await release.check(platform)
-            return release.source_answer()
+            return release.build_result()
 
     asking.server.serve(scripted.respond)
     assert codes(asking.run(work)) == ["oci-tag-moved"]

@@ -16,7 +16,7 @@ from contract.signatures.forge import Forge
 from contract.signatures.workshop import DOCUMENT, NOW, Judge, Key, MakeGpg, VerifierAt, Workshop
 
 from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import KeyJudgement
+from lockwarden.core.values.signing_keys import KeyEvaluation
 
 
 @pytest.fixture(scope="session")
@@ -62,7 +62,7 @@ def verifier(verifier_at: VerifierAt) -> SignatureVerifier:
 def judge(verifier: SignatureVerifier) -> Judge:
     """What one block says about one signature, over `DOCUMENT` unless another is given."""
 
-    def one(signature: bytes, armor: str, document: bytes = DOCUMENT) -> KeyJudgement:
+    def one(signature: bytes, armor: str, document: bytes = DOCUMENT) -> KeyEvaluation:
         (judgement,) = verify_now(verifier, document=document, signature=signature, offered=[armor]).judgements
         return judgement
 

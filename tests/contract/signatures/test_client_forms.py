@@ -129,7 +129,7 @@ def named_late(forge: Forge) -> bytes:
 def test_a_signature_counts_as_for_the_clients(name: str, judge: Judge, workshop: Workshop, forge: Forge) -> None:
     made, state = SIGNATURES[name]
     judgement = judge(made(forge), workshop.wrap(forge.block(USER_ID)))
-    assert (judgement.state, judgement.vouches) == (state, state is GOOD or (state is EXPIRED and "ends" in name))
+    assert (judgement.state, judgement.is_accepted) == (state, state is GOOD or (state is EXPIRED and "ends" in name))
 
 
 def named(forge: Forge, *user_ids: tuple[bytes, bytes]) -> bytes:

@@ -27,7 +27,7 @@ class TestKeys:
         judgement = judge(workshop.sign(expiring), workshop.armor(expiring))
         assert judgement.state is SignatureState.EXPIRED_KEY
         assert judgement.valid_when_signed
-        assert judgement.vouches
+        assert judgement.is_accepted
         assert judgement.detail == "the key expired on 2025-12-31"
         assert judgement.keys[0].state is KeyState.EXPIRED
         assert judgement.keys[0].expires == EXPIRY
@@ -39,7 +39,7 @@ class TestKeys:
         judgement = judge(late, workshop.armor(key))
         assert judgement.state is SignatureState.EXPIRED_KEY
         assert not judgement.valid_when_signed
-        assert judgement.vouches
+        assert judgement.is_accepted
 
     def test_the_stated_clock_decides(
         self, verifier_at: VerifierAt, workshop: Workshop, expiring: Key, document: bytes
@@ -142,7 +142,7 @@ class TestSignatures:
         judgement = judge(workshop.sign(key, when="20270101T000000"), armor)
         assert judgement.state is SignatureState.EXPIRED_SIGNATURE
         assert not judgement.valid_when_signed
-        assert not judgement.vouches
+        assert not judgement.is_accepted
 
     def test_an_expired_key_comes_before_its_expired_signature(
         self, judge: Judge, workshop: Workshop, expiring: Key, document: bytes

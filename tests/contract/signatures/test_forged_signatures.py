@@ -83,7 +83,7 @@ class TestStrangeSignatures:
         own = subpacket(16, bytes.fromhex(forge.fingerprint)[-8:])
         judgement = judge(whole.replace(own, claimed), workshop.wrap(other.block(USER_ID)))
         assert judgement.state is SignatureState.BAD
-        assert not judgement.vouches
+        assert not judgement.is_accepted
 
     @pytest.mark.parametrize("kind", [0x02, 0x10, 0x18, 0x40])
     def test_signatures_of_other_types_are_undecodable(

@@ -8,14 +8,14 @@ import pytest
 from builders.tables import table
 from contract.signatures.workshop import NOW
 
-from lockwarden.core.signatures.blocks import KeyBlock, client_fault
+from lockwarden.core.signatures.blocks import KeyBlock, find_key_rejection
 from lockwarden.core.signatures.colons import Certificate, KeyFacts, read_certificates, read_time
-from lockwarden.core.signatures.judge import DecidingSignature, judge
+from lockwarden.core.signatures.judge import DecidingSignature, evaluate_signature
 from lockwarden.core.signatures.keyblock import BlockShape, KeyShape
 from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.signature_packets import SignaturePacket
 from lockwarden.core.signatures.status import MAX_LINES, StatusLog
-from lockwarden.core.values.signing_keys import KeyJudgement, SignatureState
+from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 
 FINGERPRINT = "A" * 40
 VALID = ("VALIDSIG", f"{FINGERPRINT} 2025-03-01 1740787200 0 4 0 22 10 00 {FINGERPRINT}")
@@ -25,11 +25,11 @@ CANDIDATE = DecidingSignature(signature=SignaturePacket(version=4, raw=b""), cer
 BLOCK = KeyBlock(armor="", certificates=(CERTIFICATE,))
 
 
-def judged(*lines: tuple[str, str]) -> KeyJudgement:
+def judged(*lines: tuple[str, str]) -> KeyEvaluation:
     log = StatusLog()
     for keyword, value in lines:
         log.handle_status(keyword, value)
-    return judge(CANDIDATE, log, BLOCK, position=0, now=NOW, limits=SignatureLimits())
+    return evaluate_signature(CANDIDATE, log, BLOCK, position=0, now=NOW, limits=SignatureLimits())
 
 
 class TestStatusLines:
@@ -98,7 +98,9 @@ class TestStatusLines:
 
 def test_a_key_that_gpg_lists_without_user_ids_is_refused_as_the_clients_do() -> None:
     shape = BlockShape(holds_secret_keys=False, keys={FINGERPRINT: KeyShape(primary=FINGERPRINT)})
-    assert client_fault(CERTIFICATE, shape, b"") == "gpg finds no user ID with a valid signature by the key itself"
+    assert (
+        find_key_rejection(CERTIFICATE, shape, b"") == "gpg finds no user ID with a valid signature by the key itself"
+    )
 
 
 class TestListings:

@@ -16,7 +16,7 @@ from contract.signatures.workshop import DOCUMENT, NOW, Judge, Key, MakeGpg, Wor
 from lockwarden.core.signatures.gpg import Cancellation, kill_group
 from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
-from lockwarden.core.system.budget import Allowance, AuditLimits, begin_allowance
+from lockwarden.core.system.budget import AuditLimits, Budget, start_budget
 from lockwarden.core.values.errors import NoAnswerError, ToolError
 from lockwarden.core.values.signing_keys import SignatureReport, SignatureState
 
@@ -56,7 +56,7 @@ class TestTime:
         verifier = SignatureVerifier(gpg_program, clock=lambda: NOW, folder=homes)
 
         def without_time() -> None:
-            begin_allowance(AuditLimits(gpg_seconds=0.0))
+            start_budget(AuditLimits(gpg_seconds=0.0))
             with pytest.raises(NoAnswerError, match="gpg has worked 0 seconds for this release") as caught:
                 verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
             assert caught.value.code == "gpg-time-spent"
@@ -73,7 +73,7 @@ class TestTime:
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
 
         def with_little_time() -> None:
-            begin_allowance(AuditLimits(gpg_seconds=0.5))
+            start_budget(AuditLimits(gpg_seconds=0.5))
             with pytest.raises(NoAnswerError, match=r"gpg has worked 0\.5 seconds"):
                 verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
 
@@ -84,7 +84,7 @@ class TestTime:
     def test_a_key_that_vouches_counts_although_the_time_does_not_do_for_the_next(
         self, gpg_program: Path, homes: Path, signature: bytes, armor: str
     ) -> None:
-        class TwoRuns(Allowance):
+        class TwoRuns(Budget):
             runs = 0
 
             @property

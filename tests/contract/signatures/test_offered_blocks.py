@@ -12,11 +12,17 @@ from contract.signatures.workshop import Judge, Key, Workshop
 from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind, SignatureReport, SignatureState, conclude
+from lockwarden.core.values.signing_keys import (
+    Conclusion,
+    ConclusionKind,
+    SignatureReport,
+    SignatureState,
+    predict_client_result,
+)
 
 
 def conclusion(report: SignatureReport, client: Client = Client.OPENTOFU) -> Conclusion:
-    return conclude(report, host="registry.example.test", settings=ClientSettings(client=client))
+    return predict_client_result(report, host="registry.example.test", settings=ClientSettings(client=client))
 
 
 class TestSeveralBlocks:
@@ -50,7 +56,7 @@ class TestSeveralBlocks:
             SignatureState.GOOD,
         ]
         assert conclusion(report).kind is ConclusionKind.REFUSED
-        assert [judgement.position for judgement in report.vouching] == [1]
+        assert [judgement.position for judgement in report.accepted_evaluations] == [1]
 
     def test_the_same_block_twice_is_judged_twice(
         self, verifier: SignatureVerifier, signature: bytes, armor: str, document: bytes

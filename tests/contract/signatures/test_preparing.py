@@ -11,7 +11,7 @@ from builders.verifying import verify_now
 from contract.signatures.workshop import DOCUMENT, NOW, MakeGpg
 
 from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.system.budget import AuditLimits, begin_allowance
+from lockwarden.core.system.budget import AuditLimits, start_budget
 from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.signing_keys import SignatureState
 
@@ -66,7 +66,7 @@ def test_gpg_that_may_not_work_any_longer_reads_nothing_ahead(
     counted: SignatureVerifier, runs: Path, signature: bytes, armor: str
 ) -> None:
     def without_time() -> None:
-        begin_allowance(AuditLimits(gpg_seconds=0.0))
+        start_budget(AuditLimits(gpg_seconds=0.0))
         asyncio.run(counted.prepare(offered=[armor]))
 
     copy_context().run(without_time)

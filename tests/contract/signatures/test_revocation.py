@@ -20,7 +20,7 @@ def test_a_revoked_key_is_refused_whatever_the_reason_and_says_it(
     judgement = judge(before, workshop.armor(key))
     assert (judgement.state, judgement.detail) == (SignatureState.REVOKED, detail)
     assert judgement.valid_when_signed
-    assert not judgement.vouches
+    assert not judgement.is_accepted
     assert judgement.keys[0].state is KeyState.REVOKED
 
 

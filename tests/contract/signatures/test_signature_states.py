@@ -31,7 +31,7 @@ class TestRightAndWrong:
         assert judgement.state is SignatureState.BAD
         assert judgement.fingerprint == key.fingerprint
         assert not judgement.valid_when_signed
-        assert not judgement.vouches
+        assert not judgement.is_accepted
 
     def test_a_line_added_after_signing_makes_it_bad(
         self, judge: Judge, signature: bytes, armor: str, document: bytes

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import KeyJudgement
+from lockwarden.core.values.signing_keys import KeyEvaluation
 
 DOCUMENT: Final = b"0" * 64 + b"  terraform-provider-widget_1.0.0_linux_amd64.zip\n"
 NOW: Final = datetime(2026, 6, 1, 12, 0, 0, tzinfo=UTC)
@@ -28,7 +28,7 @@ VerifierAt = Callable[[datetime], SignatureVerifier]
 class Judge(Protocol):
     """Judges one signature by one block."""
 
-    def __call__(self, signature: bytes, armor: str, document: bytes = DOCUMENT) -> KeyJudgement: ...
+    def __call__(self, signature: bytes, armor: str, document: bytes = DOCUMENT) -> KeyEvaluation: ...
 
 
 @dataclass(frozen=True)

@@ -24,9 +24,9 @@ from builders.folders import (
 from builders.zips import BINARY, Entry, Zip, plain
 
 from lockwarden.core.cache.local_packages import StoreLimits
-from lockwarden.core.evidence.events import ignore
-from lockwarden.core.evidence.selection import recorded
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.events import ignore_event
+from lockwarden.core.evidence.selection import predict_recorded_hashes
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
@@ -74,7 +74,7 @@ def test_a_file_that_is_no_package_has_a_zh_and_is_refused(content: bytes, word:
     assert word in package.client_refusal
     assert answer.problems
     audit = Audit(address=DEMO, version=VERSION, source_answers=(answer,))
-    assert recorded(audit, settings=ClientSettings(), platforms=frozenset({LINUX})) == {}
+    assert predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX})) == {}
 
 
 def test_an_archive_that_climbs_out_of_its_folder_cannot_be_unpacked(tmp_path: Path) -> None:
@@ -137,11 +137,11 @@ def test_a_folder_with_a_pipe_is_not_hashed_but_not_called_refused(tmp_path: Pat
 def test_a_folder_that_vanishes_after_the_search_gives_no_answer(tmp_path: Path) -> None:
     place = unpacked(tmp_path, plain_files())
 
-    async def run() -> SourceAnswer:
-        release = await UnpackedProvidersSource(tmp_path).open(DEMO, VERSION, platforms=(), report=ignore)
+    async def run() -> SourceResult:
+        release = await UnpackedProvidersSource(tmp_path).open(DEMO, VERSION, platforms=(), report=ignore_event)
         shutil.rmtree(place)
         await release.check(LINUX)
-        return release.source_answer()
+        return release.build_result()
 
     answer = asyncio.run(run())
     assert package_of(answer).outcome is Outcome.NO_ANSWER

@@ -38,10 +38,10 @@ from builders.zips import BINARY, Entry, Zip, plain
 from servers.golden import RECORDINGS, WORLD
 
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, LookupStarted, PackageChecked, ignore
+from lockwarden.core.evidence.events import AuditEvent, LookupStarted, PackageChecked, ignore_event
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
-from lockwarden.core.evidence.selection import recorded
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceAnswer, SourceKind
+from lockwarden.core.evidence.selection import predict_recorded_hashes
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
 from lockwarden.core.values.addresses import ProviderAddress
@@ -66,7 +66,7 @@ def test_what_is_recorded_from_a_folder_is_what_the_clients_record(host: str, la
     if layout == "fs-packed" and client is Client.OPENTOFU:
         # The one extension to OpenTofu's rule: an archive that was hashed here is verified locally.
         expected.add(Hash(FACTS["linux_amd64"]["zh"]))
-    assert set(recorded(audit, settings=settings, platforms=frozenset({LINUX}))) == expected
+    assert set(predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX}))) == expected
     assert audit.summary == RECORDED[f"{layout} lock"]["summary"]
 
 
@@ -234,7 +234,7 @@ def test_a_package_is_hashed_once_however_often_it_is_asked_for(tmp_path: Path) 
     archive_path(tmp_path).write_bytes(Zip(entries=plain()).bytes())
     events: list[AuditEvent] = []
 
-    async def run() -> SourceAnswer:
+    async def run() -> SourceResult:
         async with PackageStore(None, now=time.time) as store:
             release = await FilesystemMirrorSource(tmp_path, store).open(
                 DEMO, VERSION, platforms=(LINUX,), report=events.append
@@ -242,7 +242,7 @@ def test_a_package_is_hashed_once_however_often_it_is_asked_for(tmp_path: Path) 
             await asyncio.gather(*(release.check(LINUX) for _ in range(5)))
             archive_path(tmp_path).unlink()
             await release.check(LINUX)
-            return release.source_answer()
+            return release.build_result()
 
     answer = asyncio.run(run())
     assert len(answer.packages) == 1
@@ -257,11 +257,11 @@ def test_a_folder_is_searched_once_a_provider(tmp_path: Path) -> None:
 
     async def run() -> list[Outcome]:
         source = UnpackedProvidersSource(tmp_path)
-        first = await source.open(DEMO, VERSION, platforms=(), report=ignore)
+        first = await source.open(DEMO, VERSION, platforms=(), report=ignore_event)
         (tmp_path / str(DEMO) / "9.9.9" / "linux_amd64").mkdir(parents=True)
-        later = await source.open(DEMO, Version(9, 9, 9), platforms=(), report=ignore)
-        other = await source.open(PLAIN, VERSION, platforms=(), report=ignore)
-        return [release.source_answer().outcome for release in (first, later, other)]
+        later = await source.open(DEMO, Version(9, 9, 9), platforms=(), report=ignore_event)
+        other = await source.open(PLAIN, VERSION, platforms=(), report=ignore_event)
+        return [release.build_result().outcome for release in (first, later, other)]
 
     assert asyncio.run(run()) == [Outcome.ANSWERED, Outcome.NOT_THERE, Outcome.NOT_THERE]
 
@@ -288,9 +288,9 @@ def test_a_folder_claims_no_hash_beforehand(tmp_path: Path) -> None:
     unpacked(tmp_path, plain_files())
 
     async def claims(folder: Path) -> list[object]:
-        release = await UnpackedProvidersSource(folder).open(DEMO, VERSION, platforms=(), report=ignore)
+        release = await UnpackedProvidersSource(folder).open(DEMO, VERSION, platforms=(), report=ignore_event)
         await release.check(LINUX)
-        return [dict(release.claimed), release.platforms, len(release.source_answer().packages)]
+        return [dict(release.claimed), release.platforms, len(release.build_result().packages)]
 
     assert asyncio.run(claims(tmp_path)) == [{}, {LINUX}, 1]
     assert asyncio.run(claims(tmp_path / "missing")) == [{}, None, 0]

@@ -11,7 +11,7 @@ from builders.folders import LINUX, PLAIN, ask
 from servers.golden import WORLD
 from servers.terraform import Workspace
 
-from lockwarden.core.evidence.selection import recorded
+from lockwarden.core.evidence.selection import predict_recorded_hashes
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.versions import Version
@@ -122,4 +122,6 @@ def test_terraform_locks_what_is_seen_here(
     answer = ask(base, PLAIN, version=Version.parse(version))
     audit = Audit(address=PLAIN, version=Version.parse(version), source_answers=(answer,))
     settings = ClientSettings(client=Client.TERRAFORM)
-    assert {str(hash_) for hash_ in recorded(audit, settings=settings, platforms=frozenset({LINUX}))} == by_terraform
+    assert {
+        str(hash_) for hash_ in predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX}))
+    } == by_terraform

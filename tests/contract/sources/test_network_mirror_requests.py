@@ -39,7 +39,7 @@ from lockwarden.core.evidence.events import AuditEvent, LookupStarted, PackageCh
 from lockwarden.core.evidence.observations import (
     ComputedLocally,
 )
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer, Unlisted
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult, Unlisted
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.sources.network_mirror import documents
@@ -57,7 +57,7 @@ FAULTS: dict[str, dict[str, Any]] = json.loads((RECORDINGS / "recorded_faults.js
 def test_two_documents_and_the_package_are_asked_for_once(mirrors: Mirrors) -> None:
     events: list[AuditEvent] = []
 
-    async def run() -> SourceAnswer:
+    async def run() -> SourceResult:
         settings = HttpSettings(proxies=getproxies(), ca_file=mirrors.ca_file)
         async with HttpClient(settings, now=time.time) as client, PackageStore(None, now=time.time) as store:
             source = NetworkMirrorSource(client, store, f"https://{HOST}/mirror/both/", ClientSettings(), id="m")
@@ -73,7 +73,7 @@ def test_two_documents_and_the_package_are_asked_for_once(mirrors: Mirrors) -> N
                 platform: {h1(platform), zh(platform)} for platform in (LINUX, DARWIN, WINDOWS)
             }
             assert first.platforms == frozenset(first.claimed)
-            return first.source_answer()
+            return first.build_result()
 
     answer = asyncio.run(run())
     assert len(answer.packages) == 1
@@ -200,7 +200,7 @@ def test_a_version_that_the_index_does_not_name_is_not_there(mirrors: Mirrors) -
 
 
 def test_a_version_that_is_listed_without_its_archives_is_a_contradiction(mirrors: Mirrors) -> None:
-    mirrors.serve({f"{FOLDER}/1.2.3.json": Response.of_status(404)})
+    mirrors.serve({f"{FOLDER}/1.2.3.json": Response.from_status(404)})
     answer = mirrors.ask()
     assert answer.outcome is Outcome.NO_ANSWER
     assert codes(answer) == ["mirror-contradicts-itself"]
@@ -209,7 +209,7 @@ def test_a_version_that_is_listed_without_its_archives_is_a_contradiction(mirror
 
 def test_versions_that_are_none_are_told_and_passed_over(mirrors: Mirrors) -> None:
     versions: dict[str, Any] = {"1.2.3": {}, "latest": {}} | {f"v{number}": {} for number in range(6)}
-    mirrors.serve({f"{FOLDER}/index.json": Response.of_json({"versions": versions})})
+    mirrors.serve({f"{FOLDER}/index.json": Response.from_json({"versions": versions})})
     answer = mirrors.ask()
     assert installable(answer)
     (problem,) = answer.problems
@@ -239,7 +239,7 @@ def test_a_missing_provider_that_is_told_by_a_web_page_is_named_so(mirrors: Mirr
 
 @pytest.mark.parametrize("status", [401, 403])
 def test_a_mirror_that_wants_a_token_differs_from_one_that_rejects_it(mirrors: Mirrors, status: int) -> None:
-    mirrors.serve({f"{FOLDER}/index.json": Response.of_status(status)})
+    mirrors.serve({f"{FOLDER}/index.json": Response.from_status(status)})
     without = mirrors.ask()
     assert (without.outcome, codes(without)) == (Outcome.NO_ANSWER, ["credentials-required"])
     rejected = mirrors.ask(credentials=lambda host: "secret")
@@ -248,7 +248,7 @@ def test_a_mirror_that_wants_a_token_differs_from_one_that_rejects_it(mirrors: M
 
 
 def test_a_document_over_the_limit_is_refused(mirrors: Mirrors, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(documents, "MAX_DOCUMENT", 20)
+    monkeypatch.setattr(documents, "MAX_DOCUMENT_SIZE", 20)
     answer = mirrors.ask()
     assert (answer.outcome, codes(answer)) == (Outcome.NO_ANSWER, ["too-large"])
 
@@ -278,7 +278,7 @@ def test_bytes_that_are_no_package_are_hashed_and_refused(
     mirrors.serve(
         {
             f"{FOLDER}/1.2.3.json": archives({str(LINUX): {"url": "x.zip", "hashes": [listed]}}),
-            f"{FOLDER}/x.zip": Response.of_bytes(content),
+            f"{FOLDER}/x.zip": Response.from_bytes(content),
         }
     )
     answer = mirrors.ask()

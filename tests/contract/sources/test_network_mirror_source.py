@@ -34,7 +34,7 @@ from lockwarden.core.evidence.observations import (
     ObservationKind,
     ReportedByTrustedMirror,
 )
-from lockwarden.core.evidence.selection import recorded
+from lockwarden.core.evidence.selection import predict_recorded_hashes
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
@@ -70,7 +70,7 @@ def test_what_is_recorded_from_a_list_is_what_the_clients_record(
     answer = mirrors.ask(f"https://{HOST}/mirror/{listed}/", address=address, settings=settings)
     assert installable(answer) is (expected["exit"] == 0)
     audit = Audit(address=address, version=VERSION, source_answers=(answer,))
-    hashes = recorded(audit, settings=settings, platforms=frozenset({LINUX}))
+    hashes = predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX}))
     assert set(hashes) == {Hash(text) for text in expected["hashes"] or ()}
     if expected["exit"] == 0 and client is Client.OPENTOFU:
         assert audit.summary == expected["summary"]
@@ -88,7 +88,7 @@ def test_at_a_trusted_mirror_a_match_with_any_platform_is_enough_for_opentofu(
     answer = mirrors.ask(f"https://{HOST}/mirror/{listed}/", address=address, settings=settings, trusted=True)
     assert installable(answer) is (expected["exit"] == 0)
     audit = Audit(address=address, version=VERSION, source_answers=(answer,))
-    hashes = recorded(audit, settings=settings, platforms=frozenset({LINUX}))
+    hashes = predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX}))
     # OpenTofu records the rest of the list on the mirror's word, also what the downloaded package refutes. Here that
     # word counts only for hashes that are listed for some platform whose package was not looked at, or has them.
     by_client = {Hash(text) for text in expected["hashes"] or ()}
@@ -219,9 +219,9 @@ def test_an_archive_with_entries_for_folders_matches_by_the_archives_h1_and_reco
     for listed, refusal in ((of_archive, False), (of_folder, True)):
         mirrors.serve(
             {
-                f"{folder}/index.json": Response.of_json({"versions": {"1.2.3": {}}}),
+                f"{folder}/index.json": Response.from_json({"versions": {"1.2.3": {}}}),
                 f"{folder}/1.2.3.json": archives({str(LINUX): {"url": "demo.zip", "hashes": [str(listed)]}}),
-                f"{folder}/demo.zip": Response.of_bytes(archive),
+                f"{folder}/demo.zip": Response.from_bytes(archive),
             }
         )
         answer = mirrors.ask(f"https://{HOST}/mirror/x/", address=demo)

@@ -13,11 +13,11 @@ from servers.played import Played
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
-from lockwarden.core.sources.protocols.probing import Probes
+from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.sources.registry.client import RegistryClient
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
@@ -29,9 +29,9 @@ from lockwarden.demo.world import Response
 HOST = "place.example.test"
 ORIGIN = "example.test"
 WELL_KNOWN = "/.well-known/terraform.json"
-DISCOVERY = {WELL_KNOWN: Response.of_json({"providers.v1": "/v1/providers/"})}
-VERSIONS = Response.of_json({"versions": [{"version": "1.0.0"}]})
-INDEX = Response.of_json({"versions": {"1.0.0": {}}})
+DISCOVERY = {WELL_KNOWN: Response.from_json({"providers.v1": "/v1/providers/"})}
+VERSIONS = Response.from_json({"versions": [{"version": "1.0.0"}]})
+INDEX = Response.from_json({"versions": {"1.0.0": {}}})
 PAGE = Response(headers=(("Content-Type", "text/html"),), body=b"<!doctype html><title>Sign in</title>")
 ONE = ProviderAddress.parse(f"{ORIGIN}/acme/one")
 TWO = ProviderAddress.parse(f"{ORIGIN}/acme/two")
@@ -41,12 +41,12 @@ class Place:
     """Hosts that answer what they are told, and sources that share their probes."""
 
     def __init__(self) -> None:
-        self.server = Played(lambda host, path, headers: Response.of_status(404))
+        self.server = Played(lambda host, path, headers: Response.from_status(404))
         self.events: list[AuditEvent] = []
 
     def serve(self, answers: Mapping[str, Response | Broken], *, otherwise: Response | None = None) -> None:
         def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-            answer = answers.get(path, otherwise or Response.of_status(404))
+            answer = answers.get(path, otherwise or Response.from_status(404))
             if isinstance(answer, Broken):
                 raise answer
             return answer
@@ -60,18 +60,18 @@ class Place:
         """The requests that are not for the documents of a mirror."""
         return [path for path in self.paths() if not path.endswith(("/index.json", "/1.0.0.json"))]
 
-    def mirrors(self, *bases: str, addresses: tuple[ProviderAddress, ...] = (ONE,)) -> list[SourceAnswer]:
+    def mirrors(self, *bases: str, addresses: tuple[ProviderAddress, ...] = (ONE,)) -> list[SourceResult]:
         """What mirrors say of the providers, one after the other, all with a token for every host."""
 
-        async def main() -> list[SourceAnswer]:
+        async def main() -> list[SourceResult]:
             source_answers = []
             async with self._client() as http, PackageStore(None, now=time.time) as store:
-                probes = Probes(http)
+                probes = ProtocolProber(http)
                 for base in bases:
                     source = NetworkMirrorSource(http, store, base, ClientSettings(), probes=probes)
                     for address in addresses:
                         release = await source.open(address, Version(1, 0, 0), platforms=(), report=self.events.append)
-                        source_answers.append(release.source_answer())
+                        source_answers.append(release.build_result())
             return source_answers
 
         return asyncio.run(main())
@@ -82,10 +82,10 @@ class Place:
         async def main() -> list[NotThereError]:
             errors = []
             async with self._client() as http, PackageStore(None, now=time.time) as store:
-                client = RegistryClient(http, store, client=Client.OPENTOFU, services={}, probes=Probes(http))
+                client = RegistryClient(http, store, client=Client.OPENTOFU, services={}, probes=ProtocolProber(http))
                 for address in addresses:
                     with pytest.raises(NotThereError) as caught:
-                        await client.versions(address)
+                        await client.fetch_versions(address)
                     errors.append(caught.value)
             return errors
 
@@ -178,7 +178,7 @@ def test_a_mirror_that_has_shown_itself_as_one_is_not_probed(place: Place) -> No
 
 
 def test_no_probe_carries_a_token(place: Place) -> None:
-    place.serve({}, otherwise=Response.of_status(404))
+    place.serve({}, otherwise=Response.from_status(404))
     place.mirrors(f"https://{HOST}/", "https://other.example.test/v1/providers/")
     place_requests = place.server.journal.requests
     for request in place_requests:
@@ -189,14 +189,14 @@ def test_no_probe_carries_a_token(place: Place) -> None:
 @pytest.mark.parametrize(
     "answer",
     [
-        Response.of_status(404),
-        Response.of_status(401),
-        Response.of_status(503),
+        Response.from_status(404),
+        Response.from_status(401),
+        Response.from_status(503),
         PAGE,
-        Response.of_json({"modules.v1": "/m/"}),
-        Response.of_json({"providers.v1": 7}),
-        Response.of_json({"providers.v1": "https://[::1"}),
-        Response.of_json(["providers.v1"]),
+        Response.from_json({"modules.v1": "/m/"}),
+        Response.from_json({"providers.v1": 7}),
+        Response.from_json({"providers.v1": "https://[::1"}),
+        Response.from_json(["providers.v1"]),
         Response(headers=(("Content-Type", "application/json"),), body=b"{"),
         Response(headers=(("Content-Type", "application/json"),), body=b""),
         Response(headers=(("Content-Type", "application/json"),), body=bytes(1024 * 1024 + 1)),
@@ -220,7 +220,7 @@ def test_a_probe_that_fails_says_nothing_and_is_not_repeated(
 
 @pytest.mark.parametrize("status", [401, 403, 500])
 def test_other_failures_of_a_mirror_are_not_probed(place: Place, status: int) -> None:
-    place.serve(DISCOVERY, otherwise=Response.of_status(status))
+    place.serve(DISCOVERY, otherwise=Response.from_status(status))
     place.mirrors(f"https://{HOST}/")
     assert place.probes() == []
 
@@ -242,11 +242,11 @@ def test_a_mirror_where_an_origin_registry_should_be_is_told(place: Place) -> No
 @pytest.mark.parametrize(
     "answer",
     [
-        Response.of_status(404),
+        Response.from_status(404),
         PAGE,
-        Response.of_json({"versions": {}}),
-        Response.of_json({}),
-        Response.of_json({"versions": [{"version": "1.0.0"}]}),
+        Response.from_json({"versions": {}}),
+        Response.from_json({}),
+        Response.from_json({"versions": [{"version": "1.0.0"}]}),
         Broken(Breakage.RESET),
     ],
 )
@@ -275,9 +275,9 @@ def test_a_registry_that_is_found_is_not_probed(place: Place) -> None:
 def test_one_host_is_not_probed_for_both_protocols(place: Place) -> None:
     async def main() -> tuple[object, str]:
         async with place.client() as http:
-            probes = Probes(http)
-            trace = await probes.registry_at(f"https://{ORIGIN}/", ONE)
-            return trace, await probes.mirror_at(ONE.hostname, ONE)
+            probes = ProtocolProber(http)
+            trace = await probes.find_registry(f"https://{ORIGIN}/", ONE)
+            return trace, await probes.find_mirror(ONE.hostname, ONE)
 
     place.serve({f"/{ORIGIN}/acme/one/index.json": INDEX})
     assert asyncio.run(main()) == (None, "")
@@ -287,6 +287,6 @@ def test_one_host_is_not_probed_for_both_protocols(place: Place) -> None:
 def test_a_base_that_is_no_url_is_not_probed(place: Place) -> None:
     async def main() -> object:
         async with place.client() as http:
-            return await Probes(http).registry_at("https://[::1/", ONE)
+            return await ProtocolProber(http).find_registry("https://[::1/", ONE)
 
     assert asyncio.run(main()) is None

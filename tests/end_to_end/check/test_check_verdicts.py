@@ -110,7 +110,7 @@ def test_a_registry_that_answers_with_something_else_is_a_problem_and_the_mirror
 ) -> None:
     world = three_providers.world()
     answers = {
-        "500": Response.of_status(500, text="oops"),
+        "500": Response.from_status(500, text="oops"),
         "html": Response(headers=(("Content-Type", "text/html"),), body=b"<html>log in</html>"),
         "truncated": Response(
             headers=(("Content-Type", "application/json"), ("Content-Length", "9000")), body=b'{"versions'

@@ -17,8 +17,8 @@ from servers.installed import HELD_AGAINST_NOTHING, Ended, Lockwarden
 
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.demo.keys import KeyMaker
-from lockwarden.demo.packages import provider_package
-from lockwarden.demo.releases import Release, registry_sites, signed
+from lockwarden.demo.packages import build_provider_package
+from lockwarden.demo.releases import Release, build_registry_sites, sign_release
 from lockwarden.demo.world import World
 
 PLANTED = "h1:" + base64.b64encode(hashlib.sha256(b"planted").digest()).decode()
@@ -225,13 +225,13 @@ class TestAnotherKeyOfTheSameName:
         now = datetime.now(UTC)
         other = key_maker.make("Three Providers <three@example.test>", created=now - timedelta(days=3))
         packages = {
-            platform: provider_package(old.name, "1.5.0", platform, size=3_000, modified=now)
+            platform: build_provider_package(old.name, "1.5.0", platform, size=3_000, modified=now)
             for platform in old.packages
         }
         release = Release(address=old.address, version="1.5.0", packages=packages, offered=(other,))
-        new = signed(release, maker=key_maker, key=other, at=now - timedelta(days=1))
+        new = sign_release(release, maker=key_maker, key=other, at=now - timedelta(days=1))
         releases = (*three_providers.releases, new)
-        served.serve(of_world(World.of(registry_sites(releases))))
+        served.serve(of_world(World.from_sites(build_registry_sites(releases))))
         change.lock_file.write_text(lock_text((new, *three_providers.releases[1:])))
         return change
 

@@ -141,7 +141,7 @@ def test_a_digest_that_nothing_signed_promises_is_never_answered_from_the_cache(
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if path.endswith(".sig"):
-            return Response.of_bytes(b"no signature")
+            return Response.from_bytes(b"no signature")
         return world.respond(host, path)
 
     served.serve(respond)

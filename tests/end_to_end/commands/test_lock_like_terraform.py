@@ -187,7 +187,7 @@ def test_a_platform_that_nobody_answered_for_is_no_platform_to_leave_out(
     world = three_providers.world()
     served.serve(
         lambda host, path, headers: (
-            Response.of_status(403) if path.endswith("SHA256SUMS.sig") else world.respond(host, path)
+            Response.from_status(403) if path.endswith("SHA256SUMS.sig") else world.respond(host, path)
         )
     )
     asked = ("--platform", "darwin_arm64", "--source", "direct")

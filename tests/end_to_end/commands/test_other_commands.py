@@ -18,7 +18,7 @@ from servers.terminal import in_terminal
 from servers.terraform import Workspace
 
 from lockwarden.demo.builder import DemoWorld
-from lockwarden.demo.mirrors import Mirrored, write_unpacked
+from lockwarden.demo.mirrors import MirroredRelease, write_unpacked
 
 VERDICTS = ("confirmed", "disowned", "unexplained", "unchecked", "new", "offered")
 
@@ -38,7 +38,7 @@ class TestHash:
     ) -> None:
         release = three_providers.releases[0]
         write_unpacked(
-            tmp_path, [Mirrored(address=release.address, version=release.version, packages=release.packages)]
+            tmp_path, [MirroredRelease(address=release.address, version=release.version, packages=release.packages)]
         )
         folder = f"{release.address}/{release.version}/darwin_arm64"
         done = lockwarden.run("hash", folder, folder=tmp_path, expected=0)
@@ -152,7 +152,7 @@ class TestDemo:
                 told[address, hash_text] = words[0]
         expected = {
             (story.address, hash_text): verdict
-            for story in demo_world.stories
+            for story in demo_world.scenarios
             for hash_text, verdict in story.verdicts.items()
         }
         assert {each: told.get(each) for each in expected} == expected

@@ -16,13 +16,13 @@ from servers.https import HttpsServer, of_world
 from servers.installed import PATIENCE, Lockwarden
 
 from lockwarden.cli.interactive import review as review_command
-from lockwarden.cli.interactive.launch import ReviewOnScreen, app_for
-from lockwarden.core.audit.options import GivenOptions, read_options
+from lockwarden.cli.interactive.launch import LaunchOptions, build_app
+from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.values.platforms import Platform
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.releases import Release
-from lockwarden.tui.conflicts.screen import ResolvingScreen
+from lockwarden.tui.conflicts.screen import ConflictScreen
 from lockwarden.tui.review.screen import ReviewScreen
 
 PLANTED = "h1:" + base64.b64encode(hashlib.sha256(b"planted").digest()).decode()
@@ -199,35 +199,35 @@ def test_the_review_opens_with_both_sides_of_a_file_on_disk(
     three_providers.write_folder(mirror)
     file = tmp_path / LOCK
     file.write_text(text_of(block(release, AMD), block(release, ARM), block(two, AMD)))
-    options = read_options(
-        GivenOptions(source=(str(mirror),), platform=("all",)), directory=tmp_path, current=Platform("linux", "amd64")
+    options = parse_audit_options(
+        RawOptions(source=(str(mirror),), platform=("all",)), directory=tmp_path, current=Platform("linux", "amd64")
     )
-    runtime = Runtime(environ={"PATH": os.environ["PATH"]}, now=lambda: datetime.now(UTC), cache_folder=None)
+    runtime = Runtime(environ={"PATH": os.environ["PATH"]}, now=lambda: datetime.now(UTC), cache_dir=None)
 
     async def scenario(d: Driver) -> None:
         await d.settle()
-        assert d.shows(ResolvingScreen)
+        assert d.shows(ConflictScreen)
         await d.press("w")
         await d.settle()  # the difference is worked out aside
         await d.press("right", "enter")
         await d.settle()
         assert d.shows(ReviewScreen)
 
-    app = app_for(ReviewOnScreen(paths=(file,), options=options, runtime=runtime))
+    app = build_app(LaunchOptions(paths=(file,), options=options, runtime=runtime))
     drive(app, scenario, size=(120, 40))
     assert file.read_text() == text_of(block(release, AMD, ARM), block(two, AMD))
 
     file.write_text(text_of(block(release, AMD), block(release, ARM)))
     opened: list[object] = []
-    monkeypatch.setattr(review_command, "on_terminal", lambda: True)
+    monkeypatch.setattr(review_command, "is_interactive", lambda: True)
 
-    def run_app(shown: ReviewOnScreen) -> int:
-        opened.append(shown.known)
+    def run_app(shown: LaunchOptions) -> int:
+        opened.append(shown.preloaded)
         return 0
 
     monkeypatch.setattr(review_command, "run_app", run_app)
     monkeypatch.chdir(tmp_path)
-    assert review_command.review([str(file)], GivenOptions(source=(str(mirror),))) == 0
+    assert review_command.run_review([str(file)], RawOptions(source=(str(mirror),))) == 0
     file.write_text("no lock file at all")
-    assert review_command.review([str(file)], GivenOptions(source=(str(mirror),))) == 2
+    assert review_command.run_review([str(file)], RawOptions(source=(str(mirror),))) == 2
     assert opened == [None]

@@ -15,7 +15,7 @@ from servers.installed import Lockwarden
 from servers.oci_registry import Registry
 
 from lockwarden.core.values.hashes import Hash
-from lockwarden.demo.releases import HashesShape, Release, registry_sites
+from lockwarden.demo.releases import HashesShape, Release, build_registry_sites
 from lockwarden.demo.world import World
 
 LINUX, DARWIN = "linux_amd64", "darwin_arm64"
@@ -78,7 +78,7 @@ def test_hashes_reported_by_the_registry_are_verified(
     https_server: HttpsServer, release: Release, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     release = replace(release, address="registry.opentofu.org/acme/one", extra_hashes=HashesShape.PACKAGES)
-    https_server.serve(of_world(World.of(registry_sites([release]))))
+    https_server.serve(of_world(World.from_sites(build_registry_sites([release]))))
     path = write_lock_file(tmp_path, release, release.packages[LINUX].h1)
     lockwarden.run("lock", "--platform", DARWIN, folder=tmp_path, expected=0)
     assert all(package.h1 in path.read_text() for package in release.packages.values())

@@ -162,15 +162,17 @@ def test_a_wrong_use_asks_nobody(lockwarden: Lockwarden, root: Path, https_serve
 def test_a_file_that_changed_since_it_was_looked_at_is_left_alone(root: Path) -> None:
     (root / "main.tf").write_text(call("a", f"{GIT}?ref=v1"))
     (listing,) = list_modules([str(root)], {})
-    known = replace(listing.calls[0], resolution=Resolved(revision="b" * 40, how="x", pinned=f"{GIT}?ref={'b' * 40}"))
+    known = replace(
+        listing.calls[0], resolution=Resolved(revision="b" * 40, description="x", pinned=f"{GIT}?ref={'b' * 40}")
+    )
     (looked_at,) = pin_calls([known]).files
     (root / "main.tf").write_text(changed := call("a", f"{GIT}?ref=v1") + "# more\n")
     with pytest.raises(FileChangedError, match="was changed since it was read"):
         save_pins(looked_at)
     assert (root / "main.tf").read_text() == changed
     (root / "main.tf").unlink()
-    ((_, why),) = pin_calls([known]).left_out
+    ((_, why),) = pin_calls([known]).skipped
     assert "is gone" in why
     (root / "main.tf").write_text(call("b", "x"))
-    ((_, why),) = pin_calls([known]).left_out
+    ((_, why),) = pin_calls([known]).skipped
     assert "was changed since it was read" in why

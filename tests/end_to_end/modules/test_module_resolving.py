@@ -21,7 +21,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk
 from lockwarden.core.modules.model.resolution import Unresolved
-from lockwarden.core.system.environment import clock
+from lockwarden.core.system.environment import get_utc_now
 from lockwarden.demo.world import Response
 
 SCHEMA = json.loads((Path(__file__).parents[3] / "docs" / "modules.schema.json").read_text(encoding="utf-8"))
@@ -160,11 +160,11 @@ def test_half_a_character_in_a_source_ends_nothing(
 def test_offline_the_screen_asks_nobody(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
     https_server.journal.clear()
     (root / "main.tf").write_text(call("git", GIT) + call("oci", OCI) + call("registry", f"{HOST}/acme/vpc/aws"))
-    options = AuditOptions(sources=(), platforms=PlatformChoice(wanted=frozenset()), offline=True)
-    files = ModuleFilesOnDisk(options, Runtime(environ=lockwarden.environment, cache_folder=None, now=clock))
+    options = AuditOptions(sources=(), platforms=PlatformChoice(requested=frozenset()), offline=True)
+    files = ModuleFilesOnDisk(options, Runtime(environ=lockwarden.environment, cache_dir=None, now=get_utc_now))
     counts: list[tuple[int, int]] = []
     listing = asyncio.run(
-        files.resolved(files.read(root, base="").listing, lambda answered, of: counts.append((answered, of)))
+        files.resolve(files.read(root, base="").listing, lambda answered, of: counts.append((answered, of)))
     )
     said = [listed_call.resolution for listed_call in listing.calls]
     assert [isinstance(each, Unresolved) and "because of --offline" in each.reason for each in said] == [True] * 3
@@ -299,9 +299,9 @@ def test_a_module_that_a_registry_may_hide_without_credentials_is_open_and_its_w
 ) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
         if path == "/.well-known/terraform.json":
-            return Response.of_json({"modules.v1": "/modules/"})
+            return Response.from_json({"modules.v1": "/modules/"})
         known = "/shut/" in path
-        return Response.of_json({"errors": ["not for you" if known else "Not Found"]}, status=403 if known else 404)
+        return Response.from_json({"errors": ["not for you" if known else "Not Found"]}, status=403 if known else 404)
 
     https_server.serve(respond)
     public = "registry.opentofu.org"

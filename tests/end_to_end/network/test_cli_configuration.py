@@ -144,11 +144,11 @@ class TestSources:
     ) -> None:
         world = three_providers.world()
         missing = f"/providers/{HOST}/acme/one/1.4.0.json"
-        index = Response.of_json({"versions": {"1.3.0": {}}})
+        index = Response.from_json({"versions": {"1.3.0": {}}})
 
         def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
             if host == MIRROR_HOST and "/acme/one/" in path:
-                return index if path.endswith("index.json") else Response.of_status(404)
+                return index if path.endswith("index.json") else Response.from_status(404)
             return world.respond(host, path)
 
         everything.serve(respond)
@@ -170,8 +170,8 @@ class TestSources:
         """A registry without the package of this platform, whose list of checksums fails; a file for a folder."""
         world, release = three_providers.world(), three_providers.releases[0]
         answers = {
-            release.metadata_path("linux_amd64"): Response.of_status(404),
-            release.signature_path: Response.of_status(403),
+            release.metadata_path("linux_amd64"): Response.from_status(404),
+            release.signature_path: Response.from_status(403),
         }
         everything.serve(lambda host, path, headers: answers.get(path) or world.respond(host, path))
         (home / "file").touch()
@@ -276,7 +276,7 @@ class TestSources:
         world = three_providers.world()
 
         def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-            return Response.of_status(503, text="busy") if path.endswith(".zip") else world.respond(host, path)
+            return Response.from_status(503, text="busy") if path.endswith(".zip") else world.respond(host, path)
 
         for count, requests in (("0", 1), ("1", 2)):
             everything.serve(respond)

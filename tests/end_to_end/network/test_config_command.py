@@ -211,7 +211,7 @@ def test_that_a_registry_offers_no_list_is_an_answer_and_a_failure_is_none(
     code: int,
 ) -> None:
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
-        return Response.of_status(status)
+        return Response.from_status(status)
 
     everything.serve(respond)
     registry = asked_of(everything, lockwarden, folder, home, code)

@@ -68,7 +68,7 @@ def test_a_registry_that_asks_for_a_client_certificate_is_audited_with_one(
 def test_all_sources_of_an_audit_together_probe_a_host_once(
     lockwarden: Lockwarden, https_server: HttpsServer, folder: Path
 ) -> None:
-    https_server.serve(lambda host, path, headers: Response.of_status(404))
+    https_server.serve(lambda host, path, headers: Response.from_status(404))
     mirrors = [word for name in "abc" for word in ("--source", f"https://mirror.example.test/{name}/")]
     done = lockwarden.run("check", *mirrors, "--format", "json", folder=folder, expected=3)
     outcomes = {finding["outcome"] for finding in done.provider("one")["findings"]}

@@ -71,7 +71,7 @@ class Apart:
 @pytest.fixture
 def apart(registry: Registry) -> Iterator[Apart]:
     def nothing(*_: object) -> Response:
-        return Response.of_status(404)
+        return Response.from_status(404)
 
     with serving(nothing, context=None) as front, serving(nothing, context=None) as tokens:
         gate = TokenGate(behind=registry.respond, realm=f"http://localhost:{tokens.port}/token")

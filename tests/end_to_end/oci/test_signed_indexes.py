@@ -146,7 +146,7 @@ def test_an_identity_signs_an_index_where_the_extra_is_installed(
     monkeypatch: pytest.MonkeyPatch,
     installed: bool,
 ) -> None:
-    monkeypatch.setattr(by_identity, "installed", lambda: installed)
+    monkeypatch.setattr(by_identity, "is_sigstore_installed", lambda: installed)
     shelf, world = Shelf(), SigstoreWorld(subject=UniformResourceIdentifier(SUBJECT.replace("1.2.3", release.version)))
     index = shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
     list_by_tag(shelf, index, refer(shelf, index, world.bundle(statement(index["digest"], predicate={"x": installed}))))

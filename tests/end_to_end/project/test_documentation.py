@@ -82,17 +82,17 @@ def test_a_sample_is_what_is_printed_but_for_what_it_leaves_out(sample: str, pri
 @pytest.fixture(scope="module")
 def documented(demo_world: DemoWorld, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scene]:
     """One scene for all pages: what one example has fetched, the next one has in its cache. No socket is opened."""
-    transport, runtime = WorldTransport(world(demo_world)), process_runtime.own_runtime
+    transport, runtime = WorldTransport(world(demo_world)), process_runtime.build_process_runtime
 
     def here(*given: Any) -> Runtime:
         return replace(runtime(*given), transport=transport)
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(
-            "lockwarden.cli.config.command.own_runtime", here
+            "lockwarden.cli.config.command.build_process_runtime", here
         )  # loaded before the other, so that it keeps nothing
-        patch.setattr(process_runtime, "own_runtime", here)
-        patch.setattr("lockwarden.cli.interactive.demo.build", lambda folder, *, now: demo_world)
+        patch.setattr(process_runtime, "build_process_runtime", here)
+        patch.setattr("lockwarden.cli.interactive.demo.build_demo", lambda folder, *, now: demo_world)
         yield scene(tmp_path_factory.mktemp("documentation"), demo_world)
 
 

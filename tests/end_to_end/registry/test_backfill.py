@@ -28,7 +28,7 @@ from builders.registry_metadata import (
 from end_to_end.registry_runs import JOURNAL, RegistryRun
 from servers.https import Breakage, Broken
 
-from lockwarden.core.backfill.journals import OpenJournal
+from lockwarden.core.backfill.journals import JournalWriter
 from lockwarden.demo.world import Response
 
 OTHER = "storage.example.test"
@@ -302,7 +302,7 @@ def test_words_that_cannot_be_used_are_told_in_a_sentence(backfilled: RegistryRu
     other = backfilled.folder.parent / "home"
     told = backfilled.lockwarden.run("registry", "backfill", ".", folder=other, expected=2)
     assert "is no folder with the metadata of a registry" in told.err
-    with OpenJournal(backfilled.journal):
+    with JournalWriter(backfilled.journal):
         assert "another run writes to the journal" in backfilled.backfill(expected=2).err
     assert backfilled.asked == 0
 

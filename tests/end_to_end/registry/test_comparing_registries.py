@@ -13,8 +13,8 @@ from servers.https import HttpsServer, of_world
 from servers.installed import Lockwarden
 
 from lockwarden.demo.keys import KeyMaker
-from lockwarden.demo.packages import provider_package
-from lockwarden.demo.releases import Release, signed
+from lockwarden.demo.packages import build_provider_package
+from lockwarden.demo.releases import Release, sign_release
 
 OTHER = "modules.example.test"
 
@@ -24,12 +24,14 @@ def other(three_providers: ThreeProviders, key_maker: KeyMaker) -> tuple[Release
     """The same at another host: one as it is, another with a build of its own and without a platform."""
     release, two, _ = three_providers.releases
     at, built = datetime.now(UTC), datetime(2026, 7, 1, tzinfo=UTC)
-    rebuilt = {each: provider_package(two.name, two.version, each, size=30_000, modified=built) for each in (AMD, ARM)}
+    rebuilt = {
+        each: build_provider_package(two.name, two.version, each, size=30_000, modified=built) for each in (AMD, ARM)
+    }
     releases = (
         replace(release, address=f"{OTHER}/acme/one"),
         replace(two, address=f"{OTHER}/acme/two", packages=rebuilt),
     )
-    return tuple(signed(release, maker=key_maker, key=three_providers.key, at=at) for release in releases)
+    return tuple(sign_release(release, maker=key_maker, key=three_providers.key, at=at) for release in releases)
 
 
 def test_what_is_the_same_at_both_and_what_is_not(

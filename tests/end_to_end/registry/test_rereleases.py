@@ -16,11 +16,11 @@ from servers.https import HttpsServer, of_world
 from servers.installed import PATIENCE, PROGRAM, Lockwarden
 from servers.terminal import in_terminal
 
-from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, Subject, written
-from lockwarden.core.registry_metadata.model import package_key
+from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, Subject, encode_journal_line
+from lockwarden.core.registry_metadata.model import compute_package_key
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.packages import DemoPackage
-from lockwarden.demo.releases import signed
+from lockwarden.demo.releases import sign_release
 
 ASKED = ("--source", "direct", "--platform", AMD, "--platform", "auto")
 
@@ -51,7 +51,7 @@ def replaced(
     https_server.serve(of_world(world_of([release])))
     lockwarden.run("check", *ASKED, folder=tmp_path, expected=0)
     rebuilt = dataclasses.replace(release, packages={**release.packages, AMD: another_package(release, AMD)})
-    anew = signed(rebuilt, maker=key_maker, key=three_providers.key, at=datetime.now(UTC))
+    anew = sign_release(rebuilt, maker=key_maker, key=three_providers.key, at=datetime.now(UTC))
     https_server.serve(of_world(world_of([anew])))
     return Replaced(tmp_path, release.packages[AMD], anew.packages[AMD], three_providers.key.fingerprint)
 
@@ -104,7 +104,7 @@ def test_without_the_cache_the_journal_of_a_backfill_is_what_is_left_of_it(
     journal = replaced.folder / "journal.jsonl"
     url = "https://dl.example.test/one.zip"
     line = JournalLine(
-        key=package_key(url, replaced.old.zh[3:]),
+        key=compute_package_key(url, replaced.old.zh[3:]),
         url=url,
         zh_expected=replaced.old.zh[3:],
         state=State.CHANGED,
@@ -112,7 +112,7 @@ def test_without_the_cache_the_journal_of_a_backfill_is_what_is_left_of_it(
         finished="2026-10-01T00:00:00Z",
         subjects=(Subject("acme/one", "1.4.0", AMD),),
     )
-    journal.write_bytes(written(line))
+    journal.write_bytes(encode_journal_line(line))
     with_journal = ("check", *ASKED, "--no-cache", "--journal", journal.name)
     told = lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=1).out
     assert f"a backfill got other bytes from {url} on 2026-10-01: {replaced.new.zh}" in told

@@ -186,20 +186,20 @@ async def handshake(gate: Gate, page: str, origin: str | None) -> int:
 def test_the_server_ends_when_the_process_of_its_review_has(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     from aiohttp import web
 
-    from lockwarden.cli.interactive.serve import listening
-    from lockwarden.cli.interactive.web_server import Gate, application
+    from lockwarden.cli.interactive.serve import open_listener
+    from lockwarden.cli.interactive.web_server import Gate, build_application
 
-    monkeypatch.setattr("lockwarden.cli.interactive.web_server._ENDING", PATIENCE)
+    monkeypatch.setattr("lockwarden.cli.interactive.web_server._EXIT_TIMEOUT", PATIENCE)
     ended = tmp_path / "ended"
     slow = f"exec >&-; sleep 0.5; echo done >{shlex.quote(str(ended))}"  # its last word is not its end
 
     async def scenario() -> None:
-        with listening(0) as listener:
+        with open_listener(0) as listener:
             gate = Gate(listener.getsockname()[1])
-            runner = web.AppRunner(application(gate, slow, announce=lambda _: None), access_log=None)
+            runner = web.AppRunner(build_application(gate, slow, announce=lambda _: None), access_log=None)
             await runner.setup()
             await web.SockSite(runner, listener).start()
-            page = gate.enter(gate.address.partition("token=")[2])
+            page = gate.redeem_token(gate.address.partition("token=")[2])
             assert await handshake(gate, str(page), gate.origin) == 101
             await runner.cleanup()
             assert ended.exists()
@@ -211,21 +211,21 @@ def test_a_page_has_one_review_and_only_of_its_own_origin() -> None:
     import aiohttp
     from aiohttp import web
 
-    from lockwarden.cli.interactive.serve import listening
-    from lockwarden.cli.interactive.web_server import Gate, application
+    from lockwarden.cli.interactive.serve import open_listener
+    from lockwarden.cli.interactive.web_server import Gate, build_application
 
     async def scenario() -> None:
         announced: list[str] = []
-        with listening(0) as listener:
+        with open_listener(0) as listener:
             gate = Gate(listener.getsockname()[1])
-            runner = web.AppRunner(application(gate, "true", announce=announced.append), access_log=None)
+            runner = web.AppRunner(build_application(gate, "true", announce=announced.append), access_log=None)
             await runner.setup()
             await web.SockSite(runner, listener).start()
             try:
                 token = gate.address.partition("token=")[2]
-                page = gate.enter(token)
+                page = gate.redeem_token(token)
                 assert page is not None
-                assert gate.enter(token) is None
+                assert gate.redeem_token(token) is None
                 for origin in (None, "null", "https://attacker.example", gate.origin.replace("127.0.0.1", "localhost")):
                     assert await handshake(gate, page, origin) == 403, origin
                 assert await handshake(gate, "x" * len(page), gate.origin) == 403
@@ -233,7 +233,7 @@ def test_a_page_has_one_review_and_only_of_its_own_origin() -> None:
                 assert await handshake(gate, page, gate.origin) == 403, "it was this page's one review"
                 async with aiohttp.ClientSession() as session:
                     for name in ("../server.py", "..%2fserver.py", "%2e%2e/server.py", "js"):
-                        second = gate.enter(gate.address.partition("token=")[2])
+                        second = gate.redeem_token(gate.address.partition("token=")[2])
                         async with session.get(f"{gate.origin}/{second}/static/{name}") as response:
                             assert response.status in {403, 404}, name
             finally:

@@ -21,7 +21,7 @@ from fakes.many_files import (
 
 from lockwarden.core.review.decisions import Decision
 from lockwarden.tui.files.screen import FilesScreen
-from lockwarden.tui.screens.choice import LeaveScreen
+from lockwarden.tui.screens.choice import QuitScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.files_diff import FilesDiffScreen
 
@@ -165,7 +165,7 @@ def test_leaving_asks_when_decisions_of_any_file_would_be_lost() -> None:
         await d.press("enter")
         await drop_the_planted_hash(d)
         await d.press("q", "G", "q")
-        assert d.shows(LeaveScreen)
+        assert d.shows(QuitScreen)
         assert "3 decisions in 3 files would be lost" in d.text
         await d.press("enter")
         assert d.shows(FilesScreen)
@@ -184,7 +184,7 @@ async def decisions_stay_when_everything_is_asked_again(d: Driver) -> None:
     await d.settle()
     assert sum(session.unwritten for session in d.app.files.sessions.values()) == count
     assert d.app.files.session.review is not None
-    assert d.app.files.session.review.provider(NULL.address).audit is not None
+    assert d.app.files.session.review.get_provider(NULL.address).audit is not None
 
 
 def test_files_are_decided_together() -> None:

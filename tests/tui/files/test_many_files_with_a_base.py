@@ -18,7 +18,7 @@ from fakes.running import Disk
 from msgspec.structs import replace
 
 from lockwarden.tui.app import LockwardenApp
-from lockwarden.tui.conflicts.screen import ResolvingScreen
+from lockwarden.tui.conflicts.screen import ConflictScreen
 
 
 def changed_in_two() -> LockwardenApp:
@@ -95,7 +95,7 @@ def test_with_a_base_a_file_that_cannot_be_read_may_be_of_the_change() -> None:
         assert "Lock files: 2 of 3" in d.text
         assert "m shows what each side locks" in d.prose
         await d.press("m")
-        await d.until(lambda: d.shows(ResolvingScreen))
+        await d.until(lambda: d.shows(ConflictScreen))
         await d.press("escape", "q", "v", "G", "m")
         assert "this lock file is in no conflict" in d.lines[-1]
 

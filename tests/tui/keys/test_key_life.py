@@ -14,12 +14,12 @@ from contract.signatures.workshop import DOCUMENT, NOW, Key, Workshop
 from fakes.releases import DIRECT, audit, release
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
 from lockwarden.core.policy.model import NO_POLICY
-from lockwarden.core.review.signers.key_use import key_uses, unknown_issuers
+from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind
-from lockwarden.tui.keys.render import key_detail, unknown_issuer_detail
+from lockwarden.tui.keys.render import render_key_detail, render_unknown_issuer_detail
 
 MADE = release("registry.opentofu.org/acme/widget", "1.0.0")
 
@@ -47,13 +47,13 @@ def audited(workshop: Workshop, folder: Path, signature: bytes, *offered: str) -
         issuers=report.issuers,
         conclusion=Conclusion(kind=ConclusionKind.ACCEPTED),
     )
-    return audit(MADE, SourceAnswer(source=DIRECT, outcome=Outcome.ANSWERED, signatures=(told,), keys=keys))
+    return audit(MADE, SourceResult(source=DIRECT, outcome=Outcome.ANSWERED, signatures=(told,), keys=keys))
 
 
 def told_of(key: Key, made: Audit) -> str:
-    uses = key_uses([made])
+    uses = collect_key_uses([made])
     use = next(each for each in uses if each.key.fingerprint == key.fingerprint)
-    return key_detail(use, uses, NO_POLICY, 120).plain
+    return render_key_detail(use, uses, NO_POLICY, 120).plain
 
 
 def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, tmp_path: Path) -> None:
@@ -84,8 +84,8 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     assert "offered, and did not sign SHA256SUMS of direct" in told_of(expiring, made)
 
     unknown = audited(workshop, tmp_path, by_subkey, workshop.armor(expiring))
-    (stranger,) = unknown_issuers([unknown])
-    text = unknown_issuer_detail(stranger, 120).plain
+    (stranger,) = find_unknown_issuers([unknown])
+    text = render_unknown_issuer_detail(stranger, 120).plain
     assert f"signature says      {grouped}" in text
     assert "registry offers     " in text
     assert replace(stranger, offered=()).issuers == (subkey,)

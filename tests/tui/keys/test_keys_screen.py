@@ -118,7 +118,7 @@ def test_the_keys_open_on_that_of_the_selected_provider() -> None:
                 await d.press("enter")
             else:
                 await d.press(*move)
-            await d.press("v" if not d.state.everything else "l", "K")
+            await d.press("v" if not d.state.show_unchanged else "l", "K")
             assert told in d.prose, told
             await d.press("q")
 

@@ -50,8 +50,8 @@ def test_a_key_is_trusted_for_the_chosen_providers_once_the_change_was_looked_at
         assert "written: .lockwarden.hcl" in d.lines[-1]
         assert "trusted for registry.example.test/tools/signal by .lockwarden.hcl line 7" in d.prose
         await d.press("escape")
-        assert d.review.standards.policy.keys_for(SIGNAL.address)
-        assert all(not provider.waiting for provider in d.review.providers), "nothing was asked again"
+        assert d.review.context.policy.keys_for(SIGNAL.address)
+        assert all(not provider.is_pending for provider in d.review.providers), "nothing was asked again"
 
     drive(change_app(kept), scenario, size=(110, 36))
 
@@ -60,7 +60,7 @@ def test_the_key_of_an_alarm_is_trusted_only_after_a_warning_and_then_it_is_no_a
     kept = keeper()
 
     async def scenario(d: Driver) -> None:
-        assert d.provider.alarmed
+        assert d.provider.key_changed
         await d.press("K", "t")
         warning = "This is not the key that .lockwarden.hcl line 2 names. Ask the maintainers first"
         assert warning in d.text
@@ -70,7 +70,7 @@ def test_the_key_of_an_alarm_is_trusted_only_after_a_warning_and_then_it_is_no_a
         await d.press("right", "enter")
         await d.settle()
         assert f'"{NAMESAKE}"'.encode() in kept.policy
-        assert not d.review.provider(KILN.address).alarmed
+        assert not d.review.get_provider(KILN.address).key_changed
 
     drive(change_app(kept), scenario, size=(110, 36))
 

@@ -26,7 +26,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.modules.model.resolution import Unresolved
 from lockwarden.tui.screens.confirm import ConfirmScreen
-from lockwarden.tui.screens.file_diff import CHANGED_MEANWHILE, FileDiffScreen
+from lockwarden.tui.screens.file_diff import RESULTS_CHANGED, FileDiffScreen
 
 SECRET = 'module "secret" {\n  source = "https://ada:s3cret@example.test/vpc.zip"\n}\n'
 
@@ -92,7 +92,7 @@ def test_what_is_new_in_a_moved_module_is_shown_file_by_file(tmp_path: Path) -> 
         assert "removed: old.tf" in d.prose
         assert "3 files differ, 1 alike" in d.prose
         await d.press("escape")
-        files.diff = Unresolved(reason="the repository hangs", hint="try later")
+        files.diff_result = Unresolved(reason="the repository hangs", hint="try later")
         d.hit("d")
         await d.reach(ConfirmScreen)
         assert "the repository hangs" in d.prose
@@ -145,13 +145,13 @@ def test_what_changed_while_the_difference_was_looked_at_is_not_written(tmp_path
         assert (folder / "main.tf").read_text() == MAIN + "# more\n"
         d.hit("a")
         await d.reach(FileDiffScreen)
-        found = d.app.modules.found
+        found = d.app.modules.loaded
         assert found is not None
         calls = tuple(replace(call, version="9") for call in found.listing.calls)
-        d.app.modules = replace(d.app.modules, found=replace(found, listing=replace(found.listing, calls=calls)))
+        d.app.modules = replace(d.app.modules, loaded=replace(found, listing=replace(found.listing, calls=calls)))
         await d.press("right", "enter")
         await d.settle()
-        assert CHANGED_MEANWHILE in d.lines[-1]
+        assert RESULTS_CHANGED in d.lines[-1]
         assert lock_in(folder).read_text() == LOCK
 
     drive(modules_app(folder), scenario, size=(120, 40))

@@ -25,7 +25,7 @@ from fakes.modules import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.module_audit.resolve import OnAnswered
+from lockwarden.core.module_audit.resolve import ResolveProgress
 from lockwarden.core.modules.model.listing import ModuleListing
 from lockwarden.core.modules.model.resolution import Resolved
 from lockwarden.tui.files.screen import FilesScreen
@@ -105,7 +105,7 @@ def test_leaving_gives_the_asking_up(tmp_path: Path) -> None:
         await d.press("q")
         await d.settle()
         assert d.shows(ReviewScreen)
-        assert d.app.modules.asking is None
+        assert d.app.modules.query_progress is None
 
     drive(modules_app(configuration(tmp_path), Meanings(held=True)), scenario)
 
@@ -117,14 +117,14 @@ def test_asking_that_has_run_for_a_while_is_cancelled_after_a_question(tmp_path:
         await opened_modules(d)
         d.hit("r")
         await d.until_shown("asked 1 of 3", "being asked")
-        begun = d.app.module_work.begun_at
+        begun = d.app.modules_controller.started_at
         assert begun is not None
         d.app.setup = replace(d.app.setup, now=lambda: begun + timedelta(seconds=6))
         for key, asked in (("escape", "Cancel what is being asked?"), ("q", "Leave, and cancel what is running?")):
             await d.press(key)
             assert asked in d.prose
             await d.press("escape")
-            assert d.app.modules.asking is not None
+            assert d.app.modules.query_progress is not None
         await d.press("q", "y")
         await d.until(lambda: d.shows(ReviewScreen))
         files.gate.set()
@@ -134,7 +134,7 @@ def test_asking_that_has_run_for_a_while_is_cancelled_after_a_question(tmp_path:
 
 def test_a_fault_of_our_own_is_told_where_the_person_is(tmp_path: Path) -> None:
     class Broken(Meanings):
-        async def resolved(self, listing: ModuleListing, told: OnAnswered) -> ModuleListing:
+        async def resolve(self, listing: ModuleListing, told: ResolveProgress) -> ModuleListing:
             raise ZeroDivisionError
 
     async def scenario(d: Driver) -> None:
@@ -241,7 +241,9 @@ def test_hostile_text_is_inert(tmp_path: Path, size: tuple[int, int]) -> None:
     (folder / "x[$error @click=app.quit].tf").write_text("module {")
     raw, files = "\x1b]0;owned\x07\u202e[/b][@click=app.quit]x[/]", Meanings()
     source = f"{OCI}//[@click=app.quit]x[/]?tag=2.0"
-    files.meanings = {source: Resolved(revision=DIGEST, how=raw, pinned=source.replace("tag=2.0", f"digest={DIGEST}"))}
+    files.meanings = {
+        source: Resolved(revision=DIGEST, description=raw, pinned=source.replace("tag=2.0", f"digest={DIGEST}"))
+    }
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d)

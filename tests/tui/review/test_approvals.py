@@ -21,7 +21,7 @@ TO_ANVIL = ("h", "j", "j", "l")
 
 
 def unexplained(review: Review) -> int:
-    return sum(row.objects for provider in review.providers for row in provider.rows)
+    return sum(row.is_blocking for provider in review.providers for row in provider.rows)
 
 
 def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:
@@ -55,11 +55,11 @@ def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:
         for part in ('by        = "Ada Example <ada@example.test>"', 'verdict   = "unexplained"', "2026-12-31"):
             assert part in kept.approvals.decode()
         assert d.row.hash == MADE_UP, "the cursor stays where it was"
-        assert looks.of_row(d.row)[1] == "approved"
+        assert looks.describe_row_verdict(d.row)[1] == "approved"
         assert unexplained(d.review) == before - 1
         assert "✓ approved" in d.text
         assert "approved by Ada Example <ada@example.test>" in d.text
-        assert not d.review.provider(ANVIL.address).objected
+        assert not d.review.get_provider(ANVIL.address).has_failed
         await d.press("N")
         assert d.provider.address == GAUGE.address, "an approved finding is no stop on the way"
 
@@ -141,12 +141,12 @@ def test_what_is_typed_while_git_is_asked_who_it_is_belongs_into_the_form() -> N
         await d.press(*TO_ANVIL, "R", *"Asw", "enter", "enter")
         assert d.shows(ApprovalScreen)
         assert d.screen.query_one("#reason", Input).value == "Asw"
-        assert not d.review.decisions.made
+        assert not d.review.decisions.current
         answering.set()
         await d.reach(FileDiffScreen)
         assert 'reason    = "Asw"' in d.text
 
-    with patch.object(kept, "identity", slow):
+    with patch.object(kept, "get_identity", slow):
         drive(change_app(kept), scenario)
 
 
@@ -162,9 +162,9 @@ def test_one_hash_of_an_alarmed_provider_can_be_recorded_and_the_alarm_stays() -
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()
-        assert d.review.provider(KILN.address).approved == 1
-        assert d.review.provider(KILN.address).alarmed
-        assert d.review.provider(KILN.address).objected
+        assert d.review.get_provider(KILN.address).approved_count == 1
+        assert d.review.get_provider(KILN.address).key_changed
+        assert d.review.get_provider(KILN.address).has_failed
         assert b"signed_by" not in kept.approvals, "no signature counted"
 
     drive(change_app(kept), scenario, size=(100, 40))

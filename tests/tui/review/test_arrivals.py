@@ -13,11 +13,11 @@ from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.review.stale_input_guard import JUST_CHANGED
 from lockwarden.tui.screens.diff import DiffScreen
-from lockwarden.tui.screens.file_diff import CHANGED_MEANWHILE
+from lockwarden.tui.screens.file_diff import RESULTS_CHANGED
 from lockwarden.tui.state import files
-from lockwarden.tui.state.review_state import marked
+from lockwarden.tui.state.review_state import get_marked_keys
 
-SUSPECT = HashKey.of(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def waiting(*, disk: Disk | None = None) -> tuple[PreparedAudit, LockwardenApp]:
@@ -37,7 +37,7 @@ async def at(d: Driver, key: HashKey) -> None:
 
 async def at_the_gate(d: Driver, audit: PreparedAudit) -> None:
     await d.until_held(audit)
-    await d.until(lambda: d.review_screen.attention.seen is d.app.session.review)
+    await d.until(lambda: d.review_screen.input_guard.seen is d.app.session.review)
 
 
 async def all_arrived(d: Driver, audit: PreparedAudit) -> None:
@@ -47,15 +47,15 @@ async def all_arrived(d: Driver, audit: PreparedAudit) -> None:
 
 def everything_arrives_just_now(d: Driver) -> None:
     """Show the results of all providers, and give a person no time to see them."""
-    d.app.reaction = 3600
+    d.app.reaction_seconds = 3600
     told = [ProviderAudited(audit=audit) for audit in every_verdict().audits]
-    d.app.show(files.after_events(d.app.files, d.review.settings, told))
+    d.app.show(files.apply_events(d.app.files, d.review.settings, told))
 
 
 async def time_passes(d: Driver) -> None:
     """Let a person see what is on the screen."""
-    d.app.reaction = 0
-    d.review_screen.results_arrived()
+    d.app.reaction_seconds = 0
+    d.review_screen.note_new_results()
     await d.handled()
 
 
@@ -64,16 +64,16 @@ def test_a_marked_range_is_what_was_marked_however_many_results_arrive() -> None
 
     async def scenario(d: Driver) -> None:
         await at_the_gate(d, audit)
-        await at(d, HashKey.of(EDGE.address, EDGE.h1("linux_amd64")))
+        await at(d, HashKey.from_hash(EDGE.address, EDGE.h1("linux_amd64")))
         await d.press("g", "x", "G")
-        before = frozenset(marked(d.state, d.review))
+        before = frozenset(get_marked_keys(d.state, d.review))
         assert len(before) == len(d.provider.rows)
         await all_arrived(d, audit)
         assert len(d.provider.rows) > len(before)
-        assert frozenset(marked(d.state, d.review)) == before
+        assert frozenset(get_marked_keys(d.state, d.review)) == before
         await d.press("space")
-        assert d.review.decisions.made
-        assert d.review.decisions.made.keys() <= before
+        assert d.review.decisions.current
+        assert d.review.decisions.current.keys() <= before
 
     drive(app, scenario, settled=False)
 
@@ -85,11 +85,11 @@ def test_moving_on_marks_no_row_that_came_between_those_that_were_passed() -> No
         await at_the_gate(d, audit)
         await at(d, SUSPECT)
         await d.press("g", "x", "j", "j")
-        before = frozenset(marked(d.state, d.review))
+        before = frozenset(get_marked_keys(d.state, d.review))
         await all_arrived(d, audit)
         here = d.state.hash
         await d.press("j")
-        after = frozenset(marked(d.state, d.review))
+        after = frozenset(get_marked_keys(d.state, d.review))
         assert after <= before | {here, d.state.hash}
 
     drive(app, scenario, settled=False)
@@ -104,7 +104,7 @@ def test_a_key_that_was_pressed_before_results_were_drawn_decides_nothing() -> N
         everything_arrives_just_now(d)
         await d.press("space")
         assert JUST_CHANGED in d.text
-        assert not d.review.decisions.made
+        assert not d.review.decisions.current
         await time_passes(d)
         await d.press("space")
         assert d.decided(SUSPECT) is Decision.DROP
@@ -114,13 +114,13 @@ def test_a_key_that_was_pressed_before_results_were_drawn_decides_nothing() -> N
 
 def test_what_nobody_had_the_time_to_see_is_not_decided() -> None:
     audit, app = waiting()
-    app.reaction = 3600
+    app.reaction_seconds = 3600
 
     async def scenario(d: Driver) -> None:
         await all_arrived(d, audit)
         for key in ("space", "a", "A"):
             await d.press(key)
-        assert not d.review.decisions.made
+        assert not d.review.decisions.current
 
     drive(app, scenario, settled=False)
 
@@ -133,10 +133,10 @@ def test_what_is_accepted_was_suggested_when_the_key_was_pressed() -> None:
         everything_arrives_just_now(d)
         await d.press("A")
         assert "came in just now" in d.text
-        assert not d.review.decisions.made
+        assert not d.review.decisions.current
         await time_passes(d)
         await d.press("A")
-        assert d.decided(HashKey.of(NULL.address, NULL.zh("linux_arm64"))) is Decision.ADD
+        assert d.decided(HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))) is Decision.ADD
 
     drive(app, scenario, settled=False)
 
@@ -152,22 +152,22 @@ def test_the_palette_decides_what_was_seen_before_it_was_opened() -> None:
         await d.handled()
         await d.press("enter")
         await d.until_shown(JUST_CHANGED)
-        assert not d.review.decisions.made
+        assert not d.review.decisions.current
 
     drive(app, scenario, settled=False)
 
 
 async def a_decision_is_about_the_hash_that_the_cursor_was_moved_to_just_before(d: Driver) -> None:
     d.hit("j", "space")
-    await d.until(lambda: d.review.decisions.made)
-    assert set(d.review.decisions.made) == {HashKey.of(EDGE.address, d.provider.rows[1].hash)}
+    await d.until(lambda: d.review.decisions.current)
+    assert set(d.review.decisions.current) == {HashKey.from_hash(EDGE.address, d.provider.rows[1].hash)}
 
 
 async def the_details_of_a_hash_decide_that_hash_alone(d: Driver) -> None:
     await d.press("x", "j", "j", "enter")
     assert d.shows(DetailScreen)
     await d.press("space")
-    assert set(d.review.decisions.made) == {d.state.hash}
+    assert set(d.review.decisions.current) == {d.state.hash}
 
 
 def test_what_changed_while_the_difference_was_looked_at_is_looked_at_again() -> None:
@@ -182,7 +182,7 @@ def test_what_changed_while_the_difference_was_looked_at_is_looked_at_again() ->
         everything_arrives_just_now(d)
         await d.press("right", "enter")
         assert d.shows(DiffScreen)
-        assert CHANGED_MEANWHILE in d.prose
+        assert RESULTS_CHANGED in d.prose
         assert not disk.saved
         await d.press("right", "enter")
         await d.until(lambda: d.shows(ReviewScreen) and disk.saved)
@@ -203,7 +203,7 @@ def test_several_files_are_written_as_they_were_looked_at() -> None:
         await d.until_shown("Writing adds")
         path, review = next((each, d.app.files.sessions[each].review) for each in d.app.files.unwritten)
         assert review is not None
-        d.app.show(files.decided(d.app.files, path, review.decisions.undo())[0])
+        d.app.show(files.apply_decisions(d.app.files, path, review.decisions.undo())[0])
         await d.press("right", "enter")
         await d.settle()
         assert not disk.saved

@@ -16,9 +16,9 @@ from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.tui.review.screen import ReviewScreen
-from lockwarden.tui.screens.base_picker import BasesScreen
+from lockwarden.tui.screens.base_picker import BasePickerScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
-from lockwarden.tui.state.review_state import visible_providers, visible_rows
+from lockwarden.tui.state.review_state import get_visible_providers, get_visible_rows
 
 COMMIT = "4fc4a99d" * 5
 SUGGESTED = Suggestion(
@@ -48,7 +48,7 @@ POLICY_CHANGED = Problem(
 
 def test_where_the_base_cannot_be_read_nothing_is_told_as_unchanged_and_nothing_left_out() -> None:
     async def scenario(d: Driver) -> None:
-        assert len(visible_providers(d.state, d.review)) == len(d.review.providers)
+        assert len(get_visible_providers(d.state, d.review)) == len(d.review.providers)
         assert "Chg" not in d.text
         await d.press("v")
         assert "there is nothing to compare with; b chooses a revision" in d.lines[-1]
@@ -98,7 +98,7 @@ async def each_hash_tells_whether_it_came_or_went_with_the_change(d: Driver) -> 
     await d.press("escape", "slash")
     await d.fill("change:out")
     await d.press("enter")
-    shown = [row.hash for p in visible_providers(d.state, d.review) for row in visible_rows(d.state, p)]
+    shown = [row.hash for p in get_visible_providers(d.state, d.review) for row in get_visible_rows(d.state, p)]
     assert shown == [GAUGE.h1("linux_amd64")]
 
 
@@ -108,11 +108,11 @@ def test_an_alarmed_provider_is_never_accepted_in_bulk_and_says_why() -> None:
         await d.press("a")
         assert "the signing key has changed" in d.text
         await d.press("A")
-        assert {key.address for key in d.review.decisions.made} == {str(GAUGE.address)}
+        assert {key.address for key in d.review.decisions.current} == {str(GAUGE.address)}
         # The whole range is dropped by the first space; the second would keep it, which is refused to all of them, and
         # goes on.
         await d.press("g", "x", "G", "space", "space")
-        decided = {made for key, made in d.review.decisions.made.items() if key.address == str(KILN.address)}
+        decided = {made for key, made in d.review.decisions.current.items() if key.address == str(KILN.address)}
         assert decided == {Decision.UNDECIDED}
         assert "undecided: 7 hashes; keep left out: a finding is kept one by one only" in d.text
 
@@ -150,7 +150,7 @@ def test_b_offers_revisions_and_compares_with_the_chosen_one_until_nothing_is_ch
         assert "b chooses a revision" in d.lines[-1]
         await d.press("b")
         await d.settle()
-        assert d.shows(BasesScreen)
+        assert d.shows(BasePickerScreen)
         assert "HEAD  what is not committed yet" in d.text
         assert "origin/main  the default branch" in d.text
         assert "4fc4a99  2026-04-02  Bump<U+202E> providers [/b]" in d.text

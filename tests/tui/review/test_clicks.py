@@ -8,7 +8,7 @@ from fakes.many_files import OLD, PROD, files_app, repository
 from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import Decision
-from lockwarden.core.review.status import Answer
+from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.review.hash_table import HashTable
@@ -42,7 +42,7 @@ def test_a_count_of_all_files_lists_those_that_it_stands_for_until_esc() -> None
         assert d.app.files.current == OLD
         assert f"1 of {len(everything)}" in d.text
         # What is selected stays listed, though its answer is another one meanwhile.
-        assert OLD in replace(d.app.files, chosen=str(Answer.FINDINGS)).listed
+        assert OLD in replace(d.app.files, status_filter=str(ReviewStatus.FINDINGS)).listed
         await choose(d, "with findings")
         assert OLD not in d.app.files.listed
         assert PROD in d.app.files.listed

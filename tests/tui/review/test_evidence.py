@@ -11,19 +11,21 @@ from fakes.driving import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 from msgspec.structs import replace
 
-from lockwarden.cli.interactive.launch import ReviewOnScreen, app_for
+from lockwarden.cli.interactive.launch import LaunchOptions, build_app
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rereleases.download_records import Came, Sighting
+from lockwarden.core.review.rereleases.download_records import DownloadOutcome, DownloadRecord
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.values.errors import InputError
 from lockwarden.demo.keys import KeyMaker
-from lockwarden.demo.lockfile import NAME, LockEntry, lock_text
+from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.tui.state.progress import Phase
 
-SIGHTING = Sighting(on=datetime(2026, 10, 1, tzinfo=UTC), place="https://dl.example.test/one.zip", came=Came.NOTHING)
+SIGHTING = DownloadRecord(
+    on=datetime(2026, 10, 1, tzinfo=UTC), url="https://dl.example.test/one.zip", outcome=DownloadOutcome.MISSING
+)
 
 
 def test_a_review_of_evidence_says_on_what_it_rests_and_how_old_that_is(key_maker: KeyMaker, tmp_path: Path) -> None:
@@ -33,18 +35,18 @@ def test_a_review_of_evidence_says_on_what_it_rests_and_how_old_that_is(key_make
         for release in three.releases
     ]
     file = tmp_path / NAME
-    file.write_text(lock_text(entries), encoding="utf-8")
+    file.write_text(render_demo_lock_file(entries), encoding="utf-8")
     origin = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
-    case = Case.of([loaded_of(lock_text(entries))], WorldTransport(three.world()), origin)
+    case = Case.of([loaded_of(render_demo_lock_file(entries))], WorldTransport(three.world()), origin)
     evidence = opened(case.recorded()[1], signer="alice@example.test")
-    app = app_for(
-        ReviewOnScreen(
+    app = build_app(
+        LaunchOptions(
             paths=(file,),
-            options=evidence.options(case.options, platforms_named=False),
-            runtime=case.runtime.answered_by(evidence),
+            options=evidence.build_replay_options(case.options, platforms_named=False),
+            runtime=case.runtime.with_evidence(evidence),
         )
     )
-    app.reaction = 0
+    app.reaction_seconds = 0
 
     async def scenario(d: Driver) -> None:
         def finished() -> bool:
@@ -68,7 +70,7 @@ def test_what_earlier_runs_kept_of_a_replaced_package_stands_among_everything_ab
         asked.append(str(provider.address))
         if len(asked) > 1:
             raise InputError("the cache is gone")
-        old = [row.hash for row in provider.rows if row.objects]
+        old = [row.hash for row in provider.rows if row.is_blocking]
         return (
             Rerelease(
                 address=provider.address,
@@ -76,15 +78,15 @@ def test_what_earlier_runs_kept_of_a_replaced_package_stands_among_everything_ab
                 locked=tuple(old),
                 old=old[0],
                 new=None,
-                why_not="its bytes are not kept any more",
-                sightings=(SIGHTING,),
+                no_diff_reason="its bytes are not kept any more",
+                downloads=(SIGHTING,),
             ),
         )
 
     async def scenario(d: Driver) -> None:
-        d.app.setup = replace(d.app.setup, kept=kept)
+        d.app.setup = replace(d.app.setup, find_rereleases=kept)
         suspect = d.row.hash.text
-        assert d.row.objects
+        assert d.row.is_blocking
         await d.press("enter")
         await d.settle()
         assert "What earlier runs kept of its package" in d.prose

@@ -14,7 +14,7 @@ from textual.widgets import Input
 
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.review.screen import ReviewScreen
-from lockwarden.tui.screens.choice import ChoiceScreen, LeaveScreen
+from lockwarden.tui.screens.choice import ChoiceScreen, QuitScreen
 from lockwarden.tui.screens.diff import DiffScreen
 from lockwarden.tui.sources.screen import SourcesScreen
 from lockwarden.tui.state.progress import Phase
@@ -44,7 +44,7 @@ def test_leaving_offers_to_write_to_leave_and_to_stay_and_each_key_does_what_it_
 
     async def scenario(d: Driver) -> None:
         await d.press("space", "q")
-        assert d.shows(LeaveScreen)
+        assert d.shows(QuitScreen)
         assert "1 decision would be lost" in d.text
         for told in ("Stay (esc)", "Write (w)", "Leave (y)"):
             assert told in d.text

@@ -10,7 +10,7 @@ from lockwarden.core.review.decisions import HashKey
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.state.review_state import Pane
 
-SUSPECT = HashKey.of(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 @pytest.mark.parametrize(
@@ -22,11 +22,11 @@ def test_in_the_list_of_providers_no_key_is_about_a_hash(size: tuple[int, int]) 
         for key in ("space", "R", "x", "y"):
             await d.press(key)
             assert d.state.pane is Pane.PROVIDERS
-            assert not d.review.decisions.made
+            assert not d.review.decisions.current
             assert d.state.anchor is None
             assert not d.app.clipboard
             assert "the provider has the focus, and no hash: go to its hashes first" in d.prose
-            d.review_screen.notice_a_person()
+            d.review_screen.note_user_input()
             await d.handled()
             assert "the provider has the focus" not in d.prose
 
@@ -38,7 +38,7 @@ async def the_reasons_of_a_provider_decide_nothing_and_those_of_a_hash_do(d: Dri
     await d.press("shift+tab")
     assert d.state.pane is Pane.WHY
     await d.press("space")
-    assert not d.review.decisions.made
+    assert not d.review.decisions.current
     await d.press("h", "l", "space")
     assert d.state.pane is Pane.WHY
     assert d.decided(SUSPECT) == "drop"
@@ -50,7 +50,7 @@ def test_the_screen_about_a_provider_decides_of_no_hash_and_says_so() -> None:
         for key in ("space", "R", "y"):
             await d.press(key)
             assert d.shows(DetailScreen)
-            assert not d.review.decisions.made
+            assert not d.review.decisions.current
             assert "no hash is shown: go back, and open one with enter" in d.prose
             await d.press("j")
             assert "no hash is shown" not in d.prose
@@ -90,10 +90,10 @@ def test_what_the_filter_hides_is_not_accepted() -> None:
         await d.press("slash")
         await d.write("verdict:confirmed")
         await d.press("enter", "A")
-        assert not d.review.decisions.made
+        assert not d.review.decisions.current
         assert "which the list hides" in d.lines[-1]
         await d.press("escape", "A")
-        assert str(EDGE.address) in {key.address for key in d.review.decisions.made}
+        assert str(EDGE.address) in {key.address for key in d.review.decisions.current}
 
     drive(app_of(every_verdict()), scenario, size=(120, 40))
 

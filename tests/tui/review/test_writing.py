@@ -28,12 +28,12 @@ def test_many_findings_that_stay_are_all_named_around_the_difference() -> None:
 
 def test_after_writing_an_added_hash_is_locked_and_confirmed() -> None:
     disk = Disk(every_verdict().data)
-    added = HashKey.of(NULL.address, NULL.zh("linux_arm64"))
+    added = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))
 
     async def scenario(d: Driver) -> None:
         await d.press("A", "w", "right", "enter")
         await d.settle()
-        rows = {row.hash.text: row for row in d.review.provider(NULL.address).rows}
+        rows = {row.hash.text: row for row in d.review.get_provider(NULL.address).rows}
         assert rows[added.hash].locked
         assert rows[added.hash].verdict is Verdict.CONFIRMED
 
@@ -51,7 +51,7 @@ async def enter_on_the_difference_writes_nothing(d: Driver) -> None:
 
 async def drop_all(d: Driver, *, but: str = "") -> None:
     """Drop every locked hash of the selected provider."""
-    keys = [HashKey.of(d.provider.address, row.hash) for row in d.provider.rows if row.locked]
+    keys = [HashKey.from_hash(d.provider.address, row.hash) for row in d.provider.rows if row.locked]
     chosen = [(key, Decision.DROP) for key in keys if key.hash != but]
     d.app.decide(d.review.decisions.decide(chosen))
     await d.handled()
@@ -126,7 +126,7 @@ def test_what_is_decided_is_written_and_nothing_else_and_can_be_taken_back_once_
         await d.press("right", "enter")
         await d.settle()
         assert "taken back" in d.lines[-1]
-        assert d.decided(HashKey.of(d.review.providers[4].address, PLANTED)) is Decision.DROP
+        assert d.decided(HashKey.from_hash(d.review.providers[4].address, PLANTED)) is Decision.DROP
         assert len(d.review.changes) == 1
         await d.press("z", "z")
         assert "nothing was decided yet" in d.lines[-1]

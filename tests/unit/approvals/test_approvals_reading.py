@@ -60,7 +60,7 @@ def test_a_record_says_who_accepts_what_until_when() -> None:
 def test_what_was_not_signed_and_does_not_end_leaves_that_out() -> None:
     (approval,) = read(record(signed_by=None, until=None)).records
     assert (approval.signers, approval.until) == ((), None)
-    assert approval.ends == date(2027, 11, 28)
+    assert approval.expires_on == date(2027, 11, 28)
 
 
 def test_times_are_kept_in_utc() -> None:
@@ -71,28 +71,28 @@ def test_times_are_kept_in_utc() -> None:
 def test_a_record_holds_on_its_last_day_and_not_on_the_next() -> None:
     approvals = read(record())
     last, next_ = date(2027, 1, 31), date(2027, 2, 1)
-    held = approvals.of(ADDRESS, VERSION, Hash(H1), today=last)
+    held = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=last)
     assert held == approvals.records[0]
-    assert approvals.expired(ADDRESS, VERSION, Hash(H1), today=last) is None
-    assert approvals.of(ADDRESS, VERSION, Hash(H1), today=next_) is None
-    assert approvals.expired(ADDRESS, VERSION, Hash(H1), today=next_) == approvals.records[0]
+    assert approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=last) is None
+    assert approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=next_) is None
+    assert approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=next_) == approvals.records[0]
 
 
 def test_another_hash_version_or_provider_is_not_accepted() -> None:
     approvals, today = read(record()), date(2026, 12, 1)
     other = ProviderAddress.parse("registry.example.test/acme/other")
-    assert approvals.of(ADDRESS, VERSION, Hash(ZH), today=today) is None
-    assert approvals.of(ADDRESS, Version.parse("1.2.4"), Hash(H1), today=today) is None
-    assert approvals.of(other, VERSION, Hash(H1), today=today) is None
-    assert approvals.expired(ADDRESS, VERSION, Hash(ZH), today=date(2099, 1, 1)) is None
+    assert approvals.find_valid(ADDRESS, VERSION, Hash(ZH), today=today) is None
+    assert approvals.find_valid(ADDRESS, Version.parse("1.2.4"), Hash(H1), today=today) is None
+    assert approvals.find_valid(other, VERSION, Hash(H1), today=today) is None
+    assert approvals.find_expired(ADDRESS, VERSION, Hash(ZH), today=date(2099, 1, 1)) is None
 
 
 def test_a_later_record_can_go_on_where_one_has_expired() -> None:
     approvals = read(record() + record(until='"2028-01-31"'))
-    held = approvals.of(ADDRESS, VERSION, Hash(H1), today=date(2027, 6, 1))
+    held = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=date(2027, 6, 1))
     assert held is not None
     assert held.until == date(2028, 1, 31)
-    assert approvals.expired(ADDRESS, VERSION, Hash(H1), today=date(2029, 1, 1)) == approvals.records[1]
+    assert approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=date(2029, 1, 1)) == approvals.records[1]
 
 
 def test_a_file_without_records_accepts_nothing() -> None:
@@ -199,8 +199,8 @@ def test_a_record_can_say_of_which_platform_its_hashes_are() -> None:
 
     def of(*platforms: Platform, on: date = today) -> bool:
         named = frozenset(platforms)
-        held = approvals.of(ADDRESS, VERSION, Hash(H1), today=on, platforms=named)
-        gone = approvals.expired(ADDRESS, VERSION, Hash(H1), today=on, platforms=named)
+        held = approvals.find_valid(ADDRESS, VERSION, Hash(H1), today=on, platforms=named)
+        gone = approvals.find_expired(ADDRESS, VERSION, Hash(H1), today=on, platforms=named)
         return (held or gone) is not None
 
     assert of(), "of what nobody knows the platform of, it can be about that one"
@@ -222,8 +222,8 @@ def test_of_two_records_the_signed_one_is_told() -> None:
         scheme=SignatureScheme.SSHSIG, signer="SHA256:x", owner="Ada", serial=7, rules=("p line 1",)
     )
     signed = replace(found, records=(found.records[0], replace(found.records[1], signature=signature)))
-    held = signed.of(ADDRESS, VERSION, Hash(H1), today=date(2026, 12, 1))
+    held = signed.find_valid(ADDRESS, VERSION, Hash(H1), today=date(2026, 12, 1))
     assert held is not None
     assert held.signature == signature
-    assert signature.who == "Ada (SHA256:x)"
-    assert replace(signature, owner="").who == "SHA256:x"
+    assert signature.signer_label == "Ada (SHA256:x)"
+    assert replace(signature, owner="").signer_label == "SHA256:x"

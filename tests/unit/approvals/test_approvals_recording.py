@@ -14,12 +14,12 @@ from servers.terraform import terraform_or_skip
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.record import with_approval
+from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, FileChangedError, OwnFileEditError, SaveError
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version
-from lockwarden.core.workspace.files.approvals_files import approvals_path, read_approvals_file, save_approvals
+from lockwarden.core.workspace.files.approvals_files import locate_approvals, read_approvals_file, save_approvals
 
 H1 = Hash("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=")
 ZH = Hash("zh:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855")
@@ -53,35 +53,35 @@ approval "registry.example.test/acme/widget" {
 
 def test_a_record_is_added_as_one_block_behind_a_blank_line() -> None:
     old = b"# ours, in our own form\n" + BLOCK.replace("  ", "\t").encode()
-    data = with_approval(read_approvals(old, path="p"), APPROVAL)
+    data = append_approval(read_approvals(old, path="p"), APPROVAL)
     assert data == old + b"\n" + BLOCK.encode()
 
 
 def test_a_new_file_tells_what_it_is_for() -> None:
-    lines = with_approval(NO_APPROVALS, APPROVAL).decode().splitlines(keepends=True)
+    lines = append_approval(NO_APPROVALS, APPROVAL).decode().splitlines(keepends=True)
     assert lines[0].startswith("# ")
     assert "".join(lines[2:]) == "\n" + BLOCK
 
 
 def test_what_is_not_known_is_left_out() -> None:
-    data = with_approval(NO_APPROVALS, replace(APPROVAL, signers=(), until=None))
+    data = append_approval(NO_APPROVALS, replace(APPROVAL, signers=(), until=None))
     assert b"signed_by" not in data
     assert b"until" not in data
 
 
 def test_a_time_is_written_in_utc_to_the_second() -> None:
     at = datetime(2026, 11, 28, 7, 0, 0, 123456, tzinfo=timezone(timedelta(hours=2)))
-    assert b'at        = "2026-11-28T05:00:00Z"' in with_approval(NO_APPROVALS, replace(APPROVAL, at=at))
+    assert b'at        = "2026-11-28T05:00:00Z"' in append_approval(NO_APPROVALS, replace(APPROVAL, at=at))
 
 
 def test_many_hashes_have_a_line_each() -> None:
-    data = with_approval(NO_APPROVALS, replace(APPROVAL, hashes=frozenset({ZH, H1})))
+    data = append_approval(NO_APPROVALS, replace(APPROVAL, hashes=frozenset({ZH, H1})))
     assert f'  hashes = [\n    "{H1}",\n    "{ZH}",\n  ]\n'.encode() in data
 
 
 @pytest.mark.parametrize("hashes", [{H1}, {H1, ZH}])
 def test_what_is_added_is_already_as_terraform_fmt_would_write_it(hashes: set[Hash]) -> None:
-    data = with_approval(NO_APPROVALS, replace(APPROVAL, hashes=frozenset(hashes), reason='"${x}"\nthen %{y}'))
+    data = append_approval(NO_APPROVALS, replace(APPROVAL, hashes=frozenset(hashes), reason='"${x}"\nthen %{y}'))
     done = subprocess.run([terraform_or_skip(), "fmt", "-"], input=data, capture_output=True, timeout=60)
     assert (done.returncode, done.stdout) == (0, data), done.stderr
 
@@ -101,7 +101,7 @@ def test_what_is_added_is_already_as_terraform_fmt_would_write_it(hashes: set[Ha
 )
 def test_a_record_that_could_not_be_read_again_as_it_is_is_not_added(wrong: Approval) -> None:
     with pytest.raises(OwnFileEditError, match=r"\.lockwarden/approvals\.hcl"):
-        with_approval(NO_APPROVALS, wrong)
+        append_approval(NO_APPROVALS, wrong)
 
 
 @pytest.fixture
@@ -113,31 +113,31 @@ def lock_file(tmp_path: Path) -> Path:
 
 def test_approvals_lie_at_the_root_of_the_repository_or_else_beside_the_lock_file(lock_file: Path) -> None:
     root = lock_file.parent.parent
-    assert approvals_path(lock_file, root=root) == root / ".lockwarden" / "approvals.hcl"
-    assert approvals_path(lock_file, root=None) == lock_file.parent / ".lockwarden" / "approvals.hcl"
+    assert locate_approvals(lock_file, root=root) == root / ".lockwarden" / "approvals.hcl"
+    assert locate_approvals(lock_file, root=None) == lock_file.parent / ".lockwarden" / "approvals.hcl"
 
 
 def test_a_record_that_was_saved_is_read_again(lock_file: Path) -> None:
-    path = approvals_path(lock_file, root=None)
+    path = locate_approvals(lock_file, root=None)
     before = read_approvals_file(lock_file, root=None)
     assert before == NO_APPROVALS
-    save_approvals(path, with_approval(before, APPROVAL), before=before)
+    save_approvals(path, append_approval(before, APPROVAL), before=before)
     once = read_approvals_file(lock_file, root=None)
     assert once.records == (replace(APPROVAL, path=APPROVALS_FILE, line=4),)
-    save_approvals(path, with_approval(once, APPROVAL), before=once)
+    save_approvals(path, append_approval(once, APPROVAL), before=once)
     assert len(read_approvals_file(lock_file, root=None).records) == 2
     assert [each.name for each in path.parent.iterdir()] == ["approvals.hcl"]
 
 
 def test_approvals_that_were_changed_meanwhile_are_not_overwritten(lock_file: Path) -> None:
-    path = approvals_path(lock_file, root=None)
+    path = locate_approvals(lock_file, root=None)
     path.parent.mkdir()
     path.write_bytes(b"# ours\n")
     before = read_approvals_file(lock_file, root=None)
     path.write_bytes(b"# theirs\n")
     for old in (before, NO_APPROVALS):
         with pytest.raises(FileChangedError):
-            save_approvals(path, with_approval(old, APPROVAL), before=old)
+            save_approvals(path, append_approval(old, APPROVAL), before=old)
     assert path.read_bytes() == b"# theirs\n"
 
 
@@ -150,12 +150,12 @@ class TestHostilePlaces:
         with pytest.raises(ApprovalsError, match="its folder is a symbolic link"):
             read_approvals_file(lock_file, root=None)
         with pytest.raises(SaveError, match="is a symbolic link"):
-            save_approvals(approvals_path(lock_file, root=None), b"# x\n", before=NO_APPROVALS)
+            save_approvals(locate_approvals(lock_file, root=None), b"# x\n", before=NO_APPROVALS)
         assert (elsewhere / "approvals.hcl").read_bytes() == b""
 
     @pytest.mark.parametrize("kind", ["link", "folder", "pipe"])
     def test_what_is_no_plain_file_is_refused(self, lock_file: Path, kind: str) -> None:
-        path = approvals_path(lock_file, root=None)
+        path = locate_approvals(lock_file, root=None)
         path.parent.mkdir()
         match kind:
             case "link":
@@ -172,5 +172,5 @@ class TestHostilePlaces:
         (lock_file.parent / ".lockwarden").write_bytes(b"mine")
         assert read_approvals_file(lock_file, root=None) == NO_APPROVALS
         with pytest.raises(SaveError, match="cannot be made"):
-            save_approvals(approvals_path(lock_file, root=None), b"# x\n", before=NO_APPROVALS)
+            save_approvals(locate_approvals(lock_file, root=None), b"# x\n", before=NO_APPROVALS)
         assert (lock_file.parent / ".lockwarden").read_bytes() == b"mine"

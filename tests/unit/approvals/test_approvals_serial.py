@@ -10,16 +10,16 @@ from unit.approvals.test_approvals_recording import APPROVAL, BLOCK
 
 from lockwarden.core.approvals.model import NO_APPROVALS
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.record import HEADER, with_approval
-from lockwarden.core.approvals.serial import with_serial
+from lockwarden.core.approvals.record import HEADER, append_approval
+from lockwarden.core.approvals.serial import set_serial
 from lockwarden.core.values.errors import InputError, OwnFileEditError
-from lockwarden.core.workspace.files.approvals_signing import approvals_to_sign
+from lockwarden.core.workspace.files.approvals_signing import prepare_signing
 
 FIRST = HEADER + '\ndocument {\n  serial = 1\n  signer = "ada@example.test"\n}\n\n' + BLOCK
 
 
 def numbered(text: str, serial: int, signer: str = "ada@example.test") -> str:
-    return with_serial(read_approvals(text.encode(), path="p"), serial, signer).decode()
+    return set_serial(read_approvals(text.encode(), path="p"), serial, signer).decode()
 
 
 def test_the_first_one_stands_above_the_records() -> None:
@@ -33,7 +33,7 @@ def test_a_higher_one_takes_its_place() -> None:
 
 
 def test_a_record_is_added_below_and_the_number_stays_until_it_is_signed_again() -> None:
-    data = with_approval(read_approvals(FIRST.encode(), path="p"), APPROVAL)
+    data = append_approval(read_approvals(FIRST.encode(), path="p"), APPROVAL)
     assert data.decode() == FIRST + "\n" + BLOCK
     assert read_approvals(data, path="p").serial == 1
 
@@ -58,7 +58,7 @@ def test_a_block_with_a_comment_in_it_is_not_guessed_at() -> None:
 def test_what_cannot_be_read_cannot_get_one() -> None:
     with pytest.raises(OwnFileEditError, match="cannot get a serial number"):
         numbered(BLOCK, 1, "a\u202eb")
-    assert with_serial(NO_APPROVALS, 1, "") == b"document {\n  serial = 1\n}\n\n"
+    assert set_serial(NO_APPROVALS, 1, "") == b"document {\n  serial = 1\n}\n\n"
 
 
 def test_a_number_that_would_use_up_all_others_is_not_signed_unless_somebody_names_it(tmp_path: Path) -> None:
@@ -69,7 +69,7 @@ def test_a_number_that_would_use_up_all_others_is_not_signed_unless_somebody_nam
 
     def number(serial: int) -> int:
         environ = {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
-        return approvals_to_sign(str(tmp_path), serial=serial, signer="ada@example.test", environ=environ).serial
+        return prepare_signing(str(tmp_path), serial=serial, signer="ada@example.test", environ=environ).serial
 
     with pytest.raises(InputError, match="few higher ones would be left"):
         number(0)

@@ -6,10 +6,14 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.approvals.signature_problems import signature_problems, signed_note, unsigned_warning
+from lockwarden.core.approvals.signature_problems import (
+    report_approval_signature,
+    report_signed_approvals,
+    report_unsigned_approvals,
+)
 from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.signing.ssh.allowed_signers import AllowedSigners, VoidLine
+from lockwarden.core.signing.ssh.allowed_signers import AllowedSigners, IgnoredLine
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 
@@ -21,7 +25,7 @@ PLAIN = Policy(path=".lockwarden.hcl")
 
 
 def told(verdict: DocumentVerdict, policy: Policy = PLAIN) -> list[tuple[str, Severity]]:
-    return [(problem.code, problem.severity) for problem in signature_problems(verdict, APPROVALS, policy)]
+    return [(problem.code, problem.severity) for problem in report_approval_signature(verdict, APPROVALS, policy)]
 
 
 def test_of_a_good_one_nothing_is_told_unless_the_file_is_an_older_one() -> None:
@@ -44,32 +48,33 @@ def test_of_a_good_one_nothing_is_told_unless_the_file_is_an_older_one() -> None
     ],
 )
 def test_each_state_has_its_own_words(state: EvidenceState, code: str, severity: Severity) -> None:
-    (problem,) = signature_problems(replace(GOOD, state=state, detail="so it is"), APPROVALS, PLAIN)
+    (problem,) = report_approval_signature(replace(GOOD, state=state, detail="so it is"), APPROVALS, PLAIN)
     assert (problem.code, problem.severity) == (code, severity)
     assert problem.message.endswith("approvals.hcl by Ada (SHA256:lbms): so it is")
     nobody = DocumentVerdict(state=state, detail="so it is")
-    (problem,) = signature_problems(nobody, Approvals(), PLAIN)
+    (problem,) = report_approval_signature(nobody, Approvals(), PLAIN)
     assert problem.message.endswith(".lockwarden/approvals.hcl: so it is")
 
 
 def test_lines_that_might_have_let_it_count_are_told_where_it_does_not() -> None:
-    void = tuple(VoidLine(line, "it has no key") for line in range(1, 6))
-    listing = Policy(path="p", allowed_signers=AllowedSigners(path="keys/allowed", void=void))
+    void = tuple(IgnoredLine(line, "it has no key") for line in range(1, 6))
+    listing = Policy(path="p", allowed_signers=AllowedSigners(path="keys/allowed", ignored=void))
     assert told(GOOD, listing) == []
-    *_, problem = signature_problems(replace(GOOD, state=EvidenceState.NO_KNOWN_KEY), APPROVALS, listing)
+    *_, problem = report_approval_signature(replace(GOOD, state=EvidenceState.NO_KNOWN_KEY), APPROVALS, listing)
     assert problem.code == "allowed-signers-void"
     assert "line 3: it has no key; and 2 more" in problem.message
-    few = replace(listing, allowed_signers=AllowedSigners(path="keys/allowed", void=void[:1]))
-    *_, problem = signature_problems(replace(GOOD, state=EvidenceState.NO_KNOWN_KEY), APPROVALS, few)
+    few = replace(listing, allowed_signers=AllowedSigners(path="keys/allowed", ignored=void[:1]))
+    *_, problem = report_approval_signature(replace(GOOD, state=EvidenceState.NO_KNOWN_KEY), APPROVALS, few)
     assert problem.message.endswith("line 1: it has no key")
 
 
 def test_what_counts_and_what_does_not_is_told() -> None:
-    note = signed_note(replace(GOOD, owner=""), APPROVALS, "main")
+    note = report_signed_approvals(replace(GOOD, owner=""), APPROVALS, "main")
     assert "is signed by SHA256:lbms, serial 7, and the policy of main" in note.message
     strict = Policy(path="strict.hcl", approvals_signed=True)
     for policy in (strict, replace(PLAIN, also=(strict,))):
         assert (
-            "2 records in approvals.hcl count for nothing: strict.hcl" in unsigned_warning(APPROVALS, 2, policy).message
+            "2 records in approvals.hcl count for nothing: strict.hcl"
+            in report_unsigned_approvals(APPROVALS, 2, policy).message
         )
-    assert "1 record in" in unsigned_warning(APPROVALS, 1, strict).message
+    assert "1 record in" in report_unsigned_approvals(APPROVALS, 1, strict).message

@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
-from lockwarden.core.approvals.signed_approvals import judge_signature
-from lockwarden.core.policy.model import NO_POLICY, Policy, together
+from lockwarden.core.approvals.signed_approvals import verify_approvals_signature
+from lockwarden.core.policy.model import NO_POLICY, Policy, combine_policies
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.values.signature_schemes import EvidenceState
 
@@ -54,7 +54,7 @@ def judged(
 ) -> tuple[list[bool], DocumentVerdict | None]:
     """For which records the signature counts, and the verdict."""
     given = signature.encode() if isinstance(signature, str) else signature
-    marked, verdict = judge_signature(approvals, given, together(policies or [policy(key())]), NOW)
+    marked, verdict = verify_approvals_signature(approvals, given, combine_policies(policies or [policy(key())]), NOW)
     assert [replace(approval, signature=None) for approval in marked.records] == list(approvals.records)
     return [approval.signature is not None for approval in marked.records], verdict
 
@@ -64,7 +64,7 @@ def state(signature: str | bytes, *policies: Policy, approvals: Approvals = APPR
     counts, verdict = judged(signature, *policies, approvals=approvals)
     assert not any(counts)
     assert verdict is not None
-    assert not verdict.counts
+    assert not verdict.is_accepted
     return verdict.state, verdict.detail
 
 
@@ -74,10 +74,10 @@ def test_without_a_signature_there_is_no_verdict() -> None:
 
 @table("signer", every_kind(), ids=lambda each: each.name)
 def test_a_good_one_by_a_key_of_any_kind_that_the_policy_names_counts(signer: Signer) -> None:
-    marked, verdict = judge_signature(APPROVALS, signer.over(DOCUMENT).encode(), policy(key(signer)), NOW)
+    marked, verdict = verify_approvals_signature(APPROVALS, signer.over(DOCUMENT).encode(), policy(key(signer)), NOW)
     assert verdict is not None
-    assert (verdict.counts, verdict.serial) == (True, 7)
-    assert verdict.who == f"Ada Example ({signer.fingerprint})"
+    assert (verdict.is_accepted, verdict.serial) == (True, 7)
+    assert verdict.signer_label == f"Ada Example ({signer.fingerprint})"
     signature = marked.records[0].signature
     assert signature is not None
     assert (signature.scheme, signature.signer, signature.serial) == ("sshsig", signer.fingerprint, 7)
@@ -88,7 +88,7 @@ def test_it_counts_for_the_providers_of_the_key_alone() -> None:
     counts, verdict = judged(ADA.over(DOCUMENT), policy(key(providers=f"{HOST}/acme/*")))
     assert counts == [True, False]
     assert verdict is not None
-    assert verdict.counts
+    assert verdict.is_accepted
 
 
 def test_of_several_policies_each_has_to_name_the_key_for_the_provider() -> None:
@@ -229,7 +229,7 @@ def test_the_same_id_with_another_key_is_bad_and_another_id_is_not_known() -> No
     counts, verdict = judged(OURS.over(DOCUMENT), policy(key(Minisigner(id=bytes(8)), "minisign")))
     assert not any(counts)
     assert verdict is not None
-    assert (verdict.state, verdict.who) == (EvidenceState.NO_KNOWN_KEY, "a key with the ID 0706050403020100")
+    assert (verdict.state, verdict.signer_label) == (EvidenceState.NO_KNOWN_KEY, "a key with the ID 0706050403020100")
     both = policy(key(Minisigner(bytes(32)), "minisign"), key(OURS, "minisign"))
     assert judged(OURS.over(DOCUMENT), both)[0] == [True, True]
 

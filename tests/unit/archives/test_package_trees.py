@@ -11,7 +11,7 @@ from builders.tables import table
 
 from lockwarden.core.archives.programs import program_kind
 from lockwarden.core.compare import package_trees
-from lockwarden.core.compare.package_trees import look_into_path
+from lockwarden.core.compare.package_trees import inspect_package_path
 from lockwarden.core.values.errors import ArchiveError
 
 PROGRAM = "terraform-provider-x_v1.0.0"
@@ -47,7 +47,7 @@ def test_a_program_is_known_by_its_first_bytes(head: bytes, kind: str) -> None:
 
 
 def test_members_have_their_digest_size_mode_and_program(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(package_trees, "_MAX_TEXTS", 8)
+    monkeypatch.setattr(package_trees, "_MAX_TOTAL_TEXT_BYTES", 8)
     with zipfile.ZipFile(tmp_path / "a.zip", "w") as archive:
         archive.writestr(zipfile.ZipInfo("README"), b"text")
         program = zipfile.ZipInfo(PROGRAM)
@@ -55,7 +55,7 @@ def test_members_have_their_digest_size_mode_and_program(tmp_path: Path, monkeyp
         archive.writestr(program, elf(0xB7))
         archive.mkdir("docs")
         archive.writestr("docs/late", b"far")
-    found = look_into_path(tmp_path / "a.zip", "a")
+    found = inspect_package_path(tmp_path / "a.zip", "a")
     files = found.tree.files
     assert list(files) == ["README", PROGRAM, "docs/", "docs/late"]
     assert (files["README"].content, files[PROGRAM].content, files["docs/late"].content) == (b"text", None, b"far")
@@ -69,7 +69,7 @@ def test_members_of_one_name_are_all_there(tmp_path: Path) -> None:
         for content in (b"2", b"3"):
             with pytest.warns(UserWarning, match="Duplicate"):
                 archive.writestr("same", content)
-    files = look_into_path(tmp_path / "a.zip", "a").tree.files
+    files = inspect_package_path(tmp_path / "a.zip", "a").tree.files
     assert {name: file.content for name, file in files.items()} == {
         "same": b"1",
         "same (member 2 of this name)": b"2",
@@ -83,7 +83,7 @@ def test_an_archive_that_two_readers_read_differently_is_not_compared(tmp_path: 
     data = (tmp_path / "a.zip").read_bytes()
     (tmp_path / "a.zip").write_bytes(data.replace(b"name", b"mane", 1))
     with pytest.raises(ArchiveError, match="its members cannot be listed"):
-        look_into_path(tmp_path / "a.zip", "a")
+        inspect_package_path(tmp_path / "a.zip", "a")
     (tmp_path / "folder").mkdir()
     with pytest.raises(ArchiveError, match="not a regular file"):
-        look_into_path(tmp_path / "folder", "a")
+        inspect_package_path(tmp_path / "folder", "a")

@@ -16,7 +16,7 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.signing.cosign.attestations import GivenBundle
+from lockwarden.core.signing.cosign.attestations import AttestationBundle
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
@@ -28,7 +28,7 @@ from lockwarden.core.values.versions import Version
 
 FREEBSD = Platform("freebsd", "amd64")
 FOUR = {LINUX: "linux", DARWIN: "darwin", WINDOWS: "windows", FREEBSD: "freebsd"}
-AUTO = PlatformChoice(wanted=frozenset({LINUX}), explain=True)
+AUTO = PlatformChoice(requested=frozenset({LINUX}), explain=True)
 
 
 def release(*locked: Hash, address: ProviderAddress = ADDRESS) -> ReleasePlan:
@@ -66,7 +66,9 @@ def test_a_planted_h1_costs_every_platform_and_then_ends() -> None:
 
 def test_signatures_that_were_given_stand_in_the_answer_that_has_what_they_are_about() -> None:
     plan = AuditPlan(releases=(release(zh("linux")),), sources=(ScriptedSource(ORIGIN, FOUR),), platforms=AUTO)
-    bundles = [GivenBundle(name=each, data=b"{}", digests=frozenset({zh(each).value})) for each in ("linux", "none")]
+    bundles = [
+        AttestationBundle(name=each, data=b"{}", digests=frozenset({zh(each).value})) for each in ("linux", "none")
+    ]
     (audit,) = asyncio.run(run_audit(replace(plan, bundles=tuple(bundles)), lambda event: None))
     assert [signature.found_at for signature in audit.source_answers[0].other_signatures] == ["the file linux"]
     assert run(ScriptedSource(ORIGIN, FOUR), locked=(zh("linux"),)).source_answers[0].other_signatures == ()
@@ -80,13 +82,13 @@ def test_a_hash_that_can_never_match_costs_nothing() -> None:
 
 def test_named_platforms_are_looked_at_and_no_others() -> None:
     origin = ScriptedSource(ORIGIN, FOUR)
-    run(origin, locked=(h1("planted"),), platforms=PlatformChoice(wanted=frozenset({DARWIN, WINDOWS})))
+    run(origin, locked=(h1("planted"),), platforms=PlatformChoice(requested=frozenset({DARWIN, WINDOWS})))
     assert sorted(origin.checked) == [DARWIN, WINDOWS]
 
 
 def test_every_platform_of_the_release_can_be_asked_for() -> None:
     origin = ScriptedSource(ORIGIN, FOUR)
-    run(origin, locked=(), platforms=PlatformChoice(wanted=frozenset(), every=True))
+    run(origin, locked=(), platforms=PlatformChoice(requested=frozenset(), all_platforms=True))
     assert sorted(origin.checked) == sorted(FOUR)
 
 
@@ -164,7 +166,7 @@ def test_a_release_that_no_source_serves_keeps_what_was_known_before() -> None:
     assert review.problems == (known,)
     assert [row.verdict for row in review.rows] == [Verdict.UNCHECKED]
     assert review.incomplete
-    assert not review.objected
+    assert not review.has_failed
 
 
 def test_cancelling_keeps_what_is_known_and_says_what_was_not_asked() -> None:
@@ -252,7 +254,7 @@ def test_a_package_that_was_not_there_in_time_leaves_its_hash_unchecked() -> Non
     review = review_provider(entry, audit, settings=ClientSettings(), platforms=frozenset({LINUX}))
     assert [row.verdict for row in review.rows] == [Verdict.UNCHECKED]
     assert review.incomplete
-    assert not review.objected
+    assert not review.has_failed
 
 
 def test_each_release_has_its_own_time() -> None:

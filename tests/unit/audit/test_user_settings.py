@@ -9,11 +9,17 @@ import pytest
 from builders.tables import table
 
 from lockwarden.cli.config.settings import DEFAULT
-from lockwarden.core.audit.user_settings import COLUMNS, UserSettings, entry_lines, nearest, read_user_settings
+from lockwarden.core.audit.user_settings import (
+    COLUMNS,
+    UserSettings,
+    find_entry_lines,
+    read_user_settings,
+    suggest_choice,
+)
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.errors import SettingsError
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.terminals import Signs, When
+from lockwarden.core.values.terminals import ColourMode, GlyphSet
 
 LINUX = Platform("linux", "amd64")
 DARWIN = Platform("darwin", "arm64")
@@ -52,15 +58,15 @@ def test_everything_that_can_be_set(tmp_path: Path) -> None:
     settings = read(text, tmp_path)
 
     assert settings.digest == f"sha256:{hashlib.sha256(text.encode()).hexdigest()}"
-    assert (settings.theme, settings.signs, settings.color) == ("light", Signs.ASCII, When.NEVER)
+    assert (settings.theme, settings.signs, settings.color) == ("light", GlyphSet.ASCII, ColourMode.NEVER)
     assert settings.editor == "vim -R"
     assert [source.kind for source in settings.sources] == [SourceKind.DIRECT, SourceKind.FILESYSTEM_MIRROR]
     assert settings.sources[1].location == str(tmp_path / "mirror")
     assert settings.platforms is not None
-    assert (settings.platforms.wanted, settings.platforms.explain) == (frozenset({LINUX, DARWIN}), True)
+    assert (settings.platforms.requested, settings.platforms.explain) == (frozenset({LINUX, DARWIN}), True)
     assert settings.columns == ("platform", "local")
     assert settings.keys == {"review.write": "ctrl+s", "review.decide": "d,space"}
-    fault = settings.fault("keys.review.decide", "it is so", hint="do that")
+    fault = settings.build_error("keys.review.decide", "it is so", hint="do that")
     assert (fault.message, fault.hint) == (f"{tmp_path}/settings.toml:15: keys.review.decide: it is so", "do that")
 
 
@@ -114,7 +120,7 @@ def test_everything_wrong_is_told_at_once_in_the_order_of_the_file() -> None:
 
 def test_where_entries_begin() -> None:
     text = '[keys]\n\n"review.decide" = "x"\nreview . write = "y"\n[ other."a b" ]\nc = [\n  "d = e",\n]\n'
-    assert entry_lines(text) == {
+    assert find_entry_lines(text) == {
         "keys": 1,
         "keys.review.decide": 3,
         "keys.review.write": 4,
@@ -125,5 +131,5 @@ def test_where_entries_begin() -> None:
 
 
 def test_a_hint_names_the_nearest_or_all() -> None:
-    assert nearest("drk", ("dark", "light")) == "did you mean dark?"
-    assert nearest("xyz", ("dark", "light")) == "there are dark, light"
+    assert suggest_choice("drk", ("dark", "light")) == "did you mean dark?"
+    assert suggest_choice("xyz", ("dark", "light")) == "there are dark, light"

@@ -8,7 +8,12 @@ import pytest
 from builders.document_signing import Signer, ecdsa, ed25519, security_key
 from builders.tables import table
 
-from lockwarden.core.bundles.authentication import NAMESPACE, Vouching, in_time, vouching_for
+from lockwarden.core.bundles.authentication import (
+    NAMESPACE,
+    BundleAuthentication,
+    authenticate_bundle,
+    check_bundle_age,
+)
 from lockwarden.core.signing.ssh.allowed_signers import AllowedSigners, read_allowed_signers
 from lockwarden.core.values.errors import InputError
 
@@ -21,21 +26,27 @@ def names(*lines: str) -> AllowedSigners:
     return read_allowed_signers("\n".join(lines).encode(), path="signers")
 
 
-def of(signer: Signer, signers: AllowedSigners | None, *, namespace: str = NAMESPACE, over: bytes = DATA) -> Vouching:
+def of(
+    signer: Signer, signers: AllowedSigners | None, *, namespace: str = NAMESPACE, over: bytes = DATA
+) -> BundleAuthentication:
     text = signer.over(over, namespace=namespace).encode()
-    return vouching_for(DATA, text, signers, name="evidence.tar", now=NOW)
+    return authenticate_bundle(DATA, text, signers, name="evidence.tar", now=NOW)
 
 
 def test_nobody_has_signed_it() -> None:
-    told = vouching_for(DATA, None, names(), name="evidence.tar", now=NOW)
-    assert (told.fingerprint, told.signer, told.doubt) == ("", "", "nobody has signed it")
+    told = authenticate_bundle(DATA, None, names(), name="evidence.tar", now=NOW)
+    assert (told.fingerprint, told.signer, told.untrusted_reason) == ("", "", "nobody has signed it")
 
 
 @pytest.mark.parametrize("signer", [ALICE, ecdsa("nistp256"), security_key("sk-ssh-ed25519@openssh.com")])
 def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
     line = f'alice@example.test,build namespaces="{NAMESPACE}" {signer.public}'
     told = of(signer, names(line))
-    assert (told.fingerprint, told.signer, told.doubt) == (signer.fingerprint, "alice@example.test, build", "")
+    assert (told.fingerprint, told.signer, told.untrusted_reason) == (
+        signer.fingerprint,
+        "alice@example.test, build",
+        "",
+    )
 
 
 @table(
@@ -52,21 +63,21 @@ def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
 def test_whom_it_does_not_name_does_not_vouch_and_is_told(line: str, doubt: str) -> None:
     told = of(ALICE, names(line))
     assert (told.fingerprint, told.signer) == (ALICE.fingerprint, "")
-    assert doubt in told.doubt
-    assert ALICE.fingerprint in told.doubt
+    assert doubt in told.untrusted_reason
+    assert ALICE.fingerprint in told.untrusted_reason
 
 
 def test_without_a_list_nobody_vouches_and_the_key_is_told() -> None:
     told = of(ALICE, None)
     assert (told.fingerprint, told.signer) == (ALICE.fingerprint, "")
-    assert "you named nobody" in told.doubt
+    assert "you named nobody" in told.untrusted_reason
 
 
 def test_a_security_key_that_nobody_touched_does_not_vouch_at_all() -> None:
     signer = security_key("sk-ssh-ed25519@openssh.com", flags=0)
     told = of(signer, names(f'alice namespaces="{NAMESPACE}" {signer.public}'))
     assert (told.fingerprint, told.signer) == ("", "")
-    assert "nobody touched" in told.doubt
+    assert "nobody touched" in told.untrusted_reason
 
 
 def test_a_signature_for_something_else_or_over_something_else_is_refused() -> None:
@@ -78,7 +89,7 @@ def test_a_signature_for_something_else_or_over_something_else_is_refused() -> N
         of(ALICE, signers, over=DATA + b"!")
     for broken in (b"", b"\xff\xfe", b"-----BEGIN SSH SIGNATURE-----\n"):
         with pytest.raises(InputError, match="no whole armor"):
-            vouching_for(DATA, broken, signers, name="evidence.tar", now=NOW)
+            authenticate_bundle(DATA, broken, signers, name="evidence.tar", now=NOW)
 
 
 @table(
@@ -92,9 +103,9 @@ def test_a_signature_for_something_else_or_over_something_else_is_refused() -> N
     ],
 )
 def test_nobody_vouches_for_evidence_of_a_wrong_age(age: timedelta, most: int | None, doubt: str) -> None:
-    signed = Vouching(fingerprint=ALICE.fingerprint, signer="alice", doubt="")
-    told = in_time(signed, NOW - age, NOW, max_age=None if most is None else timedelta(days=most))
+    signed = BundleAuthentication(fingerprint=ALICE.fingerprint, signer="alice", untrusted_reason="")
+    told = check_bundle_age(signed, NOW - age, NOW, max_age=None if most is None else timedelta(days=most))
     assert (told == signed) is not bool(doubt)
-    assert doubt in told.doubt
+    assert doubt in told.untrusted_reason
     assert told.fingerprint == ("" if doubt else ALICE.fingerprint)
-    assert in_time(Vouching(), NOW - age, NOW, max_age=timedelta(days=1)) == Vouching()
+    assert check_bundle_age(BundleAuthentication(), NOW - age, NOW, max_age=timedelta(days=1)) == BundleAuthentication()

@@ -16,22 +16,22 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from lockwarden.core.bundles import archive
-from lockwarden.core.bundles.archive import BundleTooLargeError, read_bundle, written
+from lockwarden.core.bundles.archive import BundleTooLargeError, encode_bundle, read_bundle
 from lockwarden.core.bundles.model import (
     SCHEMA,
-    AnswerRecord,
     BundleRecord,
     DocumentRecord,
-    HeardRecord,
+    OutcomeRecord,
     PlatformsRecord,
+    ResponseRecord,
 )
 from lockwarden.core.bundles.replay import Replayer
 from lockwarden.core.values.errors import InputError
 
 BODY = b'{"versions": []}'
 DIGEST = hashlib.sha256(BODY).hexdigest()
-ANSWER = AnswerRecord(status=200, url="https://registry.example.test/v1", body=DIGEST, sha256=DIGEST)
-ASKED = DocumentRecord(url="https://registry.example.test/v1", heard=[HeardRecord(answer=ANSWER)])
+ANSWER = ResponseRecord(status=200, url="https://registry.example.test/v1", body=DIGEST, sha256=DIGEST)
+ASKED = DocumentRecord(url="https://registry.example.test/v1", heard=[OutcomeRecord(answer=ANSWER)])
 RECORD = BundleRecord(
     schema=SCHEMA,
     tool="1.0",
@@ -43,7 +43,7 @@ RECORD = BundleRecord(
     documents=[ASKED],
 )
 DOCUMENTS = {DIGEST: BODY}
-DATA = written(RECORD, DOCUMENTS)
+DATA = encode_bundle(RECORD, DOCUMENTS)
 
 
 def refused(data: bytes) -> str:
@@ -115,15 +115,15 @@ def test_the_same_content_in_another_tar_is_refused() -> None:
     assert "it is not as it was written" in refused(tar(*reversed(members)))
     for kind in (tarfile.SYMTYPE, tarfile.DIRTYPE, tarfile.LNKTYPE, tarfile.CHRTYPE):
         refused(tar(("evidence.json", b""), kind=kind))
-    spaced = written(RECORD, DOCUMENTS).replace(b'"tool":"1.0"', b'"tool": "1.0"')
+    spaced = encode_bundle(RECORD, DOCUMENTS).replace(b'"tool":"1.0"', b'"tool": "1.0"')
     refused(spaced)
 
 
 def test_a_document_that_is_missing_changed_or_meant_by_nobody_is_refused() -> None:
-    assert "documents are missing in it" in refused(written(RECORD, {}))
+    assert "documents are missing in it" in refused(encode_bundle(RECORD, {}))
     other = hashlib.sha256(b"other").hexdigest()
-    assert "nothing in it means them" in refused(written(RECORD, {**DOCUMENTS, other: b"other"}))
-    assert "does not have the digest" in refused(written(RECORD, {DIGEST: b"other"}))
+    assert "nothing in it means them" in refused(encode_bundle(RECORD, {**DOCUMENTS, other: b"other"}))
+    assert "does not have the digest" in refused(encode_bundle(RECORD, {DIGEST: b"other"}))
 
 
 def _edited(change: Callable[[Any], None]) -> bytes:
@@ -165,12 +165,12 @@ def test_json_that_is_nested_without_end_is_refused() -> None:
         {"made": 10**18},
         {"platforms": PlatformsRecord(wanted=["linux"])},
         {"documents": [replace(ASKED, heard=[])], "bodies": {}},
-        {"documents": [replace(ASKED, heard=[HeardRecord()])], "bodies": {}},
+        {"documents": [replace(ASKED, heard=[OutcomeRecord()])], "bodies": {}},
     ],
 )
 def test_what_no_audit_can_have_found_is_refused(changes: dict[str, Any]) -> None:
     bodies = changes.pop("bodies", DOCUMENTS)
-    assert "it says what no audit can have found" in refused(written(replace(RECORD, **changes), bodies))
+    assert "it says what no audit can have found" in refused(encode_bundle(replace(RECORD, **changes), bodies))
 
 
 def test_more_than_the_limits_is_neither_written_nor_read(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -178,5 +178,5 @@ def test_more_than_the_limits_is_neither_written_nor_read(monkeypatch: pytest.Mo
         with monkeypatch.context() as patch:
             patch.setattr(archive, name, limit)
             with pytest.raises(BundleTooLargeError, match="a bundle has at most"):
-                written(RECORD, DOCUMENTS)
+                encode_bundle(RECORD, DOCUMENTS)
             assert "which is the limit" in refused(DATA)

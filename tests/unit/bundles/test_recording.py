@@ -16,7 +16,7 @@ from lockwarden.core.bundles.model import PlatformsRecord, SourceRecord
 from lockwarden.core.bundles.recording import Recorder
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.interceptor import DocumentQuestion
+from lockwarden.core.http.interceptor import DocumentRequest
 from lockwarden.core.values.errors import BadAnswerError, InputError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
@@ -30,8 +30,8 @@ def recorder() -> Recorder:
 
 def question(
     url: str = URL, headers: Mapping[str, str] | None = None, *, stage: Stage = Stage.METADATA
-) -> DocumentQuestion:
-    return DocumentQuestion.of(url, headers or {}, method="GET", stage=stage, limit=1000)
+) -> DocumentRequest:
+    return DocumentRequest.from_headers(url, headers or {}, method="GET", stage=stage, limit=1000)
 
 
 def document(body: bytes, *, url: str = URL, **headers: str) -> HttpDocument:
@@ -47,7 +47,7 @@ def document(body: bytes, *, url: str = URL, **headers: str) -> HttpDocument:
     )
 
 
-def hear(record: Recorder, asked: DocumentQuestion, *outcomes: HttpDocument | SourceError) -> None:
+def hear(record: Recorder, asked: DocumentRequest, *outcomes: HttpDocument | SourceError) -> None:
     waiting = list(outcomes)
 
     async def ask() -> HttpDocument:
@@ -59,20 +59,20 @@ def hear(record: Recorder, asked: DocumentQuestion, *outcomes: HttpDocument | So
     for outcome in outcomes:
         if isinstance(outcome, SourceError):
             with pytest.raises(type(outcome)):
-                asyncio.run(record.document(asked, ask))
+                asyncio.run(record.get_document(asked, ask))
         else:
-            assert asyncio.run(record.document(asked, ask)) is outcome
+            assert asyncio.run(record.get_document(asked, ask)) is outcome
 
 
 def made(record: Recorder) -> bytes:
-    return record.bundle(tool="1.0", lock_files=[], platforms=PlatformsRecord(wanted=[]), services={})
+    return record.build_bundle(tool="1.0", lock_files=[], platforms=PlatformsRecord(wanted=[]), services={})
 
 
-def replayed(data: bytes, asked: DocumentQuestion) -> HttpDocument:
+def replayed(data: bytes, asked: DocumentRequest) -> HttpDocument:
     async def nobody() -> HttpDocument:
         raise AssertionError("somebody was asked")
 
-    return asyncio.run(opened(data).replayer.document(asked, nobody))
+    return asyncio.run(opened(data).replayer.get_document(asked, nobody))
 
 
 @table(
@@ -87,7 +87,7 @@ def replayed(data: bytes, asked: DocumentQuestion) -> HttpDocument:
 )
 def test_what_holds_a_secret_or_would_lose_bytes_that_count_is_withheld(stage: Stage, answer: HttpDocument) -> None:
     record = recorder()
-    record.sent(SECRET)
+    record.register_secret(SECRET)
     hear(record, question(stage=stage), answer)
     data = made(record)
     assert SECRET.encode() not in data
@@ -106,7 +106,7 @@ def test_what_was_sent_with_a_question_is_a_secret_too() -> None:
 
 def test_where_a_secret_cannot_be_left_out_nothing_is_written() -> None:
     record = recorder()
-    record.sent(SECRET)
+    record.register_secret(SECRET)
     record.sources["mirror"] = SourceRecord(id="mirror", kind=SourceKind.NETWORK_MIRROR, location=f"https://{SECRET}/")
     with pytest.raises(InputError, match="would hold a secret"):
         made(record)
@@ -121,7 +121,7 @@ def test_the_answers_to_one_question_come_in_their_order_and_the_last_one_stays(
     async def nobody() -> HttpDocument:
         raise AssertionError("somebody was asked")
 
-    told = [asyncio.run(replayer.document(question(), nobody)).body for _ in range(3)]
+    told = [asyncio.run(replayer.get_document(question(), nobody)).body for _ in range(3)]
     assert told == [first.body, second.body, second.body]
 
 
@@ -149,9 +149,11 @@ def test_what_was_not_asked_in_this_way_is_not_in_the_evidence() -> None:
         question(),
         question(f"{URL}/other", {"Accept": "application/json"}),
         question(f"{URL}?page=2", {"Accept": "application/json"}),
-        DocumentQuestion.of(URL, {"Accept": "application/json"}, method="HEAD", stage=Stage.METADATA, limit=1000),
-        DocumentQuestion.of(URL, {"Accept": "application/json"}, method="GET", stage=Stage.METADATA, limit=1),
-        DocumentQuestion.of(
+        DocumentRequest.from_headers(
+            URL, {"Accept": "application/json"}, method="HEAD", stage=Stage.METADATA, limit=1000
+        ),
+        DocumentRequest.from_headers(URL, {"Accept": "application/json"}, method="GET", stage=Stage.METADATA, limit=1),
+        DocumentRequest.from_headers(
             URL,
             {"Accept": "application/json"},
             method="GET",

@@ -12,7 +12,7 @@ import pytest
 from hcl2.postlexer import PostLexer
 from lark import Lark
 
-from lockwarden.core.cache.hcl_tables import Tables, remove_tables
+from lockwarden.core.cache.hcl_tables import ParserTableCache, remove_parser_tables
 from lockwarden.core.cache.user_key import UserKey
 
 TEXT = 'a = 1\nprovider "x" {\n  b = ["c", d.e, f(1)]\n  g = "h ${i} j"\n}\n'
@@ -33,35 +33,35 @@ class Maker:
 
 
 @pytest.fixture
-def tables(tmp_path: Path) -> Tables:
-    return Tables(folder=tmp_path / "cache", key_file=tmp_path / "state" / "cache.key")
+def tables(tmp_path: Path) -> ParserTableCache:
+    return ParserTableCache(directory=tmp_path / "cache", key_file=tmp_path / "state" / "cache.key")
 
 
-def kept(tables: Tables) -> Path:
-    (path,) = tables.folder.iterdir()
+def kept(tables: ParserTableCache) -> Path:
+    (path,) = tables.directory.iterdir()
     return path
 
 
-def made_for(tables: Tables, *, parser: Lark = SMALL, text: str = "a = b c = d") -> int:
+def made_for(tables: ParserTableCache, *, parser: Lark = SMALL, text: str = "a = b c = d") -> int:
     maker = Maker(parser)
-    assert tables.parser(made_by=maker).parse(text) == parser.parse(text)
+    assert tables.load_parser(build_parser=maker).parse(text) == parser.parse(text)
     return maker.made
 
 
-def test_the_tables_of_python_hcl2_are_made_once_and_then_loaded(tables: Tables) -> None:
+def test_the_tables_of_python_hcl2_are_made_once_and_then_loaded(tables: ParserTableCache) -> None:
     parser = hcl2.parser.parser()
     assert [made_for(tables, parser=parser, text=TEXT), made_for(tables, parser=parser, text=TEXT)] == [1, 0]
     assert kept(tables).stat().st_mode & 0o777 == 0o600
-    assert tables.folder.stat().st_mode & 0o777 == 0o700
+    assert tables.directory.stat().st_mode & 0o777 == 0o700
 
 
-def test_what_is_kept_is_data_and_no_pickle(tables: Tables) -> None:
+def test_what_is_kept_is_data_and_no_pickle(tables: ParserTableCache) -> None:
     made_for(tables)
     assert isinstance(marshal.loads(kept(tables).read_bytes()[32:]), dict)
 
 
-def _sealed_otherwise(tables: Tables) -> bytes:
-    other = UserKey.at(tables.folder.parent / "other.key")
+def _sealed_otherwise(tables: ParserTableCache) -> bytes:
+    other = UserKey.load_or_create(tables.directory.parent / "other.key")
     assert other is not None
     return other.seal("hcl2 tables", kept(tables).read_bytes()[32:])
 
@@ -75,14 +75,16 @@ def _sealed_otherwise(tables: Tables) -> bytes:
         _sealed_otherwise,
     ],
 )
-def test_damaged_and_foreign_tables_are_made_anew(tables: Tables, forge: Callable[[Tables], bytes]) -> None:
+def test_damaged_and_foreign_tables_are_made_anew(
+    tables: ParserTableCache, forge: Callable[[ParserTableCache], bytes]
+) -> None:
     made_for(tables)
     forged = forge(tables)
     kept(tables).write_bytes(forged)
     assert [made_for(tables), made_for(tables)] == [1, 0]
 
 
-def test_tables_that_lead_elsewhere_are_made_anew(tables: Tables, tmp_path: Path) -> None:
+def test_tables_that_lead_elsewhere_are_made_anew(tables: ParserTableCache, tmp_path: Path) -> None:
     made_for(tables)
     path = kept(tables)
     path.rename(tmp_path / "elsewhere")
@@ -90,18 +92,20 @@ def test_tables_that_lead_elsewhere_are_made_anew(tables: Tables, tmp_path: Path
     assert made_for(tables) == 1
 
 
-def test_sealed_tables_that_lack_something_are_made_anew(tables: Tables, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sealed_tables_that_lack_something_are_made_anew(
+    tables: ParserTableCache, monkeypatch: pytest.MonkeyPatch
+) -> None:
     made_for(tables)
-    key = UserKey.at(tables.key_file)
+    key = UserKey.load_or_create(tables.key_file)
     assert key is not None
     purposes: list[str] = []
-    opened = UserKey.opened
+    opened = UserKey.unseal
 
     def watched(self: UserKey, purpose: str, sealed: bytes) -> bytes | None:
         purposes.append(purpose)
         return opened(self, purpose, sealed)
 
-    monkeypatch.setattr(UserKey, "opened", watched)
+    monkeypatch.setattr(UserKey, "unseal", watched)
     made_for(tables)
     contents: tuple[Any, ...] = ({"data": {}, "memo": {}}, {}, ["no", "tables"])
     for content in contents:
@@ -109,29 +113,29 @@ def test_sealed_tables_that_lack_something_are_made_anew(tables: Tables, monkeyp
         assert made_for(tables) == 1
 
 
-def test_where_nothing_can_be_kept_the_parser_is_made_all_the_same(tables: Tables) -> None:
-    tables.folder.write_text("in the way")
+def test_where_nothing_can_be_kept_the_parser_is_made_all_the_same(tables: ParserTableCache) -> None:
+    tables.directory.write_text("in the way")
     assert [made_for(tables), made_for(tables)] == [1, 1]
 
 
-def test_without_a_key_nothing_is_kept(tables: Tables) -> None:
+def test_without_a_key_nothing_is_kept(tables: ParserTableCache) -> None:
     tables.key_file.parent.mkdir()
     tables.key_file.mkdir()
     assert made_for(tables) == 1
-    assert not tables.folder.exists()
+    assert not tables.directory.exists()
 
 
-def test_a_folder_in_the_place_of_the_file_is_no_harm(tables: Tables) -> None:
+def test_a_folder_in_the_place_of_the_file_is_no_harm(tables: ParserTableCache) -> None:
     made_for(tables)
     path = kept(tables)
     path.unlink()
     path.mkdir()
     assert made_for(tables) == 1
-    assert list(tables.folder.iterdir()) == [path], "the temporary file is gone"
+    assert list(tables.directory.iterdir()) == [path], "the temporary file is gone"
 
 
-def test_tables_can_be_removed(tables: Tables) -> None:
+def test_tables_can_be_removed(tables: ParserTableCache) -> None:
     made_for(tables)
-    remove_tables(tables.folder)
-    remove_tables(tables.folder)
-    assert list(tables.folder.iterdir()) == []
+    remove_parser_tables(tables.directory)
+    remove_parser_tables(tables.directory)
+    assert list(tables.directory.iterdir()) == []

@@ -14,7 +14,7 @@ from servers.in_process import in_process
 from lockwarden.cli.definitions.examples import format_examples
 from lockwarden.cli.main import lockwarden, main
 from lockwarden.core import __version__
-from lockwarden.core.reports.catalog.lookup import meaning_of
+from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.values.problem_codes import ProblemCode
 
 COMMANDS = dict(walk_commands())
@@ -96,7 +96,7 @@ def test_directories_take_precedence_over_aliases(name: str, tmp_path: Path) -> 
 def test_explain_describes_a_code(name: str, tmp_path: Path) -> None:
     code, stdout, _ = run(f"explain {name}", tmp_path)
     assert code == 0
-    assert meaning_of(ProblemCode.KEY_CHANGED).advice in " ".join(stdout.split())
+    assert describe_problem_code(ProblemCode.KEY_CHANGED).action in " ".join(stdout.split())
 
 
 def test_explain_lists_all_codes(tmp_path: Path) -> None:

@@ -6,11 +6,11 @@ from collections.abc import Callable, Mapping
 
 import pytest
 
-from lockwarden.core.cli_config.merging import merge
+from lockwarden.core.cli_config.merging import merge_settings
 from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
 from lockwarden.core.cli_config.parser.file_settings import read_settings
 from lockwarden.core.cli_config.parser.ignored_settings import IgnoredSetting
-from lockwarden.core.cli_config.parser.reading import parse
+from lockwarden.core.cli_config.parser.reading import parse_config_file
 from lockwarden.core.cli_config.parser.settings import CliConfig, FileSettings
 from lockwarden.core.values.diagnostics import Diagnostic
 
@@ -28,7 +28,7 @@ def read_config() -> ReadConfig:
 
         def settings(text: str, path: str) -> FileSettings:
             complaints = ConfigurationDiagnostics(path)
-            document = parse(text.encode("utf-8"), path=path)
+            document = parse_config_file(text.encode("utf-8"), path=path)
             found = read_settings(document, complaints, environ=surrounding)
             diagnostics.extend(complaints.diagnostics)
             ignored.extend(complaints.ignored)
@@ -36,6 +36,6 @@ def read_config() -> ReadConfig:
 
         first = None if main is None else settings(main, "/home/.tofurc")
         rest = [settings(text, f"/home/.terraform.d/{'abcd'[place]}.tfrc") for place, text in enumerate(folder)]
-        return merge(first, rest, environ=surrounding, diagnostics=diagnostics, ignored=ignored)
+        return merge_settings(first, rest, environ=surrounding, diagnostics=diagnostics, ignored=ignored)
 
     return read

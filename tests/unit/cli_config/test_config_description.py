@@ -11,8 +11,8 @@ from lockwarden.core.cli_config.credentials.docker_files import parse_docker_fil
 from lockwarden.core.cli_config.credentials.oci_credentials import ContainerFiles
 from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
 from lockwarden.core.cli_config.credentials.tokens import TokenStore
-from lockwarden.core.cli_config.describe import ConfigFacts, DescribedLine, Section, describe
-from lockwarden.core.cli_config.method_selection import implied_installation
+from lockwarden.core.cli_config.describe import DescribedLine, ResolvedConfig, Section, describe_config
+from lockwarden.core.cli_config.method_selection import build_implied_installation
 from lockwarden.core.cli_config.parser.settings import CliConfig
 
 ReadConfig = Callable[..., CliConfig]
@@ -65,14 +65,14 @@ AUTH = base64.b64encode(b"me:hidden").decode()
 USELESS = base64.b64encode(b"hidden").decode()
 
 
-def facts(config: CliConfig, *, environ: dict[str, str] | None = None, **others: object) -> ConfigFacts:
+def facts(config: CliConfig, *, environ: dict[str, str] | None = None, **others: object) -> ResolvedConfig:
     containers = others.get("containers", ContainerFiles())
     helper = others.get("helper")
     assert isinstance(containers, ContainerFiles)
     assert helper is None or isinstance(helper, HelperProgram)
-    return ConfigFacts(
+    return ResolvedConfig(
         config=config,
-        installation=config.provider_installation or implied_installation([]),
+        installation=config.provider_installation or build_implied_installation([]),
         variables=TokenStore(config, environ or {}).variables,
         helper=helper,
         containers=containers,
@@ -97,7 +97,7 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
         "credsStore": "store",
     }
     file = parse_docker_file(json.dumps(content).encode(), path="/docker.json")
-    lines = describe(
+    lines = describe_config(
         facts(
             config,
             environ={"TF_TOKEN_c_test": "hidden", "TF_TOKEN_d_test": ""},
@@ -157,7 +157,7 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
 
 
 def test_a_password_in_the_label_of_a_block_is_not_shown(read_config: ReadConfig) -> None:
-    lines = describe(
+    lines = describe_config(
         facts(
             read_config(
                 'credentials "u:hidden@a.test" { token = "hidden" }\n'
@@ -177,7 +177,7 @@ def test_a_password_in_the_label_of_a_block_is_not_shown(read_config: ReadConfig
 
 
 def test_no_configuration_is_shown_as_the_clients_defaults(read_config: ReadConfig) -> None:
-    lines = describe(facts(read_config(None)))
+    lines = describe_config(facts(read_config(None)))
     assert [f"{line.section} {line.name}: {line.value} ({line.origin})" for line in lines] == [
         "files read: no configuration file (None)",
         "provider installation 1: origin registries (direct), for all providers (the default)",
@@ -188,9 +188,9 @@ def test_no_configuration_is_shown_as_the_clients_defaults(read_config: ReadConf
 
 def test_implied_folders_keep_their_providers_from_the_registries(read_config: ReadConfig, tmp_path: Path) -> None:
     config = read_config(None)
-    installation = implied_installation([tmp_path])
-    lines = describe(
-        ConfigFacts(config=config, installation=installation, variables={}, helper=None, containers=ContainerFiles())
+    installation = build_implied_installation([tmp_path])
+    lines = describe_config(
+        ResolvedConfig(config=config, installation=installation, variables={}, helper=None, containers=ContainerFiles())
     )
     assert shown(lines, Section.INSTALLATION)[-1] == (
         "2: origin registries (direct), for all providers that are in none of the folders above [0]"
@@ -202,7 +202,7 @@ def test_what_leaves_a_user_without_anything_is_said(read_config: ReadConfig) ->
         "provider_installation {}\noci_default_credentials { discover_ambient_credentials = false }\n"
         'credentials_helper "h" {}\noci_credentials "r.test" {\n  username = ""\n  password = ""\n}\n'
     )
-    lines = describe(facts(config))
+    lines = describe_config(facts(config))
     assert shown(lines, Section.INSTALLATION) == ["none: no method at all, so that no provider can be installed [1]"]
     assert shown(lines, Section.OCI) == [
         "r.test: the oci_credentials block has an empty username [4]",
@@ -215,7 +215,7 @@ def test_what_leaves_a_user_without_anything_is_said(read_config: ReadConfig) ->
 
 def test_files_of_container_tools_that_cannot_be_used_are_named_with_the_consequence(read_config: ReadConfig) -> None:
     config = read_config("")
-    warned = describe(facts(config, containers=ContainerFiles(warning="/a cannot be read")))
-    failed = describe(facts(config, containers=ContainerFiles(error="/a cannot be read")))
+    warned = describe_config(facts(config, containers=ContainerFiles(warning="/a cannot be read")))
+    failed = describe_config(facts(config, containers=ContainerFiles(error="/a cannot be read")))
     assert shown(warned, Section.OCI) == ["container tools: /a cannot be read, so that none of these files counts"]
     assert shown(failed, Section.OCI) == ["container tools: /a cannot be read, so that no registry is asked"]

@@ -9,7 +9,7 @@ import pytest
 
 from lockwarden.core.cli_config.credentials.oci_credentials import read_container_files
 from lockwarden.core.cli_config.loading import MAX_FILES, load_cli_config
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.reading import MAX_BYTES
 from lockwarden.core.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.errors import CliConfigError
@@ -19,7 +19,7 @@ TOKEN = 'credentials "{}" {{ token = "t" }}\n'
 
 
 def load(home: Path, **environ: str) -> CliConfig:
-    surroundings = Surroundings(
+    surroundings = ClientEnvironment(
         environ={"HOME": str(home), **environ},
         account_home="",
         platform=Platform("linux", "amd64"),
@@ -74,7 +74,7 @@ def test_a_file_that_does_not_parse_is_named_with_its_line_and_the_others_are_st
     assert complaints(config) == [f"error {main}:2: a block begins here and never ends"]
     assert [credential.label for credential in config.credentials] == ["a.test"]
     with pytest.raises(CliConfigError) as caught:
-        config.checked()
+        config.raise_for_errors()
     assert caught.value.message == f"{main}:2: a block begins here and never ends"
     assert caught.value.hint == "close it with }"
 
@@ -104,7 +104,7 @@ def test_a_main_file_that_cannot_be_opened_is_warned_of(tmp_path: Path) -> None:
     ]
     strange = load(tmp_path, TF_CLI_CONFIG_FILE="a\0b")
     assert "it cannot be opened: it is no path" in complaints(strange)[0]
-    assert missing.checked() is missing
+    assert missing.raise_for_errors() is missing
 
 
 def test_folders_and_pipes_are_no_files_and_are_not_waited_for(tmp_path: Path) -> None:

@@ -9,21 +9,21 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.cli_config.parser.locations import (
-    Surroundings,
-    config_folder,
-    container_auth_files,
-    helper_folders,
-    implied_mirrors,
-    main_file,
+    ClientEnvironment,
+    list_container_auth_files,
+    list_helper_directories,
+    list_implied_mirrors,
+    locate_config_directory,
+    locate_main_file,
 )
 from lockwarden.core.values.platforms import Platform
 
 APPDATA = "C:\\Users\\me\\AppData\\Roaming"
 
 
-def around(os: str = "linux", *, home: str = "/home/me", account_home: str = "", **environ: str) -> Surroundings:
+def around(os: str = "linux", *, home: str = "/home/me", account_home: str = "", **environ: str) -> ClientEnvironment:
     variables = {"HOME": home, **environ} if home else environ
-    return Surroundings(
+    return ClientEnvironment(
         environ=variables,
         account_home=account_home,
         platform=Platform(os, "amd64"),
@@ -55,7 +55,7 @@ def texts(paths: tuple[PurePath, ...]) -> list[str]:
     ],
 )
 def test_the_main_file_on_unix(os: str, environ: dict[str, str], paths: list[str], expected: str) -> None:
-    found = main_file(around(os, **environ), existing(*paths))
+    found = locate_main_file(around(os, **environ), existing(*paths))
     assert found is not None
     assert f"{found.path} {found.variable}".rstrip() == expected
 
@@ -69,13 +69,13 @@ def test_the_main_file_on_unix(os: str, environ: dict[str, str], paths: list[str
     ],
 )
 def test_the_main_file_on_windows(paths: list[str], expected: str) -> None:
-    found = main_file(around("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), existing(*paths))
+    found = locate_main_file(around("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), existing(*paths))
     assert found is not None
     assert str(found.path) == f"{APPDATA}\\{expected}"
 
 
 def test_a_variable_on_windows_may_be_relative() -> None:
-    found = main_file(around("windows", TF_CLI_CONFIG_FILE="x\\my.rc"), existing())
+    found = locate_main_file(around("windows", TF_CLI_CONFIG_FILE="x\\my.rc"), existing())
     assert found is not None
     assert str(found.path) == "C:\\infra\\x\\my.rc"
 
@@ -92,8 +92,8 @@ def test_a_variable_on_windows_may_be_relative() -> None:
         (around("windows", APPDATA=APPDATA, XDG_CONFIG_HOME="C:\\xdg"), [], f"{APPDATA}\\terraform.d"),
     ],
 )
-def test_the_configuration_folder(surroundings: Surroundings, paths: list[str], expected: str | None) -> None:
-    found = config_folder(surroundings, existing(*paths))
+def test_the_configuration_folder(surroundings: ClientEnvironment, paths: list[str], expected: str | None) -> None:
+    found = locate_config_directory(surroundings, existing(*paths))
     assert (found and str(found)) == expected
 
 
@@ -104,16 +104,16 @@ def test_the_home_is_the_variables_or_else_the_accounts() -> None:
 
 def test_without_a_home_nothing_is_looked_for() -> None:
     for nowhere in (around(home=""), around("windows")):
-        assert main_file(nowhere, existing()) is None
-        assert config_folder(nowhere, existing()) is None
-        assert helper_folders(nowhere) == ()
-    assert texts(implied_mirrors(around(home=""))) == [
+        assert locate_main_file(nowhere, existing()) is None
+        assert locate_config_directory(nowhere, existing()) is None
+        assert list_helper_directories(nowhere) == ()
+    assert texts(list_implied_mirrors(around(home=""))) == [
         "/infra/terraform.d/plugins",
         "/usr/local/share/terraform/plugins",
         "/usr/share/terraform/plugins",
     ]
-    assert texts(implied_mirrors(around("windows"))) == ["C:\\infra\\terraform.d\\plugins"]
-    assert texts(implied_mirrors(around("darwin", home=""))) == [
+    assert texts(list_implied_mirrors(around("windows"))) == ["C:\\infra\\terraform.d\\plugins"]
+    assert texts(list_implied_mirrors(around("darwin", home=""))) == [
         "/infra/terraform.d/plugins",
         "/Library/Application Support/io.terraform/plugins",
     ]
@@ -172,18 +172,18 @@ def test_without_a_home_nothing_is_looked_for() -> None:
         ),
     ],
 )
-def test_implied_mirrors_in_their_order(surroundings: Surroundings, expected: list[str]) -> None:
-    assert texts(implied_mirrors(surroundings)) == expected
+def test_implied_mirrors_in_their_order(surroundings: ClientEnvironment, expected: list[str]) -> None:
+    assert texts(list_implied_mirrors(surroundings)) == expected
 
 
 def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
-    assert texts(helper_folders(around(XDG_DATA_HOME="/xdg"))) == [
+    assert texts(list_helper_directories(around(XDG_DATA_HOME="/xdg"))) == [
         "/home/me/.terraform.d/plugins",
         "/home/me/.terraform.d/plugins/linux_amd64",
         "/xdg/opentofu/plugins",
         "/xdg/opentofu/plugins/linux_amd64",
     ]
-    assert texts(helper_folders(around("windows", APPDATA=APPDATA))) == [
+    assert texts(list_helper_directories(around("windows", APPDATA=APPDATA))) == [
         f"{APPDATA}\\terraform.d\\plugins",
         f"{APPDATA}\\terraform.d\\plugins\\windows_amd64",
     ]
@@ -236,12 +236,12 @@ def test_helpers_are_looked_for_in_the_operators_own_folders_only() -> None:
         ),
     ],
 )
-def test_files_of_container_tools_in_their_order(surroundings: Surroundings, expected: list[str]) -> None:
-    assert texts(container_auth_files(surroundings)) == expected
+def test_files_of_container_tools_in_their_order(surroundings: ClientEnvironment, expected: list[str]) -> None:
+    assert texts(list_container_auth_files(surroundings)) == expected
 
 
 def test_the_process_has_surroundings_too() -> None:
-    here = Surroundings.of_process({"HOME": "/home/me"})
+    here = ClientEnvironment.from_process({"HOME": "/home/me"})
     assert here.account_home
     assert here.home is not None
     assert PurePath(here.directory).is_absolute()
@@ -249,6 +249,6 @@ def test_the_process_has_surroundings_too() -> None:
 
 def test_an_account_that_the_system_does_not_know_has_no_home(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.getuid", lambda: 2**31 - 7)
-    here = Surroundings.of_process({})
+    here = ClientEnvironment.from_process({})
     assert here.account_home == ""
     assert here.home is None

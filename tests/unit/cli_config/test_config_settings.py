@@ -10,7 +10,7 @@ from builders.tables import table
 
 from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
 from lockwarden.core.cli_config.parser.file_settings import read_settings
-from lockwarden.core.cli_config.parser.reading import parse
+from lockwarden.core.cli_config.parser.reading import parse_config_file
 from lockwarden.core.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import Client
@@ -68,7 +68,7 @@ def test_every_setting_knows_its_file_and_line(read_config: ReadConfig) -> None:
     assert config.registry_protocols.request_timeout_seconds is not None
     assert config.registry_protocols.request_timeout_seconds.value == 16
     assert (config.diagnostics, config.ignored) == ((), ())
-    assert config.checked() is config
+    assert config.raise_for_errors() is config
 
 
 def test_nothing_at_all_is_a_configuration_too(read_config: ReadConfig) -> None:
@@ -125,7 +125,7 @@ def test_a_wrong_type_in_an_older_setting_makes_the_file_useless(
     config = read_config(text + "\nprovider_installation {}\n")
     assert config.provider_installation is None
     with pytest.raises(CliConfigError) as caught:
-        config.checked()
+        config.raise_for_errors()
     assert caught.value.message.startswith(f"/home/.tofurc:{line}: ")
     assert message in caught.value.message
     assert "hidden" not in caught.value.message
@@ -135,7 +135,7 @@ def test_a_wrong_type_in_an_older_setting_makes_the_file_useless(
 def test_several_useless_files_are_counted(read_config: ReadConfig) -> None:
     config = read_config("plugin_cache_dir = {}", "plugin_cache_dir = []", "plugin_cache_dir = 1.5")
     with pytest.raises(CliConfigError, match=r"and 2 more files\)$"):
-        config.checked()
+        config.raise_for_errors()
 
 
 def test_settings_without_effect_are_listed_with_the_blocks_around_them(read_config: ReadConfig) -> None:
@@ -347,9 +347,9 @@ def test_several_blocks_for_one_host_in_a_file_are_read_as_each_client_reads_the
     """As tofu 1.12.6 and terraform 1.11.4 were seen to: the one reads over what it has, the other in its place."""
     path = JSON_PLACE if text.startswith("{") else HCL_PLACE
     told = ConfigurationDiagnostics(path, tuple(Client))
-    (block,) = read_settings(parse(text.encode(), path=path), told, environ={}).hosts
-    assert dict(block.services_to(Client.OPENTOFU)) == to_opentofu
-    assert dict(block.services_to(Client.TERRAFORM)) == to_terraform
+    (block,) = read_settings(parse_config_file(text.encode(), path=path), told, environ={}).hosts
+    assert dict(block.get_services(Client.OPENTOFU)) == to_opentofu
+    assert dict(block.get_services(Client.TERRAFORM)) == to_terraform
     notes = [
         (diagnostic.severity, "Terraform takes the last one alone" in diagnostic.message)
         for diagnostic in told.diagnostics

@@ -8,7 +8,7 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.cli_config.parser import json_grammar
-from lockwarden.core.cli_config.parser.reading import MAX_BYTES, parse
+from lockwarden.core.cli_config.parser.reading import MAX_BYTES, parse_config_file
 from lockwarden.core.hcl import lexer as words
 from lockwarden.core.hcl.parser import MAX_DEPTH
 from lockwarden.core.hcl.syntax import HclBody, HclItem, HclList, Literal, LiteralKind, SyntaxProblem, Value
@@ -31,17 +31,17 @@ def shape(items: tuple[HclItem, ...]) -> list[object]:
 
 
 def read(text: str) -> list[object]:
-    return shape(parse(text.encode("utf-8"), path="rc").items)
+    return shape(parse_config_file(text.encode("utf-8"), path="rc").items)
 
 
 def value_of(text: str) -> object:
-    (item,) = parse(f"a = {text}\n".encode(), path="rc").items
+    (item,) = parse_config_file(f"a = {text}\n".encode(), path="rc").items
     return plain(item.value)
 
 
 def problem(data: str | bytes) -> SyntaxProblem:
     with pytest.raises(SyntaxProblem) as caught:
-        parse(data if isinstance(data, bytes) else data.encode("utf-8"), path="rc")
+        parse_config_file(data if isinstance(data, bytes) else data.encode("utf-8"), path="rc")
     return caught.value
 
 
@@ -147,14 +147,14 @@ def test_bytes_that_are_no_text_are_named(data: bytes, line: int, message: str) 
 
 def test_the_first_character_makes_it_json() -> None:
     text = ' \n{"a": "é\\ud83d\\ude00\\ud800", "b": [1, 2.5, {"c": null}],\n "d": {"e": true, "f": {}}}'
-    document = parse(text.encode(), path="rc.tfrc")
+    document = parse_config_file(text.encode(), path="rc.tfrc")
     assert document.json
     assert shape(document.items) == [
         (2, "a", "{", "é😀\ufffd"),
         (2, "b", "{", [("number", "1"), ("float", "2.5"), [(2, "c", "{", "")]]),
         (3, "d", "{", [(3, "e", "{", ("bool", "true")), (3, "f", "{", [])]),
     ]
-    assert not parse(b"a {}", path="rc.tfrc.json").json
+    assert not parse_config_file(b"a {}", path="rc.tfrc.json").json
 
 
 def test_objects_of_objects_are_read_as_labels_and_lists_of_objects_as_repeated_blocks() -> None:

@@ -39,7 +39,7 @@ def store_of(config: CliConfig, watched: Watched) -> OciCredentialStore:
     def never(name: str, domain: str) -> BasicCredential | None:
         raise AssertionError(f"{name} was asked about {domain}")
 
-    return OciCredentialStore(config, STANDARD, never, where=watched)
+    return OciCredentialStore(config, STANDARD, never, config_files=watched)
 
 
 def test_nothing_is_looked_at_until_a_repository_needs_it_and_then_once(read_config: ReadConfig) -> None:
@@ -47,7 +47,7 @@ def test_nothing_is_looked_at_until_a_repository_needs_it_and_then_once(read_con
     store = store_of(read_config(""), watched)
     assert watched.seen == []
     for _ in range(2):
-        assert store.find("r.test", "a/b").shown == f"auths entry ({STANDARD[0]})"
+        assert store.find("r.test", "a/b").description == f"auths entry ({STANDARD[0]})"
     assert watched.seen == [str(path) for path in STANDARD]
 
 
@@ -79,4 +79,4 @@ def test_one_in_a_standard_place_that_cannot_be_used_makes_all_of_them_count_for
     watched = Watched({str(STANDARD[0]): AUTHS, str(STANDARD[1]): NOT_JSON})
     store = store_of(read_config(""), watched)
     assert store.find("r.test", "a/b").credential is None
-    assert str(STANDARD[1]) in store.files().warning
+    assert str(STANDARD[1]) in store.load_files().warning

@@ -7,11 +7,16 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.base_guards import guarded, out_of_reach, refuse_source, refuse_user_site
-from lockwarden.core.cli_config.method_selection import implied_installation
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.base_guards import (
+    check_source_path,
+    check_user_site,
+    remove_untrusted_mirrors,
+    sanitize_environment,
+)
+from lockwarden.core.cli_config.method_selection import build_implied_installation
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, ProviderInstallation
-from lockwarden.core.git.untrusted_paths import NO_REACH, Reach
+from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.origins import BY_DEFAULT
 from lockwarden.core.values.platforms import Platform
@@ -24,16 +29,19 @@ def tree(tmp_path: Path) -> Path:
     return folder
 
 
-def around(tree: Path) -> Surroundings:
-    return Surroundings(environ={}, account_home="", platform=Platform("linux", "amd64"), directory=str(tree))
+def around(tree: Path) -> ClientEnvironment:
+    return ClientEnvironment(environ={}, account_home="", platform=Platform("linux", "amd64"), directory=str(tree))
 
 
 def test_folders_of_programs_in_reach_are_taken_out_of_the_path(tree: Path) -> None:
-    reach = Reach.of([str(tree)])
+    reach = UntrustedPaths.from_paths([str(tree)])
     path = os.pathsep.join([".", "", str(tree / "bin"), "/usr/bin", f"{tree}/../elsewhere"])
-    kept = guarded({"PATH": path, "OTHER": "."}, str(tree), reach)
+    kept = sanitize_environment({"PATH": path, "OTHER": "."}, str(tree), reach)
     assert kept == {"PATH": f"/usr/bin:{tree}/../elsewhere", "OTHER": "."}
-    assert guarded({"PATH": path, "PYTHONPATH": ":"}, str(tree), NO_REACH) == {"PATH": path, "PYTHONPATH": ":"}
+    assert sanitize_environment({"PATH": path, "PYTHONPATH": ":"}, str(tree), NO_UNTRUSTED_PATHS) == {
+        "PATH": path,
+        "PYTHONPATH": ":",
+    }
 
 
 @pytest.mark.parametrize(
@@ -49,7 +57,7 @@ def test_folders_of_programs_in_reach_are_taken_out_of_the_path(tree: Path) -> N
 )
 def test_settings_of_git_in_reach_are_not_read(tree: Path, variables: dict[str, str], added: dict[str, str]) -> None:
     environ = {name: text.format(tree) for name, text in variables.items()}
-    assert guarded(environ, str(tree), Reach.of([str(tree)])) == environ | added
+    assert sanitize_environment(environ, str(tree), UntrustedPaths.from_paths([str(tree)])) == environ | added
 
 
 @pytest.mark.parametrize(
@@ -60,20 +68,20 @@ def test_settings_of_git_in_reach_are_not_read(tree: Path, variables: dict[str, 
     ],
 )
 def test_whom_servers_are_known_to_and_who_we_are_is_nothing_that_a_change_may_say(tree: Path, name: str) -> None:
-    reach = Reach.of([str(tree)])
+    reach = UntrustedPaths.from_paths([str(tree)])
     with pytest.raises(InputError, match=f"{name} names own.pem, which lies in the working tree"):
-        guarded({name: "own.pem"}, str(tree), reach)
-    assert guarded({name: "/etc/own.pem"}, str(tree), reach) == {name: "/etc/own.pem"}
+        sanitize_environment({name: "own.pem"}, str(tree), reach)
+    assert sanitize_environment({name: "/etc/own.pem"}, str(tree), reach) == {name: "/etc/own.pem"}
 
 
 def test_an_empty_variable_names_nothing(tree: Path) -> None:
     environ = {"PYTHONPATH": "", "SSL_CERT_FILE": "", "HOME": ""}
-    assert guarded(environ, str(tree), Reach.of([str(tree)])) == environ
+    assert sanitize_environment(environ, str(tree), UntrustedPaths.from_paths([str(tree)])) == environ
 
 
 def test_mirrors_in_reach_go_and_keep_no_origin_from_being_asked(tree: Path) -> None:
-    implied = implied_installation([tree / "terraform.d" / "plugins", Path("/usr/share/terraform/plugins")])
-    left, passed_over = out_of_reach(implied, around(tree), Reach.of([str(tree)]))
+    implied = build_implied_installation([tree / "terraform.d" / "plugins", Path("/usr/share/terraform/plugins")])
+    left, passed_over = remove_untrusted_mirrors(implied, around(tree), UntrustedPaths.from_paths([str(tree)]))
     assert passed_over == (f"{tree}/terraform.d/plugins",)
     mirror, direct = left.methods
     assert isinstance(mirror, FilesystemMirror)
@@ -81,27 +89,27 @@ def test_mirrors_in_reach_go_and_keep_no_origin_from_being_asked(tree: Path) -> 
     assert mirror.path == "/usr/share/terraform/plugins"
     assert direct.unless_in == ("/usr/share/terraform/plugins",)
     relative = ProviderInstallation(methods=(FilesystemMirror(origin=BY_DEFAULT, path="m"),), origin=BY_DEFAULT)
-    assert out_of_reach(relative, around(tree), Reach.of([str(tree)]))[0].methods == ()
-    assert out_of_reach(relative, around(tree), NO_REACH) == (relative, ())
+    assert remove_untrusted_mirrors(relative, around(tree), UntrustedPaths.from_paths([str(tree)]))[0].methods == ()
+    assert remove_untrusted_mirrors(relative, around(tree), NO_UNTRUSTED_PATHS) == (relative, ())
 
 
 def test_a_source_in_reach_is_refused_and_another_is_not(tree: Path) -> None:
     with pytest.raises(InputError, match="lies in the working tree") as caught:
-        refuse_source(str(tree / "m"), tree, Reach.of([str(tree)]))
+        check_source_path(str(tree / "m"), tree, UntrustedPaths.from_paths([str(tree)]))
     assert "outside" in caught.value.hint
-    refuse_source("/m", tree, Reach.of([str(tree)]))
+    check_source_path("/m", tree, UntrustedPaths.from_paths([str(tree)]))
 
 
 @pytest.mark.parametrize("name", ["PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE"])
 def test_folders_whose_code_python_runs_before_ours_are_refused(tree: Path, name: str) -> None:
     with pytest.raises(InputError, match=f"{name} leads into the working tree"):
-        guarded({name: str(tree / "x")}, str(tree), Reach.of([str(tree)]))
+        sanitize_environment({name: str(tree / "x")}, str(tree), UntrustedPaths.from_paths([str(tree)]))
 
 
 def test_a_folder_of_the_users_own_modules_in_reach_is_refused_where_there_is_one(tree: Path) -> None:
-    reach, folder = Reach.of([str(tree)]), tree / "lib"
-    refuse_user_site(str(folder), str(tree), reach)
+    reach, folder = UntrustedPaths.from_paths([str(tree)]), tree / "lib"
+    check_user_site(str(folder), str(tree), reach)
     folder.mkdir()
-    refuse_user_site(str(folder), str(tree), NO_REACH)
+    check_user_site(str(folder), str(tree), NO_UNTRUSTED_PATHS)
     with pytest.raises(InputError, match="Python may have run"):
-        refuse_user_site(str(folder), str(tree), reach)
+        check_user_site(str(folder), str(tree), reach)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config.credentials.tokens import TokenSource, TokenStore, host_of_variable
+from lockwarden.core.cli_config.credentials.tokens import TokenSource, TokenStore, parse_token_variable
 from lockwarden.core.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.secret import Secret
@@ -49,7 +49,7 @@ class Helper:
     ],
 )
 def test_the_name_of_a_variable_stands_for_a_host(name: str, host: str) -> None:
-    found = host_of_variable(name)
+    found = parse_token_variable(name)
     assert found is not None
     assert found.ascii == host
 
@@ -70,14 +70,14 @@ def test_the_name_of_a_variable_stands_for_a_host(name: str, host: str) -> None:
     ],
 )
 def test_other_variables_stand_for_none(name: str) -> None:
-    assert host_of_variable(name) is None
+    assert parse_token_variable(name) is None
 
 
 def test_a_variable_wins_over_a_block_and_a_block_over_the_helper(read_config: ReadConfig) -> None:
     helper = Helper({"example.test": "helper", "helped.test": "helper"})
-    tokens = TokenStore(read_config(BLOCK), {"TF_TOKEN_example_test": "variable"}, ask_helper=helper)
+    tokens = TokenStore(read_config(BLOCK), {"TF_TOKEN_example_test": "variable"}, query_helper=helper)
     assert tokens("example.test") == "variable"
-    found = TokenStore(read_config(BLOCK), {}, ask_helper=helper).find("example.test")
+    found = TokenStore(read_config(BLOCK), {}, query_helper=helper).find("example.test")
     assert found is not None
     assert (found.token, found.source, str(found.origin)) == (Secret("block"), TokenSource.BLOCK, "/home/.tofurc:1")
     assert str(found) == "credentials block (/home/.tofurc:1)"
@@ -107,7 +107,7 @@ def test_an_empty_variable_is_a_token_and_ends_the_search(read_config: ReadConfi
 def test_a_block_without_a_token_ends_the_search(read_config: ReadConfig) -> None:
     helper = Helper({"example.test": "helper"})
     config = read_config('credentials "example.test" {}\ncredentials_helper "h" {}')
-    tokens = TokenStore(config, {}, ask_helper=helper)
+    tokens = TokenStore(config, {}, query_helper=helper)
     found = tokens.find("example.test")
     assert found is not None
     assert found.token is None
@@ -136,7 +136,7 @@ def test_of_two_spellings_of_a_host_the_last_one_counts(read_config: ReadConfig)
 
 def test_the_helper_is_asked_once_for_each_host_whatever_comes_of_it(read_config: ReadConfig) -> None:
     helper = Helper({"helped.test": "t"})
-    tokens = TokenStore(read_config(BLOCK), {}, ask_helper=helper)
+    tokens = TokenStore(read_config(BLOCK), {}, query_helper=helper)
     for _ in range(2):
         assert tokens("helped.test") == "t"
         assert tokens("unknown.test") is None

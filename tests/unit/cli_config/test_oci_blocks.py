@@ -8,13 +8,13 @@ import pytest
 
 from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
 from lockwarden.core.cli_config.parser.oci_blocks import read_oci_defaults
-from lockwarden.core.cli_config.parser.reading import parse
+from lockwarden.core.cli_config.parser.reading import parse_config_file
 from lockwarden.core.cli_config.parser.settings import (
     BasicCredential,
     CliConfig,
     HelperCredential,
+    InvalidCredential,
     TokenCredential,
-    UselessCredential,
 )
 
 ReadConfig = Callable[..., CliConfig]
@@ -37,7 +37,7 @@ def test_each_group_of_arguments_makes_its_credential(read_config: ReadConfig) -
     assert isinstance(token, TokenCredential)
     assert (token.access_token.expose(), token.refresh_token.expose()) == ("a", "r")
     assert helper == HelperCredential(name="h")
-    assert useless == UselessCredential(message="the oci_credentials block has an empty username")
+    assert useless == InvalidCredential(message="the oci_credentials block has an empty username")
     assert [credential.origin.line for credential in config.oci_credentials] == [1, 5, 9, 12]
     assert (config.oci_credentials[0].prefix.domain, config.oci_credentials[0].prefix.path) == ("r.test:50", "team/x")
     assert config.diagnostics == ()
@@ -126,7 +126,7 @@ def test_named_files_are_relative_to_the_configuration_file(read_config: ReadCon
 
 def test_named_files_follow_the_rules_of_windows_there() -> None:
     text = 'oci_default_credentials {\n  docker_style_config_files = ["a.json", "D:\\\\b.json"]\n}\n'
-    document = parse(text.encode(), path=r"C:\Users\me\AppData\tofu.rc")
+    document = parse_config_file(text.encode(), path=r"C:\Users\me\AppData\tofu.rc")
     (defaults,) = read_oci_defaults(document, ConfigurationDiagnostics(document.path), windows=True)
     assert defaults.docker_style_config_files == (r"C:\Users\me\AppData\a.json", r"D:\b.json")
 

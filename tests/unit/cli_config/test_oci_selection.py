@@ -15,8 +15,8 @@ from lockwarden.core.cli_config.credentials.oci_selection import (
     MalformedEntry,
     MalformedEntryError,
     OciCandidate,
-    candidates_for,
-    choose,
+    iter_candidates,
+    select_candidate,
 )
 from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfig, HelperCredential
 
@@ -51,12 +51,12 @@ def default_helper(name: str) -> str:
 
 def found(config: CliConfig, *files: DockerFile) -> list[OciCandidate | MalformedEntry]:
     return list(
-        candidates_for(DOMAIN, REPOSITORY, blocks=config.oci_credentials, defaults=config.oci_defaults, files=files)
+        iter_candidates(DOMAIN, REPOSITORY, blocks=config.oci_credentials, defaults=config.oci_defaults, files=files)
     )
 
 
 def chosen(config: CliConfig, *files: DockerFile) -> str | None:
-    candidate = choose(found(config, *files))
+    candidate = select_candidate(found(config, *files))
     match candidate and candidate.credential:
         case BasicCredential(username=username):
             return username
@@ -111,18 +111,18 @@ def test_an_unusable_entry_fails_the_lookup_only_when_another_source_matches(rea
     for other in (broken, file(auths(domain="a"))):
         config = read_config(default_helper("d"))
         with pytest.raises(MalformedEntryError, match="is no user name and password") as caught:
-            choose(found(config, broken, other))
+            select_candidate(found(config, broken, other))
         assert "hidden" not in str(caught.value)
     useless = read_config(block("", "/team") + block("u"))
     with pytest.raises(MalformedEntryError, match="has an empty username"):
-        choose(found(useless))
+        select_candidate(found(useless))
 
 
 def test_every_candidate_says_what_it_is_and_where_it_stands(read_config: ReadConfig) -> None:
     config = read_config(block("hidden-user") + default_helper("d"))
     broken = {"auths": {DOMAIN: {"auth": encoded("hidden")}}}
     content = {**broken, "credHelpers": {DOMAIN: "c"}, "credsStore": "s"}
-    assert [each.shown for each in found(config, file(content, "/f.json"))] == [
+    assert [each.description for each in found(config, file(content, "/f.json"))] == [
         "oci_credentials block (/home/.tofurc:1)",
         "oci_default_credentials helper “d” (/home/.tofurc:5)",
         "auths entry (/f.json), which cannot be used",

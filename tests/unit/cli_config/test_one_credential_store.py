@@ -9,19 +9,19 @@ from threading import Barrier, BrokenBarrierError, Thread
 import pytest
 
 from lockwarden.core.audit import client_configuration as operator_configuration
-from lockwarden.core.audit.client_configuration import Configured
+from lockwarden.core.audit.client_configuration import ClientConfiguration
 from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
-from lockwarden.core.cli_config.credentials.stores import oci_credential_store
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.credentials.stores import create_oci_credential_store
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 
 WAIT = 0.05
 """Seconds that whoever makes a store waits for somebody who makes another one."""
 
 
 def test_whichever_threads_ask_first_there_is_one_store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    surroundings = Surroundings.of_process({"HOME": str(tmp_path)})
-    configured = Configured.of(surroundings)
-    make = oci_credential_store
+    surroundings = ClientEnvironment.from_process({"HOME": str(tmp_path)})
+    configured = ClientConfiguration.load(surroundings)
+    make = create_oci_credential_store
     both = Barrier(2)
 
     def slowly(*given: object, **named: object) -> OciCredentialStore:
@@ -29,7 +29,7 @@ def test_whichever_threads_ask_first_there_is_one_store(tmp_path: Path, monkeypa
             both.wait(WAIT)
         return make(*given, **named)  # type: ignore[arg-type]
 
-    monkeypatch.setattr(operator_configuration, "oci_credential_store", slowly)
+    monkeypatch.setattr(operator_configuration, "create_oci_credential_store", slowly)
     stores: list[OciCredentialStore] = []
     threads = [Thread(target=lambda: stores.append(configured.oci_credentials)) for _ in range(2)]
     for thread in threads:

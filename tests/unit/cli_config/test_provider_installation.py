@@ -157,7 +157,7 @@ def test_the_base_of_a_mirror_is_what_the_clients_ask_and_what_is_shown_has_no_s
 ) -> None:
     (mirror,) = methods(read_config(inside(f'  network_mirror {{ url = "{url}" }}')))
     assert isinstance(mirror, NetworkMirror)
-    assert (mirror.shown, mirror.base_url) == (shown, base)
+    assert (mirror.redacted_url, mirror.base_url) == (shown, base)
     assert "hidden" not in repr(mirror)
 
 

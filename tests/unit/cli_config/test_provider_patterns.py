@@ -7,7 +7,7 @@ from builders.tables import table
 
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InvalidAddressError
-from lockwarden.core.values.provider_patterns import ProviderPattern, selects
+from lockwarden.core.values.provider_patterns import ProviderPattern, is_provider_selected
 
 PLAIN = ProviderAddress.parse("example.test/acme/plain")
 
@@ -82,4 +82,4 @@ def test_a_pattern_is_shown_as_it_was_written_and_compared_as_it_is_meant() -> N
 )
 def test_no_include_means_all_and_exclude_wins(include: list[str], exclude: list[str], selected: bool) -> None:
     patterns = [[ProviderPattern.parse(text) for text in texts] for texts in (include, exclude)]
-    assert selects(PLAIN, include=patterns[0], exclude=patterns[1]) is selected
+    assert is_provider_selected(PLAIN, include=patterns[0], exclude=patterns[1]) is selected

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.describe_methods import selection_words
+from lockwarden.core.cli_config.describe_methods import describe_selection
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.method_selection import effective_installation
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.method_selection import resolve_installation
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
@@ -31,8 +31,8 @@ def loaded(home: Path, name: str, text: str, *, variable: str = "") -> CliConfig
     return load_cli_config(surroundings(home, environ))
 
 
-def surroundings(home: Path, environ: dict[str, str]) -> Surroundings:
-    return Surroundings(
+def surroundings(home: Path, environ: dict[str, str]) -> ClientEnvironment:
+    return ClientEnvironment(
         environ=environ, account_home="", platform=Platform("linux", "amd64"), directory=str(home / "work")
     )
 
@@ -58,9 +58,9 @@ def test_a_pattern_without_a_host_means_the_registry_of_each_client_that_reads_t
     for which, expected in (("include", clients), ("exclude", {TOFU, TERRAFORM, ELSEWHERE} - clients)):
         text = with_mirror(str(tmp_path), f'    {which} = ["acme/*"]\n')
         config = loaded(tmp_path, name, text, variable=variable)
-        (method,) = effective_installation(config, surroundings(tmp_path, {})).methods
+        (method,) = resolve_installation(config, surroundings(tmp_path, {})).methods
         assert {address for address in (TOFU, TERRAFORM, ELSEWHERE) if method.selects(address)} == expected
-        assert (BOTH in selection_words(method)) is (len(clients) == 2)
+        assert (BOTH in describe_selection(method)) is (len(clients) == 2)
         # As the client has it that is known to read it; of one that reads the file alone there is one reading.
         for reader, own in ((Client.OPENTOFU, TOFU), (Client.TERRAFORM, TERRAFORM)):
             meant = {own} if len(clients) == 2 else clients
@@ -74,15 +74,15 @@ def test_an_override_without_a_host_is_read_in_the_same_way(
 ) -> None:
     text = 'provider_installation {\n  dev_overrides {\n    "acme/widget" = "/builds"\n  }\n  direct {}\n}\n'
     config = loaded(tmp_path, name, text)
-    assert set(effective_installation(config, surroundings(tmp_path, {})).dev_overrides) == clients
+    assert set(resolve_installation(config, surroundings(tmp_path, {})).dev_overrides) == clients
 
 
 def test_a_pattern_with_a_host_is_one_whoever_reads_it(tmp_path: Path) -> None:
     config = loaded(
         tmp_path, ".terraformrc", with_mirror(str(tmp_path), '    include = ["registry.terraform.io/a/*"]\n')
     )
-    (method,) = effective_installation(config, surroundings(tmp_path, {})).methods
-    assert selection_words(method) == "for registry.terraform.io/a/*"
+    (method,) = resolve_installation(config, surroundings(tmp_path, {})).methods
+    assert describe_selection(method) == "for registry.terraform.io/a/*"
 
 
 @pytest.mark.parametrize(("name", "told"), [(".tofurc", False), (".terraformrc", True)])

@@ -150,4 +150,4 @@ def test_what_is_no_prefix_is_refused_and_no_password_is_repeated(text: str) -> 
     ],
 )
 def test_a_prefix_matches_the_same_domain_and_whole_segments(prefix: str, segments: int | None) -> None:
-    assert RepositoryPrefix.parse(prefix).matched_segments("r.test", "team/x/plain") == segments
+    assert RepositoryPrefix.parse(prefix).count_matching_segments("r.test", "team/x/plain") == segments

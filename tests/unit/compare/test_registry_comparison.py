@@ -33,7 +33,7 @@ from lockwarden.core.compare.registry_comparison import (
     compare_registries,
 )
 from lockwarden.core.evidence.observations import Observation
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.addresses import Hostname
@@ -46,7 +46,7 @@ AMD = (zh("linux_amd64"), h1("linux_amd64"))
 BOTH = origin_with(LINUX, DARWIN)
 
 
-def one(platform: Platform, zh_seed: str, h1_seed: str = "", *, fingerprint: str = FINGERPRINT) -> SourceAnswer:
+def one(platform: Platform, zh_seed: str, h1_seed: str = "", *, fingerprint: str = FINGERPRINT) -> SourceResult:
     """A registry with one package of these hashes, downloaded where there is an `h1`."""
     name = zh(zh_seed)
     seen: list[tuple[Hash, Observation]] = [
@@ -59,7 +59,7 @@ def one(platform: Platform, zh_seed: str, h1_seed: str = "", *, fingerprint: str
     return answer(ORIGIN, *seen, platforms=[platform], lists=[zh_list(name)], packages=packages)
 
 
-def compared(first: SourceAnswer, second: SourceAnswer, *hashes: Hash) -> RegistryComparison:
+def compared(first: SourceResult, second: SourceResult, *hashes: Hash) -> RegistryComparison:
     reviews = [
         review_provider(
             locked(*hashes, address=address),
@@ -73,15 +73,15 @@ def compared(first: SourceAnswer, second: SourceAnswer, *hashes: Hash) -> Regist
 
 
 def standings(made: RegistryComparison) -> dict[str, PackageComparison]:
-    return {str(compared_package.platform): compared_package.standing for compared_package in made.packages}
+    return {str(compared_package.platform): compared_package.result for compared_package in made.packages}
 
 
 def test_the_same_bytes_signed_by_the_same_key_are_the_same() -> None:
     made = compared(BOTH, BOTH, *AMD)
-    assert (made.there, made.platforms, made.signers) == (Likeness.SAME,) * 3
+    assert (made.availability, made.platforms, made.signers) == (Likeness.SAME,) * 3
     assert set(standings(made).values()) == {PackageComparison.SAME_BYTES}
-    assert [hash_.standing for hash_ in made.hashes] == [Likeness.SAME, Likeness.SAME]
-    assert made.exit_code is ExitCode.NOTHING_TO_OBJECT
+    assert [hash_.result for hash_ in made.hashes] == [Likeness.SAME, Likeness.SAME]
+    assert made.exit_code is ExitCode.OK
     assert (made.first.host, made.second.host) == ("registry.example.test", "other.example.test")
     assert str(made.version) == "1.2.3"
 
@@ -96,7 +96,7 @@ def test_the_same_bytes_signed_by_the_same_key_are_the_same() -> None:
     ],
 )
 def test_other_archives_are_told_apart_by_their_content(
-    first: SourceAnswer, second: SourceAnswer, standing: PackageComparison
+    first: SourceResult, second: SourceResult, standing: PackageComparison
 ) -> None:
     made = compared(first, second)
     assert standings(made) == {"linux_amd64": standing}
@@ -135,7 +135,7 @@ def test_a_platform_that_is_announced_without_any_list_is_not_known() -> None:
 )
 def test_a_registry_without_an_answer_is_no_other_answer(outcome: Outcome, there: Likeness, code: ExitCode) -> None:
     made = compared(BOTH, answer(ORIGIN, outcome=outcome, detail="so it is", platforms=None), *AMD)
-    assert made.there is there
+    assert made.availability is there
     assert made.exit_code is code
     assert made.packages == ()
     assert (made.second.outcome, made.second.detail) == (outcome, "so it is")
@@ -156,9 +156,9 @@ def test_a_registry_that_is_not_among_the_sources_was_not_asked() -> None:
 def test_a_locked_hash_holds_where_it_is_confirmed_at_both() -> None:
     rebuilt = one(LINUX, "rebuilt", "rebuilt")
     made = compared(BOTH, rebuilt, *AMD, zh("rebuilt"), zh("darwin_arm64"))
-    assert [hash_.standing for hash_ in made.hashes] == [Likeness.OTHER] * 4
+    assert [hash_.result for hash_ in made.hashes] == [Likeness.OTHER] * 4
     unlooked = compared(one(LINUX, "a", "linux_amd64"), one(LINUX, "b"), h1("linux_amd64"))
-    assert [hash_.standing for hash_ in unlooked.hashes] == [Likeness.UNKNOWN]
+    assert [hash_.result for hash_ in unlooked.hashes] == [Likeness.UNKNOWN]
     assert unlooked.exit_code is ExitCode.FINDINGS
 
 
@@ -166,13 +166,13 @@ def test_a_locked_hash_holds_where_it_is_confirmed_at_both() -> None:
 def test_an_h1_holds_where_its_package_is_listed_at_the_other_without_a_second_download(turned: bool) -> None:
     sides = [one(LINUX, "a", "x"), one(LINUX, "a")]
     made = compared(*reversed(sides) if turned else sides, h1("x"))
-    assert [(hash_.same_package, hash_.standing) for hash_ in made.hashes] == [(True, Likeness.SAME)]
-    assert made.exit_code is ExitCode.NOTHING_TO_OBJECT
+    assert [(hash_.same_package, hash_.result) for hash_ in made.hashes] == [(True, Likeness.SAME)]
+    assert made.exit_code is ExitCode.OK
 
 
 def test_a_file_is_as_its_worst_provider_and_never_the_same_where_nothing_was_compared() -> None:
     same, other = compared(BOTH, BOTH), compared(one(LINUX, "a"), one(LINUX, "b"))
-    file = ComparedFile(path="lock", comparisons=(same, other), passed_over=())
+    file = ComparedFile(path="lock", comparisons=(same, other), skipped=())
     assert file.exit_code is ExitCode.FINDINGS
-    assert replace(file, comparisons=(same,)).exit_code is ExitCode.NOTHING_TO_OBJECT
+    assert replace(file, comparisons=(same,)).exit_code is ExitCode.OK
     assert replace(file, comparisons=()).exit_code is ExitCode.INCOMPLETE

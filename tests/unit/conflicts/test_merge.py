@@ -10,8 +10,8 @@ from builders.reviews import HEADER, entry_text, review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.conflicts.merge import Bound, Choices, choices_from
-from lockwarden.core.conflicts.resolution import refuse_unknown, resolution
+from lockwarden.core.conflicts.merge import MergeChoices, VersionPreference, parse_merge_choices
+from lockwarden.core.conflicts.resolution import resolve_conflict, validate_merge_choices
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.addresses import ProviderAddress
@@ -38,9 +38,9 @@ class TestOneVersion:
         (provider,) = made.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, *ARM}
-        assert (provider.why, provider.left_out, provider.notes) == ("the only version", (), ())
-        assert made.exit_code(None) is ExitCode.NOTHING_TO_OBJECT
-        assert made.next_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD, *ARM)
+        assert (provider.reason, provider.omitted, provider.notes) == ("the only version", (), ())
+        assert made.compute_exit_code(None) is ExitCode.OK
+        assert made.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD, *ARM)
 
     def test_what_nobody_vouches_for_is_left_out_and_told_with_who_had_it(self) -> None:
         made = resolution_of(conflict(entry_text(*AMD, STRANGE, OLD), entry_text(*ARM, STRANGE)), NOW)
@@ -49,13 +49,13 @@ class TestOneVersion:
         assert provider.entry.hash_set == {*AMD, *ARM}
         left = {
             out_hash.row.hash: (out_hash.sides, out_hash.row.verdict.value, out_hash.other_version)
-            for out_hash in provider.left_out
+            for out_hash in provider.omitted
         }
         assert left == {
             STRANGE: (("ours", "theirs"), "unexplained", False),
             OLD: (("ours",), "disowned", False),
         }
-        assert not provider.open
+        assert not provider.is_incomplete
 
     def test_what_was_not_checked_is_left_out_and_leaves_it_open(self) -> None:
         only_amd = audit(origin_with(LINUX, listed_too=[DARWIN]))
@@ -63,8 +63,8 @@ class TestOneVersion:
         (provider,) = made.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, ARM[0]}
-        assert provider.open
-        assert made.exit_code(None) is ExitCode.INCOMPLETE
+        assert provider.is_incomplete
+        assert made.compute_exit_code(None) is ExitCode.INCOMPLETE
 
     def test_sides_with_other_constraints_alone_are_in_conflict_and_ours_stand(self) -> None:
         made = resolution_of(
@@ -82,7 +82,7 @@ class TestOneVersion:
         theirs = resolution_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*AMD, constraints="~> 1.2")),
             NOW,
-            choices=Choices(all="theirs"),
+            choices=MergeChoices(default="theirs"),
         )
         (provider,) = theirs.providers
         assert provider.entry is not None
@@ -105,7 +105,9 @@ class TestOneVersion:
         conflicted = conflict_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*ARM, constraints="~> 1.2"))
         )
-        made = resolution(conflicted, reviews_of(conflicted, [NOW]), Choices(), asked=lambda _: asked)
+        made = resolve_conflict(
+            conflicted, reviews_of(conflicted, [NOW]), MergeChoices(), get_constraints=lambda _: asked
+        )
         (provider,) = made.providers
         assert provider.entry is not None
         assert (provider.entry.constraints, provider.notes) == (asked, notes)
@@ -113,7 +115,7 @@ class TestOneVersion:
     def test_the_same_block_twice_becomes_one(self) -> None:
         made = resolution_of(HEADER + entry_text(*AMD) + entry_text(*AMD), NOW)
         assert [provider.address for provider in made.providers] == [ADDRESS]
-        assert made.next_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD)
+        assert made.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD)
 
 
 class TestVersions:
@@ -121,9 +123,9 @@ class TestVersions:
     THEIRS = entry_text(*AMD, version="1.3.0", constraints="~> 1.3")
 
     def made(self, taken: str = "", before: Audit = NOW) -> tuple[Version, str]:
-        choices = choices_from([taken] if taken else [])
+        choices = parse_merge_choices([taken] if taken else [])
         (provider,) = resolution_of(conflict(self.OURS, self.THEIRS), before, NEXT, choices=choices).providers
-        return provider.version, provider.why
+        return provider.version, provider.reason
 
     @table(
         ("taken", "version", "why"),
@@ -154,9 +156,9 @@ class TestVersions:
         (provider,) = resolution_of(conflict(self.OURS, self.THEIRS), THEN, NEXT).providers
         assert provider.entry is not None
         assert (provider.entry.hash_set, provider.entry.constraints) == (frozenset(AMD), "~> 1.3")
-        assert {out_hash.row.hash for out_hash in provider.left_out} == {OLD, h1("older")}
-        assert all(out_hash.other_version for out_hash in provider.left_out)
-        assert not provider.open
+        assert {out_hash.row.hash for out_hash in provider.omitted} == {OLD, h1("older")}
+        assert all(out_hash.other_version for out_hash in provider.omitted)
+        assert not provider.is_incomplete
 
     def test_a_platform_that_loses_its_h1_is_told(self) -> None:
         text = conflict(entry_text(*ARM), self.THEIRS)
@@ -179,15 +181,15 @@ class TestWholeFiles:
         made = resolution_of(
             conflict(entry_text(*AMD), entry_text(*ARM), strange), NOW, audit(origin_with(LINUX), address=GADGET)
         )
-        assert [provider.address for provider in made.alike] == [GADGET]
-        assert strange in made.next_lock_file(SECOND_READER).decode()
+        assert [provider.address for provider in made.unchanged] == [GADGET]
+        assert strange in made.render_lock_file(SECOND_READER).decode()
 
     def test_a_provider_of_one_side_is_kept_as_far_as_it_is_confirmed(self) -> None:
         added = entry_text(*AMD, STRANGE, address=str(GADGET))
         text = conflict(entry_text(*AMD), added + entry_text(*AMD))
-        made = resolution_of(text, NOW, audit(origin_with(LINUX), address=GADGET), choices=Choices(all="ours"))
+        made = resolution_of(text, NOW, audit(origin_with(LINUX), address=GADGET), choices=MergeChoices(default="ours"))
         (provider,) = made.providers
-        assert (provider.address, provider.why) == (GADGET, "only theirs has it")
+        assert (provider.address, provider.reason) == (GADGET, "only theirs has it")
         assert provider.entry is not None
         assert provider.entry.hash_set == frozenset(AMD)
 
@@ -211,7 +213,7 @@ class TestWholeFiles:
     def test_the_exit_code_is_that_of_the_resolved_file(self) -> None:
         made = resolved_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
         well, bad = review([*AMD, *ARM], NOW), review([*AMD, STRANGE], NOW)
-        assert replace(made, review=well).exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert replace(made, review=well).exit_code is ExitCode.OK
         assert replace(made, review=bad).exit_code is ExitCode.FINDINGS
 
 
@@ -219,35 +221,35 @@ class TestChoices:
     @table(
         ("words", "all_", "of"),
         [
-            ([], Bound.HIGHER, {}),
-            (["lower"], Bound.LOWER, {}),
+            ([], VersionPreference.HIGHER, {}),
+            (["lower"], VersionPreference.LOWER, {}),
             (["ours", "theirs"], "theirs", {}),
-            (["acme/widget=1.0.0"], Bound.HIGHER, {"acme/widget": Version.parse("1.0.0")}),
-            (["widget=higher", "lower"], Bound.LOWER, {"widget": Bound.HIGHER}),
+            (["acme/widget=1.0.0"], VersionPreference.HIGHER, {"acme/widget": Version.parse("1.0.0")}),
+            (["widget=higher", "lower"], VersionPreference.LOWER, {"widget": VersionPreference.HIGHER}),
         ],
     )
     def test_they_are_read(self, words: list[str], all_: object, of: dict[str, object]) -> None:
-        choices = choices_from(words)
-        assert (choices.all, dict(choices.of)) == (all_, of)
+        choices = parse_merge_choices(words)
+        assert (choices.default, dict(choices.by_provider)) == (all_, of)
 
     @table("word", ["", "acme/widget=", "no address at all/x/y/z=ours", "=ours"])
     def test_what_is_none_is_refused_with_an_example(self, word: str) -> None:
         with pytest.raises(InputError, match="taken") as caught:
-            choices_from([word])
+            parse_merge_choices([word])
         assert "such as ours or theirs" in caught.value.hint
 
     def test_one_provider_can_be_chosen_of(self) -> None:
-        choices = Choices().with_one(ADDRESS, "ours")
-        assert choices.taken(ADDRESS) == ("ours", True)
-        assert choices.taken(GADGET) == (Bound.HIGHER, False)
+        choices = MergeChoices().with_choice(ADDRESS, "ours")
+        assert choices.get_choice(ADDRESS) == ("ours", True)
+        assert choices.get_choice(GADGET) == (VersionPreference.HIGHER, False)
 
     def test_a_choice_of_a_provider_that_nobody_locks_is_refused(self) -> None:
         made = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
-        refuse_unknown(choices_from(["acme/widget=ours", "ours"]), [made.conflict])
+        validate_merge_choices(parse_merge_choices(["acme/widget=ours", "ours"]), [made.conflict])
         with pytest.raises(InputError, match="no side locks “acme/other”") as caught:
-            refuse_unknown(choices_from(["acme/other=ours"]), [made.conflict])
+            validate_merge_choices(parse_merge_choices(["acme/other=ours"]), [made.conflict])
         assert caught.value.hint == f"they lock {ADDRESS}"
-        refuse_unknown(choices_from(["acme/other=ours"]), [])  # there is nothing to resolve
+        validate_merge_choices(parse_merge_choices(["acme/other=ours"]), [])  # there is nothing to resolve
 
 
 def test_the_version_of_the_tests_is_the_one_that_the_audits_are_of() -> None:

@@ -13,10 +13,10 @@ from msgspec import json
 from msgspec.structs import replace
 
 from lockwarden.core.conflicts import json_report as json_resolution_module
-from lockwarden.core.conflicts.json_report import ResolvedFileJson, json_resolution
-from lockwarden.core.conflicts.text_report import resolution_lines
+from lockwarden.core.conflicts.json_report import ResolvedFileJson, render_resolution_json
+from lockwarden.core.conflicts.text_report import render_resolution_text
 from lockwarden.core.reports.model.result import FileProblem
-from lockwarden.core.reports.text.report import shown
+from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -29,7 +29,7 @@ TEXT = HEADER + between(entry_text(*AMD, STRANGE), entry_text(*ARM, constraints=
 
 def test_the_text_tells_the_sides_what_is_taken_what_is_left_out_and_the_difference() -> None:
     made = replace(resolved_of(TEXT, NOW), review=review([*AMD, *ARM], NOW))
-    told = list(resolution_lines(made))
+    told = list(render_resolution_text(made))
     assert told[:9] == [
         f"{PATH}: conflict markers at lines 3-23",
         "  ours (HEAD): 1 provider",
@@ -47,7 +47,7 @@ def test_the_text_tells_the_sides_what_is_taken_what_is_left_out_and_the_differe
 
 
 def test_the_text_says_of_what_nothing_can_be_written() -> None:
-    told = list(resolution_lines(resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW)))
+    told = list(render_resolution_text(resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW)))
     assert told[0] == f"{PATH}: several blocks of one provider"
     assert "  block-2 1.2.3, line 11: no hash at all" in told
     assert "  ✗ 1.2.3, the only version: nothing of it is confirmed, so no entry can be made of it" in told
@@ -59,7 +59,7 @@ def test_many_conflicts_and_other_versions_are_counted() -> None:
     text = HEADER + between(entry_text(*ARM), later) + "".join(between("# a\n", "# b\n") for _ in range(13))
     next_one = replace(audit(origin_with(LINUX)), version=resolved_of(TEXT, NOW).resolution.providers[0].version)
     made = resolved_of(text, NOW, replace(next_one, version=next_one.version.parse("1.3.0")))
-    told = list(resolution_lines(made))
+    told = list(render_resolution_text(made))
     assert told[0].endswith(" and 2 more")
     assert "    left out: 2 hashes of another version" in told
     assert any(each.startswith("    · no h1 of darwin_arm64 is locked any more") for each in told)
@@ -69,14 +69,14 @@ def test_json_has_all_of_it_and_its_schema_describes_it() -> None:
     made = resolved_of(TEXT, NOW)
     problem = FileProblem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message="no room")
     files = {
-        "one": ResolvedFileJson.of(made, written=True),
-        "two": ResolvedFileJson.of(
+        "one": ResolvedFileJson.from_file(made, written=True),
+        "two": ResolvedFileJson.from_file(
             resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW), written=False, problems=[problem]
         ),
-        "three": ResolvedFileJson.without("three", []),
-        "four": ResolvedFileJson.without("four", [problem]),
+        "three": ResolvedFileJson.from_problems("three", []),
+        "four": ResolvedFileJson.from_problems("four", [problem]),
     }
-    told = json_resolution(run_of(), files, ExitCode.UNUSABLE_INPUT, version="1.0")
+    told = render_resolution_json(run_of(), files, ExitCode.UNUSABLE_INPUT, version="1.0")
     assert undescribed(told) == ()
     report = json.decode(told)
     one, two, three, four = report["lock_files"]
@@ -93,8 +93,8 @@ def test_json_has_all_of_it_and_its_schema_describes_it() -> None:
 
 
 def test_a_difference_beyond_all_measure_is_cut_and_counted(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(json_resolution_module, "_ROOM", 200)
-    told = ResolvedFileJson.of(resolved_of(TEXT, NOW), written=False).difference
+    monkeypatch.setattr(json_resolution_module, "_MAX_DIFF_BYTES", 200)
+    told = ResolvedFileJson.from_file(resolved_of(TEXT, NOW), written=False).difference
     assert 1 < len(told) < 8
     assert told[-1].endswith(" more lines)")
 
@@ -102,6 +102,6 @@ def test_a_difference_beyond_all_measure_is_cut_and_counted(monkeypatch: pytest.
 def test_what_markers_say_does_nothing_to_a_terminal() -> None:
     label = ATTACK.replace("\n", " ").replace("\r", " ").replace("\ud800", "")
     text = TEXT.replace("HEAD", label)
-    told = shown(resolution_lines(resolved_of(text, NOW)))
+    told = join_escaped(render_resolution_text(resolved_of(text, NOW)))
     assert "\x1b" not in told
     assert "\u202e" not in told

@@ -9,21 +9,21 @@ from msgspec.structs import replace
 
 from lockwarden.core.coverage.outcomes import CoverageOutcome, Installability
 from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceAnswer, SourceRef
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
 
 PASSED_OVER = CoverageOutcome.PASSED_OVER
 BOTH = pytest.mark.parametrize("source", [CACHE, INSTALLED], ids=lambda source: source.kind)
 NO_PROGRAM = "it has no executable file"
 
 
-def holding(source: SourceRef, facts: PackageFacts | None = None) -> SourceAnswer:
+def holding(source: SourceRef, facts: PackageFacts | None = None) -> SourceResult:
     return answer(source, packages=[folder() if facts is None else facts], platforms=[LINUX])
 
 
 @BOTH
 def test_a_locked_h1_is_used_and_runs(source: SourceRef) -> None:
     said = cell(holding(source), h1("linux"), zh("other"))
-    assert (said.outcome, said.runtime, said.standing) == (ACCEPTED, ACCEPTED, Installability.WORKS)
+    assert (said.outcome, said.runtime, said.installability) == (ACCEPTED, ACCEPTED, Installability.WORKS)
     assert said.reason == "the locked h1 matches"
 
 
@@ -31,7 +31,7 @@ def test_a_locked_h1_is_used_and_runs(source: SourceRef) -> None:
 def test_anything_else_is_passed_over_without_a_remedy(source: SourceRef) -> None:
     for hashes in ((zh("linux"),), (h1("other"),), ()):
         said = cell(holding(source), *hashes)
-        assert (said.outcome, said.standing, said.remedy) == (PASSED_OVER, Installability.UNUSED, "")
+        assert (said.outcome, said.installability, said.hint) == (PASSED_OVER, Installability.UNUSED, "")
         assert said.reason == "no locked h1 is that of what lies there, so that the client asks its sources"
 
 
@@ -61,9 +61,9 @@ def test_a_package_without_its_program_is_a_trap_where_its_h1_is_locked() -> Non
     installed = cell(holding(INSTALLED, broken), h1("linux"))
     assert (installed.outcome, installed.runtime) == (ACCEPTED, REFUSED)
     for said in (cached, installed):
-        assert said.standing is Installability.FAILS
+        assert said.installability is Installability.FAILS
         assert said.reason.endswith(NO_PROGRAM)
-        assert said.remedy == "remove it from there, so that the client asks its sources"
+        assert said.hint == "remove it from there, so that the client asks its sources"
     assert cell(holding(INSTALLED, broken)).runtime is REFUSED
 
 

@@ -8,10 +8,10 @@ from builders.run_results import locked
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.chain import ChainVerdict, chain_of
+from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.coverage.outcomes import Installability
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceAnswer, SourceRef, Unlisted
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceRef, SourceResult, Unlisted
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -23,28 +23,35 @@ OURS = Problem(code=ProblemCode.REDIRECT_REFUSED, severity=Severity.WARNING, mes
 FAILS, OPEN, WORKS = Installability.FAILS, Installability.OPEN, Installability.WORKS
 
 
-def has(source: SourceRef) -> SourceAnswer:
+def has(source: SourceRef) -> SourceResult:
     return answer(source, packages=[archive(str(LINUX))], platforms=[LINUX])
 
 
-def silent(source: SourceRef, stage: Stage, *problems: Problem) -> SourceAnswer:
+def silent(source: SourceRef, stage: Stage, *problems: Problem) -> SourceResult:
     said = answer(source, outcome=Outcome.NO_ANSWER, detail="it answered 500", platforms=None)
     return replace(said, ended_at=stage, problems=problems)
 
 
-def lacks(source: SourceRef, *, stage: Stage | None = None, unlisted: Unlisted | None = None) -> SourceAnswer:
+def lacks(source: SourceRef, *, stage: Stage | None = None, unlisted: Unlisted | None = None) -> SourceResult:
     said = answer(source, outcome=Outcome.NOT_THERE, detail="not there", platforms=None)
     return replace(said, ended_at=stage, unlisted=unlisted)
 
 
-def chain(*said: SourceAnswer, client: Client = Client.OPENTOFU) -> ChainVerdict:
+def chain(*said: SourceResult, client: Client = Client.OPENTOFU) -> ChainVerdict:
     together = replace(audit(*said), chain=tuple(result.source.id for result in said))
-    (verdict,) = chain_of(locked(*LOCKED), together, settings=ClientSettings(client=client), platforms=[LINUX])
+    (verdict,) = evaluate_install_chain(
+        locked(*LOCKED), together, settings=ClientSettings(client=client), platforms=[LINUX]
+    )
     return verdict
 
 
 def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
-    assert chain_of(locked(*LOCKED), audit(has(MIRROR), DIRECT), settings=ClientSettings(), platforms=[LINUX]) == ()
+    assert (
+        evaluate_install_chain(
+            locked(*LOCKED), audit(has(MIRROR), DIRECT), settings=ClientSettings(), platforms=[LINUX]
+        )
+        == ()
+    )
 
 
 @table(
@@ -135,21 +142,21 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
     ],
 )
 def test_the_method_that_decides_and_how(
-    said: tuple[SourceAnswer, ...], standing: Installability, source: str, words: str
+    said: tuple[SourceResult, ...], standing: Installability, source: str, words: str
 ) -> None:
     verdict = chain(*said)
-    assert (verdict.standing, verdict.source) == (standing, source), verdict
+    assert (verdict.installability, verdict.source) == (standing, source), verdict
     assert words in verdict.reason
-    assert bool(verdict.remedy) is (standing is not WORKS)
+    assert bool(verdict.hint) is (standing is not WORKS)
 
 
 def test_terraform_drops_an_oci_mirror_and_goes_on_with_the_others() -> None:
-    assert chain(silent(OCI, Stage.VERSIONS), DIRECT, client=Client.TERRAFORM).standing is WORKS
+    assert chain(silent(OCI, Stage.VERSIONS), DIRECT, client=Client.TERRAFORM).installability is WORKS
 
 
 def test_a_table_of_a_chain_says_what_the_chain_comes_to() -> None:
     said = (has(MIRROR), silent(ORIGIN, Stage.VERSIONS))
     together = replace(audit(*said), chain=("mirror", "direct"))
-    table = CoverageMatrix.of(locked(*LOCKED), together, settings=ClientSettings(), platforms=[LINUX])
+    table = CoverageMatrix.from_audit(locked(*LOCKED), together, settings=ClientSettings(), platforms=[LINUX])
     assert table.worst is FAILS
     assert table.summary.startswith("linux_amd64 by the configured methods: init ends, every method has to give its")

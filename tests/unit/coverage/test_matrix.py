@@ -19,9 +19,9 @@ from builders.audits import (
 from builders.coverage import CACHE, archive, folder
 from builders.run_results import locked
 
-from lockwarden.core.coverage.matrix import CoverageMatrix, named_platforms
+from lockwarden.core.coverage.matrix import CoverageMatrix, collect_release_platforms
 from lockwarden.core.coverage.outcomes import CoverageOutcome, Installability
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -30,15 +30,15 @@ EVERY = (LINUX, DARWIN, WINDOWS)
 SETTINGS = ClientSettings()
 
 
-def matrix(*said: SourceAnswer, hashes: tuple[Hash, ...], platforms: tuple[Platform, ...] = EVERY) -> CoverageMatrix:
-    return CoverageMatrix.of(locked(*hashes), audit(*said), settings=SETTINGS, platforms=platforms)
+def matrix(*said: SourceResult, hashes: tuple[Hash, ...], platforms: tuple[Platform, ...] = EVERY) -> CoverageMatrix:
+    return CoverageMatrix.from_audit(locked(*hashes), audit(*said), settings=SETTINGS, platforms=platforms)
 
 
 def hashes_of(*platforms: Platform) -> tuple[Hash, ...]:
     return tuple(make(str(platform)) for platform in platforms for make in (zh, h1))
 
 
-def mirror(*platforms: Platform) -> SourceAnswer:
+def mirror(*platforms: Platform) -> SourceResult:
     return answer(MIRROR, packages=[archive(str(platform), platform) for platform in platforms], platforms=platforms)
 
 
@@ -114,4 +114,4 @@ def test_a_platform_is_named_by_who_asks_by_a_source_and_by_what_was_looked_at()
         answer(ORIGIN, platforms=[DARWIN]),
         answer(MIRROR, platforms=None, packages=[package(WINDOWS, outcome=Outcome.NO_ANSWER)]),
     )
-    assert named_platforms(said, [LINUX]) == {LINUX, DARWIN, WINDOWS}
+    assert collect_release_platforms(said, [LINUX]) == {LINUX, DARWIN, WINDOWS}

@@ -7,7 +7,7 @@ from builders.audits import LINUX
 from builders.reviews import entry
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.cells import with_readonly
+from lockwarden.core.coverage.cells import add_readonly_note
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.values.addresses import ProviderAddress
 
@@ -27,4 +27,4 @@ CELL = Coverage(platform=LINUX, source="direct", outcome=CoverageOutcome.ACCEPTE
 )
 def test_a_cell_says_that_an_init_that_may_not_write_fails(side: str, reason: str) -> None:
     of = replace(entry(), **{side: OTHER}) if side else entry()
-    assert with_readonly(CELL, of) == replace(CELL, reason=reason)
+    assert add_readonly_note(CELL, of) == replace(CELL, reason=reason)

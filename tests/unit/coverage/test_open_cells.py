@@ -35,7 +35,7 @@ from builders.tables import table
 
 from lockwarden.core.coverage.outcomes import CoverageOutcome, Installability
 from lockwarden.core.evidence.observations import Basis, ListShape, Observation
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceAnswer, SourceRef
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
 from lockwarden.core.values.hashes import Hash
 
 UNKNOWN = CoverageOutcome.UNKNOWN
@@ -44,7 +44,7 @@ PACKAGES = (h1("linux"), reported(LINUX, shape=ListShape.PACKAGES))
 LISTED = (zh("linux"), listed(LINUX))
 
 
-def unseen(source: SourceRef, *seen: tuple[Hash, Observation], facts: PackageFacts | None = None) -> SourceAnswer:
+def unseen(source: SourceRef, *seen: tuple[Hash, Observation], facts: PackageFacts | None = None) -> SourceResult:
     """A source that names the platform, whose package was not looked at."""
     return answer(source, *seen, platforms=[LINUX], packages=[] if facts is None else [facts])
 
@@ -52,12 +52,12 @@ def unseen(source: SourceRef, *seen: tuple[Hash, Observation], facts: PackageFac
 def test_a_promised_hash_that_is_locked_would_pass() -> None:
     said = cell(unseen(ORIGIN, SUMS), zh("linux"), h1("something"))
     assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ACCEPTED, None)
-    assert (said.standing, said.completing_h1) == (Installability.OPEN, None)
+    assert (said.installability, said.completing_h1) == (Installability.OPEN, None)
     assert said.reason == (
         "the package was not looked at; what the source names for it is locked, so that it would pass if that is what"
         " it gives out"
     )
-    assert said.remedy == "check again with “--platform linux_amd64”"
+    assert said.hint == "check again with “--platform linux_amd64”"
 
 
 @pytest.mark.parametrize(
@@ -94,7 +94,7 @@ def test_a_promised_hash_that_is_not_locked_would_be_refused() -> None:
     said = cell(unseen(ORIGIN, SUMS), zh("darwin"))
     assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, REFUSED, None)
     assert "is not locked, so that it would be refused if that is what it gives out" in said.reason
-    assert "lockwarden lock --platform linux_amd64" in said.remedy
+    assert "lockwarden lock --platform linux_amd64" in said.hint
 
 
 def test_while_an_h1_is_locked_and_none_is_promised_nothing_is_expected() -> None:
@@ -108,14 +108,14 @@ def test_an_entry_that_takes_anything_takes_also_what_was_not_looked_at() -> Non
         said = cell(unseen(ORIGIN, SUMS), *hashes)
         assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ANYTHING, None)
         assert said.reason.endswith("so that any package would pass")
-        assert "add its hashes" in said.remedy
+        assert "add its hashes" in said.hint
 
 
 def test_without_an_h1_it_is_certain_that_no_run_works() -> None:
     said = cell(unseen(ORIGIN, SUMS), zh("linux"))
     assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ACCEPTED, REFUSED)
     assert said.reason.endswith("no run works with the entry as it is, which has no h1 that could match")
-    assert said.standing is Installability.OPEN
+    assert said.installability is Installability.OPEN
 
 
 def test_hashes_that_can_never_match_are_refused_without_a_look() -> None:
@@ -151,8 +151,8 @@ def test_a_silent_source_is_an_open_question(
 ) -> None:
     for source in (ORIGIN, MIRROR, FOLDER, CACHE):
         said = cell(answer(source, outcome=outcome, detail="503", platforms=None), zh("linux"), h1("linux"))
-        assert (said.outcome, said.reason, said.remedy) == (expected, reason, remedy)
-        assert (said.standing, said.word) == (Installability.OPEN, expected.value)
+        assert (said.outcome, said.reason, said.hint) == (expected, reason, remedy)
+        assert (said.installability, said.json_value) == (Installability.OPEN, expected.value)
 
 
 def test_a_package_that_cannot_be_had_is_no_answer_and_keeps_its_promise() -> None:
@@ -160,14 +160,14 @@ def test_a_package_that_cannot_be_had_is_no_answer_and_keeps_its_promise() -> No
     said = cell(unseen(MIRROR, LISTED, facts=facts), zh("linux"), h1("linux"))
     assert (said.outcome, said.expected) == (CoverageOutcome.NO_ANSWER, ACCEPTED)
     assert said.reason.startswith("the package could not be had: cut off; what the source names for it is locked")
-    assert said.remedy == "check again when it answers"
+    assert said.hint == "check again when it answers"
 
 
 def test_a_right_zh_with_content_that_was_not_hashed_is_not_accepted() -> None:
     said = cell(unseen(MIRROR, facts=unhashed(zh=zh("linux"))), zh("linux"), h1("linux"))
     assert (said.outcome, said.expected) == (UNKNOWN, ACCEPTED)
     assert said.reason == "the package could not be hashed: it is too large; its zh is locked"
-    assert said.remedy == "look at the package by other means before you rely on it"
+    assert said.hint == "look at the package by other means before you rely on it"
 
 
 def test_a_wrong_zh_is_refused_once_no_h1_could_match() -> None:

@@ -6,11 +6,11 @@ import pytest
 from builders.audits import LINUX, ORIGIN, answer, audit, h1, origin_with, package, zh
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind
-from lockwarden.core.review.verdicts.rules import judge_locked
+from lockwarden.core.review.verdicts.rules import evaluate_locked_hash
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -56,5 +56,5 @@ def test_every_lock_file_diagnostic_has_its_own_code() -> None:
         ),
     ],
 )
-def test_deciding_reason_has_a_kind(hash_: Hash, response: SourceAnswer, kind: ReasonKind) -> None:
-    assert judge_locked(hash_, Evidence(audit(response), frozenset({LINUX}))).reasons[0].kind is kind
+def test_deciding_reason_has_a_kind(hash_: Hash, response: SourceResult, kind: ReasonKind) -> None:
+    assert evaluate_locked_hash(hash_, Evidence(audit(response), frozenset({LINUX}))).reasons[0].kind is kind

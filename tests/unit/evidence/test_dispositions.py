@@ -5,7 +5,13 @@ from __future__ import annotations
 from builders.audits import DARWIN, FINGERPRINT, LINUX, computed, listed, reported, signed, trusted
 from builders.tables import table
 
-from lockwarden.core.evidence.dispositions import NOTHING, HashDisposition, Summary, fold, summarize
+from lockwarden.core.evidence.dispositions import (
+    EMPTY_DISPOSITION,
+    HashDisposition,
+    Summary,
+    merge_observations,
+    summarize,
+)
 from lockwarden.core.evidence.observations import Observation
 from lockwarden.core.values.signing_keys import SignatureState
 
@@ -13,21 +19,21 @@ KEY_ID = FINGERPRINT[-16:]
 
 
 def test_nothing_observed_says_nothing() -> None:
-    assert fold([]) == NOTHING
-    assert not NOTHING.verified_locally
+    assert merge_observations([]) == EMPTY_DISPOSITION
+    assert not EMPTY_DISPOSITION.verified_locally
 
 
 def test_each_observation_sets_its_own_claim_and_no_other() -> None:
-    assert fold([signed()]) == HashDisposition(
+    assert merge_observations([signed()]) == HashDisposition(
         signed_by_gpg_key_ids=frozenset({KEY_ID}), signed_by_fingerprints=frozenset({FINGERPRINT})
     )
-    assert fold([reported()]) == HashDisposition(reported_by_registry=True)
-    assert fold([trusted()]) == HashDisposition(reported_by_trusted_mirror=True)
-    assert fold([computed(LINUX)]) == HashDisposition(verified_locally=True, platforms=frozenset({LINUX}))
+    assert merge_observations([reported()]) == HashDisposition(reported_by_registry=True)
+    assert merge_observations([trusted()]) == HashDisposition(reported_by_trusted_mirror=True)
+    assert merge_observations([computed(LINUX)]) == HashDisposition(verified_locally=True, platforms=frozenset({LINUX}))
 
 
 def test_a_mirrors_bare_claim_names_a_platform_and_nothing_else() -> None:
-    assert fold([listed(LINUX)]) == HashDisposition(platforms=frozenset({LINUX}))
+    assert merge_observations([listed(LINUX)]) == HashDisposition(platforms=frozenset({LINUX}))
 
 
 def test_what_does_not_count_names_its_platform_only() -> None:
@@ -37,11 +43,11 @@ def test_what_does_not_count_names_its_platform_only() -> None:
         computed(LINUX, refused="other bytes than promised"),
         signed(LINUX, refused="expired keys are refused here"),
     ]
-    assert fold(refused) == HashDisposition(platforms=frozenset({LINUX}))
+    assert merge_observations(refused) == HashDisposition(platforms=frozenset({LINUX}))
 
 
 def test_two_platforms_of_one_package_are_a_set() -> None:
-    assert fold([computed(LINUX), computed(DARWIN)]).platforms == {LINUX, DARWIN}
+    assert merge_observations([computed(LINUX), computed(DARWIN)]).platforms == {LINUX, DARWIN}
 
 
 @table(
@@ -59,18 +65,18 @@ def test_two_platforms_of_one_package_are_a_set() -> None:
 def test_a_signature_counts_only_while_its_key_was_valid(
     state: SignatureState, valid_when_signed: bool, counts: bool
 ) -> None:
-    folded = fold([signed(state=state, valid_when_signed=valid_when_signed)])
+    folded = merge_observations([signed(state=state, valid_when_signed=valid_when_signed)])
     assert bool(folded.signed_by_gpg_key_ids) is counts
 
 
 @table(
     ("dispositions", "promise_kept", "word"),
     [
-        ([fold([signed()]), fold([reported()])], True, Summary.SIGNED),
-        ([fold([reported()]), fold([computed(LINUX)])], True, Summary.SIGNING_SKIPPED),
-        ([fold([computed(LINUX)])], True, Summary.VERIFIED_CHECKSUM),
-        ([fold([computed(LINUX)])], False, Summary.UNAUTHENTICATED),
-        ([fold([trusted()])], False, Summary.UNAUTHENTICATED),
+        ([merge_observations([signed()]), merge_observations([reported()])], True, Summary.SIGNED),
+        ([merge_observations([reported()]), merge_observations([computed(LINUX)])], True, Summary.SIGNING_SKIPPED),
+        ([merge_observations([computed(LINUX)])], True, Summary.VERIFIED_CHECKSUM),
+        ([merge_observations([computed(LINUX)])], False, Summary.UNAUTHENTICATED),
+        ([merge_observations([trusted()])], False, Summary.UNAUTHENTICATED),
         ([], False, Summary.UNAUTHENTICATED),
     ],
 )

@@ -14,7 +14,7 @@ from lockwarden.core.evidence.events import (
     RequestSent,
     RetryScheduled,
 )
-from lockwarden.core.evidence.pulse import Watch, duration, is_due, pulse_in_words
+from lockwarden.core.evidence.pulse import ProgressTracker, describe_progress, format_duration, is_due
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage
@@ -39,10 +39,10 @@ def retry(delay: float, host: str = "registry.example.test", url: str = "https:/
 
 
 def told(now: float, *heard: tuple[float, AuditEvent]) -> list[str]:
-    watch = Watch(begun=100.0)
+    watch = ProgressTracker(begun=100.0)
     for at, event in heard:
-        watch.hear(event, 100.0 + at)
-    return list(pulse_in_words(watch.moment(100.0 + now)))
+        watch.record_event(event, 100.0 + at)
+    return list(describe_progress(watch.take_snapshot(100.0 + now)))
 
 
 def test_nothing_is_told_of_what_is_over_at_once() -> None:
@@ -109,16 +109,16 @@ def test_a_retry_is_told_until_it_is_due_the_next_first() -> None:
 
 
 def test_what_is_done_is_counted_and_what_nobody_knows_of_does_no_harm() -> None:
-    watch = Watch(begun=0.0)
+    watch = ProgressTracker(begun=0.0)
     for event in (arrived(5, 5, 7), RequestEnded(number=7), AuditFinished(), PLANNED, AUDITED):
-        watch.hear(event, 1.0)
-    moment = watch.moment(2.0)
+        watch.record_event(event, 1.0)
+    moment = watch.take_snapshot(2.0)
     assert (moment.done, moment.total, moment.received, moment.left) == (1, 2, 0, None)
 
 
 @table(("seconds", "words"), [(0.99, "0 s"), (59.9, "59 s"), (60, "1:00"), (3599, "59:59"), (3600, "1:00:00")])
 def test_durations(seconds: float, words: str) -> None:
-    assert duration(seconds) == words
+    assert format_duration(seconds) == words
 
 
 @table(("last", "now", "due"), [(None, 29.9, False), (None, 30, True), (30.0, 59, False), (30.0, 60, True)])

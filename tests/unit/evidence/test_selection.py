@@ -22,8 +22,8 @@ from builders.audits import (
 )
 
 from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.selection import recorded
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.selection import predict_recorded_hashes
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
@@ -35,12 +35,16 @@ OWN = package(LINUX, zh=zh("l"), h1=h1("l"), promised=[zh("l")])
 
 
 def taken(
-    *source_answers: SourceAnswer, settings: ClientSettings = TOFU, address: ProviderAddress = DEFAULT_HOST_ADDRESS
+    *source_answers: SourceResult, settings: ClientSettings = TOFU, address: ProviderAddress = DEFAULT_HOST_ADDRESS
 ) -> set[Hash]:
-    return set(recorded(audit(*source_answers, address=address), settings=settings, platforms=frozenset({LINUX})))
+    return set(
+        predict_recorded_hashes(
+            audit(*source_answers, address=address), settings=settings, platforms=frozenset({LINUX})
+        )
+    )
 
 
-def signed_release() -> SourceAnswer:
+def signed_release() -> SourceResult:
     return answer(
         ORIGIN,
         (zh("l"), signed(LINUX)),
@@ -147,7 +151,7 @@ def test_refused_observations_and_unusable_hashes_are_not_recorded() -> None:
 
 
 def test_every_recorded_hash_has_a_reason() -> None:
-    reasons = recorded(
+    reasons = predict_recorded_hashes(
         audit(signed_release(), address=DEFAULT_HOST_ADDRESS), settings=TOFU, platforms=frozenset({LINUX})
     )
     assert reasons[h1("l")] == "computed from the linux_amd64 package"

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.git.untrusted_paths import NO_REACH, Entered, Reach
+from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, TreeLocation, UntrustedPaths
 
 
 @pytest.fixture
@@ -21,9 +21,9 @@ def tree(tmp_path: Path) -> Path:
 
 
 def entered(tree: Path, path: str | Path, directory: Path | None = None) -> str | None:
-    found = Reach.of([str(tree / "infra")]).entered(path, directory or tree)
+    found = UntrustedPaths.from_paths([str(tree / "infra")]).locate(path, directory or tree)
     assert found is None or found.root == tree
-    return None if found is None else found.below
+    return None if found is None else found.relative_path
 
 
 def test_names_in_the_tree_are_in_reach_whether_they_are_there_or_not(tree: Path) -> None:
@@ -54,7 +54,7 @@ def test_links_out_of_the_tree_are_in_reach_and_so_are_links_into_it(tree: Path,
 def test_another_name_of_the_tree_leads_there_too(tree: Path, tmp_path: Path) -> None:
     (tmp_path / "alias").symlink_to(tree)
     assert entered(tree, tmp_path / "alias" / "out" / "file") == "out/file"
-    assert Reach.of([str(tmp_path / "alias" / "infra")]).roots == (tree,)
+    assert UntrustedPaths.from_paths([str(tmp_path / "alias" / "infra")]).roots == (tree,)
 
 
 def test_a_circle_of_links_leads_nowhere(tree: Path, tmp_path: Path) -> None:
@@ -66,24 +66,24 @@ def test_a_circle_of_links_leads_nowhere(tree: Path, tmp_path: Path) -> None:
 def test_the_nearest_tree_of_each_path_counts(tree: Path, tmp_path: Path) -> None:
     (tree / "conf" / ".git").write_text("gitdir: elsewhere")
     (tree / "infra" / "x").symlink_to(tree / "conf" / "y")
-    assert Reach.of([str(tree / "infra")]).roots == (tree,)
-    assert Reach.of([str(tree / "infra" / "x")]).roots == (tree, tree / "conf")
-    both = Reach.of([str(tree), str(tree / "conf")])
-    assert both.entered("conf/z", tree) == Entered(tree, "conf/z")
-    assert Reach.of([str(tmp_path)]).roots == ()
+    assert UntrustedPaths.from_paths([str(tree / "infra")]).roots == (tree,)
+    assert UntrustedPaths.from_paths([str(tree / "infra" / "x")]).roots == (tree, tree / "conf")
+    both = UntrustedPaths.from_paths([str(tree), str(tree / "conf")])
+    assert both.locate("conf/z", tree) == TreeLocation(tree, "conf/z")
+    assert UntrustedPaths.from_paths([str(tmp_path)]).roots == ()
     (tree / "infra" / ".terraform.lock.hcl").write_text("")
-    assert Reach.of([str(tmp_path)], recursive=True).roots == (tree,)
-    assert Reach.of(["\0"]).roots == ()
-    assert NO_REACH.entered(tree, tree) is None
+    assert UntrustedPaths.from_paths([str(tmp_path)], recursive=True).roots == (tree,)
+    assert UntrustedPaths.from_paths(["\0"]).roots == ()
+    assert NO_UNTRUSTED_PATHS.locate(tree, tree) is None
 
 
 def test_around_a_submodule_the_tree_that_has_it_counts_and_around_another_repository_it_does_not(tree: Path) -> None:
     for name, place in (("sub", "../.git/modules/sub"), ("own", ".git"), ("beside", "../.git/worktrees/beside")):
         (tree / name).mkdir()
         (tree / name / ".git").write_text(f"gitdir: {place}\n")
-    assert Reach.of([str(tree / "sub")]).roots == (tree, tree / "sub")
-    assert Reach.of([str(tree / "own")]).roots == (tree / "own",)
-    assert Reach.of([str(tree / "beside")]).roots == (tree / "beside",)
+    assert UntrustedPaths.from_paths([str(tree / "sub")]).roots == (tree, tree / "sub")
+    assert UntrustedPaths.from_paths([str(tree / "own")]).roots == (tree / "own",)
+    assert UntrustedPaths.from_paths([str(tree / "beside")]).roots == (tree / "beside",)
     (tree / "sub" / "deep").mkdir()
     (tree / "sub" / "deep" / ".git").write_text("gitdir: ../../.git/modules/sub/modules/deep")
-    assert Reach.of([str(tree / "sub" / "deep")]).roots == (tree, tree / "sub", tree / "sub" / "deep")
+    assert UntrustedPaths.from_paths([str(tree / "sub" / "deep")]).roots == (tree, tree / "sub", tree / "sub" / "deep")

@@ -9,8 +9,8 @@ from typing import Any
 import httpx
 import pytest
 
-from lockwarden.core.http.rate_limits import HostLimits, PoliteSlots
-from lockwarden.core.http.retries import limits_requests, pause_asked
+from lockwarden.core.http.rate_limits import HostLimits, RateLimiter
+from lockwarden.core.http.retries import get_requested_delay, is_rate_limited
 from lockwarden.core.values.errors import NoAnswerError
 from lockwarden.core.values.problem_codes import ProblemCode
 
@@ -25,11 +25,11 @@ class Clock:
     def __init__(self, **limits: Any) -> None:
         self.time = 1000.0
         self.told: list[tuple[str, float]] = []
-        self.slots = PoliteSlots(
+        self.slots = RateLimiter(
             limits=HostLimits(**limits),
             now=lambda: NOW,
             sleep=self.sleep,
-            paused=lambda host, seconds: self.told.append((host, seconds)),
+            on_pause=lambda host, seconds: self.told.append((host, seconds)),
         )
 
     async def sleep(self, seconds: float) -> None:
@@ -38,12 +38,14 @@ class Clock:
     async def starts(self, count: int, url: httpx.URL = URL) -> list[float]:
         found = []
         for _ in range(count):
-            async with self.slots.of(url):
+            async with self.slots.acquire(url):
                 found.append(self.time - 1000)
         return found
 
     def answers(self, status: int, url: httpx.URL = URL, **headers: str) -> None:
-        self.slots.answered(url, httpx.Response(status, headers={k.replace("_", "-"): v for k, v in headers.items()}))
+        self.slots.record_response(
+            url, httpx.Response(status, headers={k.replace("_", "-"): v for k, v in headers.items()})
+        )
 
 
 def run(clock: Clock, scene: Callable[[], Coroutine[None, None, None]]) -> None:
@@ -72,7 +74,7 @@ def test_no_more_than_so_many_are_under_way_at_once() -> None:
 
         async def request() -> None:
             nonlocal inside, most
-            async with clock.slots.of(URL):
+            async with clock.slots.acquire(URL):
                 inside += 1
                 most = max(most, inside)
                 await asyncio.sleep(0)
@@ -129,7 +131,7 @@ def test_a_host_that_wants_a_long_pause_is_not_asked_any_more() -> None:
     clock = Clock(patience=100.0)
 
     async def scene() -> None:
-        clock.slots.hold("dl.example.test", 101.0)
+        clock.slots.pause("dl.example.test", 101.0)
         with pytest.raises(NoAnswerError, match="asks to be left alone for 101 seconds more") as caught:
             await clock.starts(1)
         assert caught.value.code == ProblemCode.HOST_PAUSED
@@ -139,7 +141,7 @@ def test_a_host_that_wants_a_long_pause_is_not_asked_any_more() -> None:
 
 def test_only_hosts_that_may_be_asked_are() -> None:
     clock = Clock()
-    clock.slots.allowed = frozenset({"dl.example.test"})
+    clock.slots.allowed_hosts = frozenset({"dl.example.test"})
 
     async def scene() -> None:
         assert await clock.starts(1) == [0]
@@ -155,7 +157,7 @@ def test_a_pause_that_comes_while_a_start_is_waited_for_holds() -> None:
     async def sleep(seconds: float) -> None:
         clock.time += seconds
         if clock.time < 1002:
-            clock.slots.hold("dl.example.test", 50.0)
+            clock.slots.pause("dl.example.test", 50.0)
 
     clock.slots.sleep = sleep
 
@@ -174,12 +176,12 @@ def test_shares_of_all_workers_together_are_no_more_than_the_whole() -> None:
 
 
 def test_limits_are_told_by_status_and_headers() -> None:
-    assert limits_requests(429, {})
-    assert limits_requests(403, {"retry-after": "1"})
-    assert limits_requests(403, {"x-ratelimit-remaining": "0"})
-    assert not limits_requests(403, {})
-    assert not limits_requests(500, {"retry-after": "1"})
-    assert pause_asked({"retry-after": "7", "x-ratelimit-remaining": "0", "x-ratelimit-reset": "1"}, NOW) == 7
-    assert pause_asked({"x-ratelimit-remaining": "0", "x-ratelimit-reset": "1"}, NOW) == 0
-    assert pause_asked({"x-ratelimit-remaining": "5", "x-ratelimit-reset": "9999999999"}, NOW) is None
-    assert pause_asked({"x-ratelimit-remaining": "0", "x-ratelimit-reset": "soon"}, NOW) is None
+    assert is_rate_limited(429, {})
+    assert is_rate_limited(403, {"retry-after": "1"})
+    assert is_rate_limited(403, {"x-ratelimit-remaining": "0"})
+    assert not is_rate_limited(403, {})
+    assert not is_rate_limited(500, {"retry-after": "1"})
+    assert get_requested_delay({"retry-after": "7", "x-ratelimit-remaining": "0", "x-ratelimit-reset": "1"}, NOW) == 7
+    assert get_requested_delay({"x-ratelimit-remaining": "0", "x-ratelimit-reset": "1"}, NOW) == 0
+    assert get_requested_delay({"x-ratelimit-remaining": "5", "x-ratelimit-reset": "9999999999"}, NOW) is None
+    assert get_requested_delay({"x-ratelimit-remaining": "0", "x-ratelimit-reset": "soon"}, NOW) is None

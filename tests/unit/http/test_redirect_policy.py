@@ -5,14 +5,21 @@ from __future__ import annotations
 import httpx
 import pytest
 
-from lockwarden.core.http.redirect_policy import check_count, headers_to_send, redirect_url, takes_secrets
+from lockwarden.core.http.redirect_policy import (
+    can_send_secrets,
+    check_redirect_count,
+    filter_headers,
+    resolve_redirect,
+)
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
 HOSTS = frozenset({"registry.example.test", "registry.example.test:80", "localhost:80"})
 
 
 def led(url: str, location: str) -> str:
-    return str(redirect_url(httpx.URL(url), location, stage=Stage.VERSIONS, insecure_hosts=frozenset({"plain.test"})))
+    return str(
+        resolve_redirect(httpx.URL(url), location, stage=Stage.VERSIONS, insecure_hosts=frozenset({"plain.test"}))
+    )
 
 
 def test_a_redirect_is_followed_within_https_and_its_fragment_is_dropped() -> None:
@@ -39,9 +46,9 @@ def test_a_redirect_that_leads_where_it_must_not_is_refused_with_the_reason(
 
 
 def test_one_redirect_more_than_the_most_is_too_many() -> None:
-    check_count(("https://a.test/",) * 2, 2, stage=Stage.VERSIONS)
+    check_redirect_count(("https://a.test/",) * 2, 2, stage=Stage.VERSIONS)
     with pytest.raises(NoAnswerError, match="more than 2 redirects, the last one"):
-        check_count(("https://a.test/", "https://a.test/", "https://b.test/"), 2, stage=Stage.VERSIONS)
+        check_redirect_count(("https://a.test/", "https://a.test/", "https://b.test/"), 2, stage=Stage.VERSIONS)
 
 
 @pytest.mark.parametrize(
@@ -56,16 +63,16 @@ def test_one_redirect_more_than_the_most_is_too_many() -> None:
 def test_secrets_go_to_their_own_host_over_https_and_never_again_once_they_were_held_back(
     url: str, plain: bool, so_far: bool, takes: bool
 ) -> None:
-    assert takes_secrets(httpx.URL(url), hosts=HOSTS, plain=plain, so_far=so_far) is takes
+    assert can_send_secrets(httpx.URL(url), hosts=HOSTS, allow_loopback_http=plain, chain_trusted=so_far) is takes
 
 
 def test_secrets_go_over_plain_http_to_this_machine_where_that_is_allowed() -> None:
     here = httpx.URL("http://localhost/")
-    assert takes_secrets(here, hosts=HOSTS, plain=True, so_far=True)
-    assert not takes_secrets(here, hosts=HOSTS, plain=False, so_far=True)
+    assert can_send_secrets(here, hosts=HOSTS, allow_loopback_http=True, chain_trusted=True)
+    assert not can_send_secrets(here, hosts=HOSTS, allow_loopback_http=False, chain_trusted=True)
 
 
 def test_only_the_headers_that_hold_secrets_are_held_back() -> None:
     headers = {"Accept": "a", "authorization": "Bearer t", "Cookie": "c", "Proxy-Authorization": "p"}
-    assert headers_to_send(headers, secrets=True) == headers
-    assert headers_to_send(headers, secrets=False) == {"Accept": "a"}
+    assert filter_headers(headers, secrets=True) == headers
+    assert filter_headers(headers, secrets=False) == {"Accept": "a"}

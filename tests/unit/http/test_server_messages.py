@@ -4,7 +4,12 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.http.server_messages import LONGEST, quoted, secrets_of, words_in
+from lockwarden.core.http.server_messages import (
+    MAX_SERVER_MESSAGE_LENGTH,
+    extract_secrets,
+    extract_server_message,
+    quote_server_message,
+)
 
 
 @table(
@@ -27,7 +32,7 @@ from lockwarden.core.http.server_messages import LONGEST, quoted, secrets_of, wo
     ],
 )
 def test_the_words_are_those_of_the_errors(body: bytes, words: str) -> None:
-    assert words_in(body, secrets={"tok-1234"}) == words
+    assert extract_server_message(body, secrets={"tok-1234"}) == words
 
 
 @table(
@@ -42,12 +47,12 @@ def test_the_words_are_those_of_the_errors(body: bytes, words: str) -> None:
     ],
 )
 def test_what_only_repeats_the_status_are_no_words(status: int, said: str, words: str) -> None:
-    assert words_in(f'{{"errors": ["{said}"]}}'.encode(), status=status) == words
+    assert extract_server_message(f'{{"errors": ["{said}"]}}'.encode(), status=status) == words
 
 
 def test_long_words_are_cut() -> None:
-    words = words_in(b'{"message": "' + b"x" * 5000 + b'"}')
-    assert words == "x" * LONGEST + "…"
+    words = extract_server_message(b'{"message": "' + b"x" * 5000 + b'"}')
+    assert words == "x" * MAX_SERVER_MESSAGE_LENGTH + "…"
 
 
 @table(
@@ -62,8 +67,8 @@ def test_long_words_are_cut() -> None:
     ],
 )
 def test_what_no_answer_may_repeat(headers: dict[str, str], secrets: set[str]) -> None:
-    assert secrets_of(headers) == secrets
+    assert extract_secrets(headers) == secrets
 
 
 def test_words_follow_a_sentence_as_the_servers() -> None:
-    assert (quoted("no"), quoted("")) == ("; the server says “no”", "")
+    assert (quote_server_message("no"), quote_server_message("")) == ("; the server says “no”", "")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError, Hunk, SideText, split
+from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError, Hunk, SideText, split_conflict
 
 PLAIN = "a\n<<<<<<< HEAD\nb\n=======\nc\n>>>>>>> other branch\nd\n"
 DIFF3 = "<<<<<<< HEAD\nb\n||||||| 1234567\nbase\n=======\nc\n>>>>>>> other\n"
@@ -25,7 +25,7 @@ c
 
 
 def sides(text: str) -> tuple[str, str]:
-    found = split(text)
+    found = split_conflict(text)
     assert found is not None
     return found.ours.text, found.theirs.text
 
@@ -51,7 +51,7 @@ def test_both_sides_are_whole_texts(text: str, ours: str, theirs: str) -> None:
 
 @table("text", ["", "a\n", "<<<<<< HEAD\n", "=======\n", "|||||||\n", " <<<<<<< HEAD\n", "<<<<<<<x\n"])
 def test_a_text_without_markers_has_no_sides(text: str) -> None:
-    assert split(text) is None
+    assert split_conflict(text) is None
 
 
 @table(
@@ -74,7 +74,7 @@ def test_a_text_without_markers_has_no_sides(text: str) -> None:
 )
 def test_markers_that_do_not_fit_together_are_refused(text: str, line: int, reason: str) -> None:
     with pytest.raises(BrokenMarkersError) as caught:
-        split(text)
+        split_conflict(text)
     assert caught.value.line == line
     assert reason in caught.value.reason
 
@@ -84,17 +84,17 @@ def test_a_marker_that_calls_its_part_the_base_is_a_side_all_the_same() -> None:
 
 
 def test_lines_of_a_side_are_known_by_their_place_in_the_file() -> None:
-    found = split(PLAIN)
+    found = split_conflict(PLAIN)
     assert found is not None
     assert found.hunks == (Hunk(first=2, last=6, ours="HEAD", theirs="other branch"),)
     assert found.markers == {2, 4, 6}
     assert found.ours.lines == (1, 3, 7)
-    assert [found.theirs.place(each) for each in (1, 2, 3, 4)] == [1, 5, 7, 7]
-    assert SideText(text="", lines=()).place(1) == 1
+    assert [found.theirs.get_original_line(each) for each in (1, 2, 3, 4)] == [1, 5, 7, 7]
+    assert SideText(text="", lines=()).get_original_line(1) == 1
 
 
 def test_a_base_is_noted_and_belongs_to_nobody() -> None:
-    found = split(DIFF3)
+    found = split_conflict(DIFF3)
     assert found is not None
     assert found.hunks[0].has_base
     assert "base" not in found.ours.text + found.theirs.text

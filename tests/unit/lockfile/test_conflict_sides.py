@@ -13,12 +13,12 @@ from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
 from lockwarden.core.lockfile.conflict_sides import (
     ConflictedLockFile,
     ConflictKind,
-    broken_markers,
-    of_stages,
-    with_stages,
+    apply_index_stages,
+    build_markers_error,
+    parse_index_stages,
 )
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.lockfile.resolved_text import resolved_text
+from lockwarden.core.lockfile.resolved_text import render_resolved_lock_file
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import LockFileEditError, LockFileInvalidError
 
@@ -28,7 +28,7 @@ OLD, NEW = (zh("old"), h1("old")), (zh("new"), h1("new"))
 
 
 def conflicted(text: str, client: Client | None = None) -> ConflictedLockFile | None:
-    return conflict_sides.conflicted(text.encode(), path="lock", second_reader=SECOND_READER, client=client)
+    return conflict_sides.parse_conflict(text.encode(), path="lock", second_reader=SECOND_READER, client=client)
 
 
 def found_in(text: str, client: Client | None = None) -> ConflictedLockFile:
@@ -113,7 +113,7 @@ class TestSides:
             conflicted(text)
 
     def test_what_does_not_fit_together_is_one_sentence_with_a_hint(self) -> None:
-        error = broken_markers(BrokenMarkersError(7, "it is torn"), "lock")
+        error = build_markers_error(BrokenMarkersError(7, "it is torn"), "lock")
         assert "lock:7: the markers of its merge conflict do not fit together: it is torn" in str(error)
         assert "git checkout --merge" in error.hint
 
@@ -121,7 +121,7 @@ class TestSides:
 class TestStages:
     def test_the_index_has_whole_files(self) -> None:
         ours, theirs = (HEADER + entry_text(*each) for each in (OLD, NEW))
-        found = of_stages(b"torn", ours.encode(), theirs.encode(), path="lock", second_reader=SECOND_READER)
+        found = parse_index_stages(b"torn", ours.encode(), theirs.encode(), path="lock", second_reader=SECOND_READER)
         assert found.kind is ConflictKind.STAGES
         assert found.is_unfinished
         assert locked(found) == {"ours": [("widget", "1.2.3", 4)], "theirs": [("widget", "1.2.3", 4)]}
@@ -138,7 +138,7 @@ class TestStages:
         merged = merged.replace("  hashes = [\n", "  hashes = [\n" + between("".join(own[0]), "".join(own[1])))
         found = found_in(merged)
         assert locked(found)["ours"] == [("widget", "1.3.0", 4)]
-        told = with_stages(found, ours.encode(), theirs.encode(), second_reader=SECOND_READER)
+        told = apply_index_stages(found, ours.encode(), theirs.encode(), second_reader=SECOND_READER)
         assert locked(told) == {"ours": [("widget", "1.2.3", 4)], "theirs": [("widget", "1.3.0", 4)]}
         assert [hash_.line for hash_ in told.sides[0].lock_file.providers[0].hashes] == [8, 9]
 
@@ -146,15 +146,15 @@ class TestStages:
         by_hand = HEADER + between(entry_text(*OLD, zh("by hand")), entry_text(*NEW)) + entry_text(address=GADGET)
         found = found_in(by_hand)
         ours, theirs = (HEADER + entry_text(*each) for each in (OLD, NEW))
-        told = with_stages(found, ours.encode(), theirs.encode(), second_reader=SECOND_READER)
+        told = apply_index_stages(found, ours.encode(), theirs.encode(), second_reader=SECOND_READER)
         assert told.sides[0] == found.sides[0]
         assert told.sides[1] == found.sides[1]
 
     def test_what_a_stage_lacks_or_no_client_reads_stays(self) -> None:
         found = found_in(HEADER + between(entry_text(*OLD), entry_text(*NEW) + entry_text(*NEW)))
         bare = (HEADER + entry_text(address=GADGET)).encode()
-        assert with_stages(found, bare, bare, second_reader=SECOND_READER) == found
-        assert with_stages(found, b"no lock file", bare, second_reader=SECOND_READER) is found
+        assert apply_index_stages(found, bare, bare, second_reader=SECOND_READER) == found
+        assert apply_index_stages(found, b"no lock file", bare, second_reader=SECOND_READER) is found
 
 
 def entries(*texts: str) -> list[LockedProvider]:
@@ -162,7 +162,7 @@ def entries(*texts: str) -> list[LockedProvider]:
 
 
 def resolved(text: str, *wanted: str) -> str:
-    return resolved_text(found_in(text), entries(*wanted), SECOND_READER).decode()
+    return render_resolved_lock_file(found_in(text), entries(*wanted), SECOND_READER).decode()
 
 
 class TestResolvedText:
@@ -210,7 +210,7 @@ class TestResolvedText:
         (entry,) = entries(entry_text(*OLD))
         twice = replace(entry, hashes=(*entry.hashes, *entry.hashes))
         with pytest.raises(LockFileEditError, match="its content would be another"):
-            resolved_text(found, [twice], SECOND_READER)
+            render_resolved_lock_file(found, [twice], SECOND_READER)
         bad = replace(entry, constraints="not a constraint")
         with pytest.raises(LockFileEditError, match="cannot be resolved safely"):
-            resolved_text(found, [bad], SECOND_READER)
+            render_resolved_lock_file(found, [bad], SECOND_READER)

@@ -9,8 +9,8 @@ import pytest
 from builders.reading import edited, parse
 from builders.tables import table
 
-from lockwarden.core.lockfile.edit import HashChange, removals
-from lockwarden.core.lockfile.insertions import insertions
+from lockwarden.core.lockfile.edit import HashChange, plan_removals
+from lockwarden.core.lockfile.insertions import plan_insertions
 from lockwarden.core.lockfile.layout import Layout, Replacement
 from lockwarden.core.lockfile.syntax import BlockNode
 from lockwarden.core.values.addresses import ProviderAddress
@@ -218,9 +218,9 @@ def test_a_list_of_more_hashes_on_one_line_than_calls_may_be_nested_is_edited() 
 
 def test_a_canonical_file_that_would_not_stay_so_is_not_handed_out(monkeypatch: pytest.MonkeyPatch) -> None:
     def untidy(layout: Layout, block: BlockNode, new: Iterable[str]) -> list[Replacement]:
-        return [change._replace(text=f"{change.text}\n") for change in insertions(layout, block, new)]
+        return [change._replace(text=f"{change.text}\n") for change in plan_insertions(layout, block, new)]
 
-    monkeypatch.setattr("lockwarden.core.lockfile.edit.insertions", untidy)
+    monkeypatch.setattr("lockwarden.core.lockfile.edit.plan_insertions", untidy)
     with pytest.raises(LockFileEditError, match="canonical"):
         edit(CANONICAL, add="h1:a=")
     assert edit(CANONICAL + "\n", add="h1:a=").count("h1:a=") == 1
@@ -228,4 +228,4 @@ def test_a_canonical_file_that_would_not_stay_so_is_not_handed_out(monkeypatch: 
 
 def test_nothing_is_planned_for_a_block_without_hashes_to_remove() -> None:
     layout = Layout.of(HEAD + "}\n")
-    assert removals(layout, layout.tree.body.blocks[0], {"h1:a"}) == []
+    assert plan_removals(layout, layout.tree.body.blocks[0], {"h1:a"}) == []

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from lockwarden.core.lockfile.names import is_lock_file_name
-from lockwarden.core.review.lock_file_names import name_problems
+from lockwarden.core.review.lock_file_names import check_lock_file_name
 
 
 @pytest.mark.parametrize(
@@ -31,6 +31,6 @@ def test_what_some_disk_cannot_tell_from_a_lock_file_is_one(name: str, expected:
 
 
 def test_only_a_name_that_is_not_the_lock_files_own_is_told() -> None:
-    assert [*name_problems(".terraform.lock.hcl"), *name_problems("other.hcl")] == []
-    (told,) = name_problems(".Terraform.lock.hcl")
+    assert [*check_lock_file_name(".terraform.lock.hcl"), *check_lock_file_name("other.hcl")] == []
+    (told,) = check_lock_file_name(".Terraform.lock.hcl")
     assert told.code == "lock-file-name-alike"

@@ -8,7 +8,7 @@ import hashlib
 from builders.reading import SECOND_READER
 from builders.tables import table
 
-from lockwarden.core.lockfile.confirm import _their_items, disagreement, plain_reading
+from lockwarden.core.lockfile.confirm import _normalise_hcl2_body, cross_check_parse, parse_canonical_blocks
 from lockwarden.core.lockfile.grammar import read_tree
 
 HEADER = '# This file is maintained automatically by "tofu init".\n# Manual edits may be lost in future updates.\n'
@@ -26,12 +26,12 @@ HASHED = f'\nprovider "example.test/acme/hashed" {{\n  version = "2.0.0"\n  hash
 
 @table("text", ["", HEADER, HEADER + FULL, HEADER + FULL + BARE + HASHED, BARE, HEADER + BARE * 3])
 def test_both_second_readers_find_the_same(text: str) -> None:
-    assert plain_reading(text) == _their_items(SECOND_READER.tree(text).children[0])
-    assert disagreement(text, read_tree(text), SECOND_READER) is None
+    assert parse_canonical_blocks(text) == _normalise_hcl2_body(SECOND_READER.tree(text).children[0])
+    assert cross_check_parse(text, read_tree(text), SECOND_READER) is None
 
 
 def test_it_finds_every_part() -> None:
-    assert plain_reading(HEADER + FULL) == [
+    assert parse_canonical_blocks(HEADER + FULL) == [
         (
             "provider",
             ('"registry.opentofu.org/acme/widget"',),
@@ -70,12 +70,12 @@ def test_it_finds_every_part() -> None:
     ],
 )
 def test_any_other_form_is_left_to_python_hcl2(text: str) -> None:
-    assert plain_reading(text) is None
+    assert parse_canonical_blocks(text) is None
 
 
 @table("text", [FULL.replace("1.0.0-rc.1", "1.0.0"), FULL.replace(H1, ZH), FULL + BARE, BARE, HEADER])
 def test_what_our_reader_read_differently_is_found(text: str) -> None:
-    found = disagreement(FULL, read_tree(text), SECOND_READER)
+    found = cross_check_parse(FULL, read_tree(text), SECOND_READER)
     assert found is not None
     assert "differently" in found.message
     assert found.line in {1, 2, len(FULL.splitlines()) + 1}

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.lockfile.literals import quoted
+from lockwarden.core.lockfile.literals import quote_literal
 from lockwarden.core.lockfile.migration import moved_entries
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
-from lockwarden.core.lockfile.render import canonical
+from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hashes import Hash
@@ -39,7 +39,7 @@ def test_the_reference_example_is_rendered_to_the_byte() -> None:
             ),
         ),
     ]
-    assert canonical(providers, client=Client.OPENTOFU).decode() == (
+    assert render_lock_file(providers, client=Client.OPENTOFU).decode() == (
         '# This file is maintained automatically by "tofu init".\n'
         "# Manual edits may be lost in future updates.\n"
         "\n"
@@ -60,7 +60,7 @@ def test_the_reference_example_is_rendered_to_the_byte() -> None:
 
 
 def test_an_empty_lock_file_is_its_header() -> None:
-    assert canonical([], client=Client.TERRAFORM).decode() == (
+    assert render_lock_file([], client=Client.TERRAFORM).decode() == (
         '# This file is maintained automatically by "terraform init".\n# Manual edits may be lost in future updates.\n'
     )
 
@@ -82,7 +82,7 @@ def test_an_empty_lock_file_is_its_header() -> None:
     ],
 )
 def test_a_value_is_quoted_as_the_clients_do(value: str, expected: str) -> None:
-    assert quoted(value) == expected
+    assert quote_literal(value) == expected
 
 
 def test_entries_of_hashicorp_get_a_twin_without_hashes_at_the_registry_of_opentofu() -> None:

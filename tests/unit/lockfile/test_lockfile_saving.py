@@ -13,7 +13,7 @@ import pytest
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values.errors import LockFileChangedError, SaveError
-from lockwarden.core.workspace.files.lock_file_saving import save
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 
 OLD, NEW = b"# old\n", b"# new\n"
 
@@ -57,7 +57,7 @@ def names(folder: Path) -> list[str]:
 
 
 def test_the_new_content_replaces_the_old_and_nothing_else_is_left(lock: Path) -> None:
-    save(lock, NEW, expected=OLD)
+    save_lock_file(lock, NEW, expected=OLD)
     assert lock.read_bytes() == NEW
     assert names(lock.parent) == [LOCK_FILE_NAME]
 
@@ -67,7 +67,7 @@ def test_the_mode_is_kept_whatever_the_umask(lock: Path, mode: int) -> None:
     lock.chmod(mode)
     before = os.umask(0o077)
     try:
-        save(lock, NEW, expected=OLD)
+        save_lock_file(lock, NEW, expected=OLD)
     finally:
         os.umask(before)
     assert stat.S_IMODE(lock.stat().st_mode) == mode
@@ -76,7 +76,7 @@ def test_the_mode_is_kept_whatever_the_umask(lock: Path, mode: int) -> None:
 @pytest.mark.skipif(os.geteuid() != 0, reason="only the superuser can give files away")
 def test_the_owner_is_kept_where_that_is_allowed(lock: Path) -> None:
     os.chown(lock, 12345, 54321)
-    save(lock, NEW, expected=OLD)
+    save_lock_file(lock, NEW, expected=OLD)
     assert (lock.stat().st_uid, lock.stat().st_gid) == (12345, 54321)
 
 
@@ -85,7 +85,7 @@ def test_a_symbolic_link_stays_one_and_its_file_is_replaced(lock: Path, tmp_path
     links.mkdir()
     link = links / "lock"
     link.symlink_to(Path("..") / LOCK_FILE_NAME)
-    save(link, NEW, expected=OLD)
+    save_lock_file(link, NEW, expected=OLD)
     assert link.is_symlink()
     assert link.readlink() == Path("..") / LOCK_FILE_NAME
     assert lock.read_bytes() == NEW
@@ -94,7 +94,7 @@ def test_a_symbolic_link_stays_one_and_its_file_is_replaced(lock: Path, tmp_path
 
 def test_saving_what_is_there_writes_nothing(lock: Path) -> None:
     before = lock.stat()
-    save(lock, OLD, expected=OLD)
+    save_lock_file(lock, OLD, expected=OLD)
     assert lock.stat().st_ino == before.st_ino
     assert lock.stat().st_mtime_ns == before.st_mtime_ns
 
@@ -102,7 +102,7 @@ def test_saving_what_is_there_writes_nothing(lock: Path) -> None:
 def test_a_file_that_was_changed_is_not_overwritten(lock: Path) -> None:
     lock.write_bytes(b"# theirs\n")
     with pytest.raises(LockFileChangedError, match="was changed since") as caught:
-        save(lock, NEW, expected=OLD)
+        save_lock_file(lock, NEW, expected=OLD)
     assert caught.value.hint
     assert lock.read_bytes() == b"# theirs\n"
     assert names(lock.parent) == [LOCK_FILE_NAME]
@@ -111,7 +111,7 @@ def test_a_file_that_was_changed_is_not_overwritten(lock: Path) -> None:
 def test_a_file_that_vanished_is_not_made_again(lock: Path) -> None:
     lock.unlink()
     with pytest.raises(LockFileChangedError, match="cannot be read any more"):
-        save(lock, NEW, expected=OLD)
+        save_lock_file(lock, NEW, expected=OLD)
     assert names(lock.parent) == []
 
 
@@ -119,7 +119,7 @@ def test_a_file_that_became_a_folder_is_a_change(lock: Path) -> None:
     lock.unlink()
     lock.mkdir()
     with pytest.raises(LockFileChangedError, match="not a regular file"):
-        save(lock, NEW, expected=OLD)
+        save_lock_file(lock, NEW, expected=OLD)
 
 
 def test_a_link_that_points_elsewhere_is_a_change(lock: Path, tmp_path: Path) -> None:
@@ -130,14 +130,14 @@ def test_a_link_that_points_elsewhere_is_a_change(lock: Path, tmp_path: Path) ->
     link.unlink()
     link.symlink_to(other)
     with pytest.raises(LockFileChangedError):
-        save(link, NEW, expected=OLD)
+        save_lock_file(link, NEW, expected=OLD)
     assert (lock.read_bytes(), other.read_bytes()) == (OLD, b"# other\n")
 
 
 def test_a_circle_of_links_is_a_change(tmp_path: Path) -> None:
     (tmp_path / "circle").symlink_to("circle")
     with pytest.raises(LockFileChangedError, match="cannot be read any more"):
-        save(tmp_path / "circle", NEW, expected=OLD)
+        save_lock_file(tmp_path / "circle", NEW, expected=OLD)
 
 
 def test_a_change_while_the_new_file_is_written_is_noticed(
@@ -148,7 +148,7 @@ def test_a_change_while_the_new_file_is_written_is_noticed(
 
     at_fsync(change)
     with pytest.raises(LockFileChangedError, match="was changed since"):
-        save(lock, NEW, expected=OLD)
+        save_lock_file(lock, NEW, expected=OLD)
     assert lock.read_bytes() == b"# theirs\n"
     assert names(lock.parent) == [LOCK_FILE_NAME]
 
@@ -167,7 +167,7 @@ def test_a_link_that_moves_to_an_equal_file_while_the_new_one_is_written_is_noti
 
     at_fsync(move)
     with pytest.raises(LockFileChangedError, match="points to another file"):
-        save(link, NEW, expected=OLD)
+        save_lock_file(link, NEW, expected=OLD)
     assert (lock.read_bytes(), twin.read_bytes()) == (OLD, OLD)
     assert names(tmp_path) == [LOCK_FILE_NAME, "link", "twin"]
 
@@ -180,14 +180,14 @@ def test_an_interruption_leaves_the_old_file_and_no_other(
 
     at_fsync(interrupt)
     with pytest.raises(KeyboardInterrupt):
-        save(lock, NEW, expected=OLD)
+        save_lock_file(lock, NEW, expected=OLD)
     assert lock.read_bytes() == OLD
     assert names(lock.parent) == [LOCK_FILE_NAME]
 
 
 def test_a_disk_without_room_leaves_the_old_file_and_no_other(lock: Path) -> None:
     with little_room(), pytest.raises(SaveError, match="could not be written") as caught:
-        save(lock, NEW, expected=OLD)
+        save_lock_file(lock, NEW, expected=OLD)
     assert caught.value.hint
     assert lock.read_bytes() == OLD
     assert names(lock.parent) == [LOCK_FILE_NAME]
@@ -197,7 +197,7 @@ def test_a_folder_that_takes_no_new_file_is_a_clear_error(tmp_path: Path) -> Non
     longest = tmp_path / ("x" * 250)
     longest.write_bytes(OLD)
     with pytest.raises(SaveError, match="the old file is still there"):
-        save(longest, NEW, expected=OLD)
+        save_lock_file(longest, NEW, expected=OLD)
     assert longest.read_bytes() == OLD
 
 
@@ -206,7 +206,7 @@ def test_a_folder_that_may_not_be_written_to_is_a_clear_error(lock: Path) -> Non
     lock.parent.chmod(0o555)
     try:
         with pytest.raises(SaveError, match="Permission denied"):
-            save(lock, NEW, expected=OLD)
+            save_lock_file(lock, NEW, expected=OLD)
     finally:
         lock.parent.chmod(0o755)
 
@@ -218,12 +218,12 @@ def test_a_link_that_leads_out_of_the_working_tree_is_not_written_through(lock: 
     link = tree / "a" / LOCK_FILE_NAME
     link.symlink_to(lock)
     with pytest.raises(SaveError, match="leads out of the working tree") as caught:
-        save(link, NEW, expected=OLD)
+        save_lock_file(link, NEW, expected=OLD)
     assert str(lock) in caught.value.hint
     assert lock.read_bytes() == OLD
     link.unlink()
     (tree / "common").write_bytes(OLD)
     link.symlink_to("../common")
-    save(link, NEW, expected=OLD)
+    save_lock_file(link, NEW, expected=OLD)
     assert (tree / "common").read_bytes() == NEW
     assert link.is_symlink()

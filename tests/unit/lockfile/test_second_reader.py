@@ -7,7 +7,7 @@ from typing import Any
 import hcl2.parser
 import pytest
 
-from lockwarden.core.lockfile.read import parse
+from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 
 TEXT = 'a = 1\nprovider "x" {\n  b = ["c"]\n}\n'
@@ -36,10 +36,10 @@ def test_another_maker_is_asked_once_and_only_where_it_is_needed() -> None:
         return made[-1]
 
     reader = SecondReader(make)
-    parse(PLAIN, path="x", second_reader=reader)
+    parse_lock_file(PLAIN, path="x", second_reader=reader)
     assert made == []
     for _ in range(2):
-        parse(BY_HAND, path="x", second_reader=reader)
+        parse_lock_file(BY_HAND, path="x", second_reader=reader)
     assert len(made) == 1
 
 
@@ -47,6 +47,6 @@ def test_what_one_run_hands_in_is_not_asked_by_another() -> None:
     def never() -> Any:
         raise AssertionError("it belongs to another run")
 
-    parse(BY_HAND, path="x", second_reader=SecondReader())
+    parse_lock_file(BY_HAND, path="x", second_reader=SecondReader())
     with pytest.raises(AssertionError, match="another run"):
-        parse(BY_HAND, path="x", second_reader=SecondReader(never))
+        parse_lock_file(BY_HAND, path="x", second_reader=SecondReader(never))

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.module_audit.compare import installed_commit
+from lockwarden.core.module_audit.compare import read_installed_commit
 
 COMMIT = "a" * 40
 
@@ -33,7 +33,7 @@ def test_it_is_read_off_the_git_folder_and_nothing_else(tmp_path: Path, files: d
         path = tmp_path / ".git" / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
-    assert installed_commit(tmp_path) == commit
+    assert read_installed_commit(tmp_path) == commit
 
 
 def test_no_link_is_followed_and_nothing_is_waited_for(tmp_path: Path) -> None:
@@ -44,12 +44,12 @@ def test_no_link_is_followed_and_nothing_is_waited_for(tmp_path: Path) -> None:
     for path in (linked, waiting):
         path.mkdir()
     (linked / ".git").symlink_to(elsewhere)
-    assert installed_commit(linked) == ""
+    assert read_installed_commit(linked) == ""
     (waiting / ".git" / "HEAD").mkdir(parents=True)
-    assert installed_commit(waiting) == ""
+    assert read_installed_commit(waiting) == ""
     (waiting / ".git" / "HEAD").rmdir()
     (waiting / ".git" / "HEAD").symlink_to(elsewhere / "HEAD")
-    assert installed_commit(waiting) == ""
+    assert read_installed_commit(waiting) == ""
     (waiting / ".git" / "HEAD").unlink()
     os.mkfifo(waiting / ".git" / "HEAD")
-    assert installed_commit(waiting) == ""
+    assert read_installed_commit(waiting) == ""

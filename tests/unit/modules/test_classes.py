@@ -4,10 +4,16 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.pinning import Classified, Pinning, classify, refused, unknown
+from lockwarden.core.modules.model.pinning import (
+    Pinning,
+    SourceClassification,
+    classify_invalid_source,
+    classify_module_source,
+    classify_unknown_source,
+)
 from lockwarden.core.modules.model.sources import parse_module_source
 from lockwarden.core.values.errors import ModuleSourceError
-from lockwarden.core.values.source_redaction import redacted_source
+from lockwarden.core.values.source_redaction import redact_source
 
 COMMIT = "0123456789abcdef0123456789abcdef01234567"
 SHA = "ab" * 32
@@ -20,11 +26,11 @@ IMMUTABLE, NAMED, FLOATING, LOCAL, REFUSED = (
 )
 
 
-def classified(text: str, version: str | None = None) -> Classified:
+def classified(text: str, version: str | None = None) -> SourceClassification:
     try:
-        return classify(parse_module_source(text, versioned=version is not None), version or "")
+        return classify_module_source(parse_module_source(text, versioned=version is not None), version or "")
     except ModuleSourceError as error:
-        return refused(error)
+        return classify_invalid_source(error)
 
 
 SOURCES = [
@@ -221,11 +227,11 @@ def test_a_transport_by_which_anybody_could_answer_is_told(text: str, unverifiab
 def test_a_secret_in_an_address_is_told_and_not_shown(text: str, what: str) -> None:
     found = classified(text)
     assert found.secrets == (what,)
-    assert "s3cret" not in f"{found}{redacted_source(text)}"
+    assert "s3cret" not in f"{found}{redact_source(text)}"
 
 
 def test_a_source_that_is_no_constant_is_unknown() -> None:
-    assert unknown("it is computed").pinning is Pinning.UNKNOWN
+    assert classify_unknown_source("it is computed").pinning is Pinning.UNKNOWN
 
 
 def test_a_user_that_is_no_secret_is_none() -> None:
@@ -261,10 +267,10 @@ def test_a_user_that_is_no_secret_is_none() -> None:
     ],
 )
 def test_what_is_shown_of_an_address(text: str, shown: str) -> None:
-    assert redacted_source(text) == shown
+    assert redact_source(text) == shown
 
 
 def test_a_long_address_is_cut_and_its_length_told() -> None:
-    shown = redacted_source(f"https://example.test/{'a' * 10_000}")
+    shown = redact_source(f"https://example.test/{'a' * 10_000}")
     assert len(shown) < 600
     assert shown.endswith("… (10021 characters)")

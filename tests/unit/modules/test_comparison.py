@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.comparison import CopyState, compared_copy, tree_h1, unknown_copy
+from lockwarden.core.modules.model.comparison import CopyState, compare_installed_copy, compute_tree_h1, skip_comparison
 
 A, B = "a" * 64, "b" * 64
 PACKAGE = {"main.tf": A, ".hidden": A}
@@ -26,7 +26,9 @@ PACKAGE = {"main.tf": A, ".hidden": A}
 def test_a_copy_is_equal_or_how_it_differs_is_told_as_far_as_it_is_known(
     installed: dict[str, str], revision: str, fixed: bool, state: CopyState
 ) -> None:
-    found = compared_copy(installed, PACKAGE, today="today", installed_revision=revision, fixed=fixed)
+    found = compare_installed_copy(
+        installed, PACKAGE, current_revision="today", installed_revision=revision, is_immutable=fixed
+    )
     assert found.state is state
     assert (found.differences == ()) is (state is CopyState.EQUAL)
     assert (found.installed == found.package) is (state is CopyState.EQUAL)
@@ -36,6 +38,6 @@ def test_a_copy_is_equal_or_how_it_differs_is_told_as_far_as_it_is_known(
 def test_the_one_number_is_the_h1_of_the_tree_and_what_is_unknown_has_none() -> None:
     # printf '%s  main.tf\n' e3b0…b855 | sha256sum | xxd -r -p | base64
     empty = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-    assert tree_h1({"main.tf": empty}) == "h1:pJD3aUk3bGbSs6MiKa2SE8/BRpB8ivYT3qnv2XDZ2GU="
-    unknown = unknown_copy("nobody answered")
+    assert compute_tree_h1({"main.tf": empty}) == "h1:pJD3aUk3bGbSs6MiKa2SE8/BRpB8ivYT3qnv2XDZ2GU="
+    unknown = skip_comparison("nobody answered")
     assert (unknown.state, unknown.reason, unknown.installed) == (CopyState.UNKNOWN, "nobody answered", "")

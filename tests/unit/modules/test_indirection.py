@@ -7,11 +7,11 @@ from builders.tables import table
 
 from lockwarden.core.modules.model.indirection import (
     Location,
-    address_in_page,
+    extract_meta_address,
     is_relative,
-    led_to,
-    listed_versions,
-    location_in,
+    parse_download_location,
+    parse_indirect_source,
+    parse_module_versions,
 )
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
@@ -19,10 +19,10 @@ from lockwarden.core.values.go_json import BodyError
 
 def test_only_the_first_module_of_a_list_counts() -> None:
     body = b'{"modules": [{"versions": [{"version": "1.0.0"}, {"version": "v2"}]}, {"versions": [{"version": "9"}]}]}'
-    assert listed_versions(body) == ("1.0.0", "v2")
+    assert parse_module_versions(body) == ("1.0.0", "v2")
     for wrong in (b'{"modules": []}', b"<html>", b"[]"):
         with pytest.raises(BodyError):
-            listed_versions(wrong)
+            parse_module_versions(wrong)
 
 
 @table(
@@ -42,12 +42,12 @@ def test_only_the_first_module_of_a_list_counts() -> None:
     ],
 )
 def test_a_location_stands_in_the_body_or_in_the_header(body: bytes, header: str, wanted: Location) -> None:
-    assert location_in(body, header) == wanted
+    assert parse_download_location(body, header) == wanted
 
 
 def test_a_location_that_cannot_be_read_is_an_error() -> None:
     with pytest.raises(BodyError):
-        location_in(b"<html>", "x")
+        parse_download_location(b"<html>", "x")
 
 
 def test_what_goes_by_the_url_that_was_asked() -> None:
@@ -55,12 +55,12 @@ def test_what_goes_by_the_url_that_was_asked() -> None:
 
 
 def test_what_was_led_to_has_the_sub_directory_of_the_call() -> None:
-    assert led_to("git::https://example.test/v.git//a?ref=v1", "b/c").subdirectory == "a/b/c"
-    assert led_to("git::https://example.test/v.git?ref=v1", "b").subdirectory == "b"
-    assert led_to("git::https://example.test/v.git//a", "").subdirectory == "a"
+    assert parse_indirect_source("git::https://example.test/v.git//a?ref=v1", "b/c").subdirectory == "a/b/c"
+    assert parse_indirect_source("git::https://example.test/v.git?ref=v1", "b").subdirectory == "b"
+    assert parse_indirect_source("git::https://example.test/v.git//a", "").subdirectory == "a"
     for wrong in ("./a", "acme/vpc/aws", "", "nothing"):
         with pytest.raises(ModuleSourceError):
-            led_to(wrong, "")
+            parse_indirect_source(wrong, "")
 
 
 @table(
@@ -77,4 +77,4 @@ def test_what_was_led_to_has_the_sub_directory_of_the_call() -> None:
     ],
 )
 def test_a_page_leads_on_by_an_element_of_its_head(page: bytes, wanted: str) -> None:
-    assert address_in_page(page) == wanted
+    assert extract_meta_address(page) == wanted

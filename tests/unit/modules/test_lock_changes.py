@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind, changes_of_lock
+from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind, diff_module_locks
 from lockwarden.core.modules.model.module_lock import LockedModule, ModuleLock
 
 AT = datetime(2026, 11, 28, tzinfo=UTC)
@@ -44,24 +44,29 @@ def test_what_a_change_writes_is_told_and_what_the_base_did_is_not(
     left: list[LockedModule],
     expected: tuple[LockChangeKind, LockedModule | None, LockedModule | None] | None,
 ) -> None:
-    found = changes_of_lock(lock(*now), tip=lock(*tip), left=[lock(*left)])
+    found = diff_module_locks(lock(*now), tip=lock(*tip), ancestors=[lock(*left)])
     assert {key: (change.kind, change.before, change.after) for key, change in found.items()} == (
         {} if expected is None else {KEY: expected}
     )
 
 
 def test_what_either_side_of_a_merge_has_is_none_of_its_doing() -> None:
-    assert changes_of_lock(lock(TWO), tip=lock(ONE), left=[lock(ONE), lock(TWO)]) == {}
-    assert len(changes_of_lock(lock(FILES), tip=lock(ONE), left=[lock(ONE), lock(TWO)])) == 1
+    assert diff_module_locks(lock(TWO), tip=lock(ONE), ancestors=[lock(ONE), lock(TWO)]) == {}
+    assert len(diff_module_locks(lock(FILES), tip=lock(ONE), ancestors=[lock(ONE), lock(TWO)])) == 1
 
 
 def test_another_spelling_with_another_revision_is_no_new_source() -> None:
-    found = changes_of_lock(lock(ONE, SPELT), tip=lock(ONE), left=[lock(ONE)], counts=True)
+    found = diff_module_locks(lock(ONE, SPELT), tip=lock(ONE), ancestors=[lock(ONE)], is_trusted=True)
     (change,) = found.values()
-    assert (change.kind, change.before, change.respelled, change.counts) == (LockChangeKind.RELOCKED, ONE, True, True)
+    assert (change.kind, change.before, change.is_respelled, change.is_trusted) == (
+        LockChangeKind.RELOCKED,
+        ONE,
+        True,
+        True,
+    )
     same = replace(SPELT, revision=ONE.revision)
-    (change,) = changes_of_lock(lock(ONE, same), tip=lock(ONE), left=[lock(ONE)]).values()
-    assert (change.kind, change.before, change.respelled) == (LockChangeKind.ADDED, None, False)
+    (change,) = diff_module_locks(lock(ONE, same), tip=lock(ONE), ancestors=[lock(ONE)]).values()
+    assert (change.kind, change.before, change.is_respelled) == (LockChangeKind.ADDED, None, False)
 
 
 def test_the_difference_is_told_by_what_differs() -> None:

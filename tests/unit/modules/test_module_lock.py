@@ -12,9 +12,9 @@ from lockwarden.core.modules.model.module_lock import (
     MAX_BYTES,
     LockedModule,
     ModuleLock,
-    held_against_entry,
+    compare_with_lock_entry,
     read_module_lock,
-    with_modules,
+    update_module_lock,
 )
 from lockwarden.core.values.errors import ModuleLockError, OwnFileEditError
 
@@ -36,17 +36,17 @@ def test_what_is_written_is_what_is_read() -> None:
     odd = LockedModule(
         source='a"${b}\n', version="~> 1", files=(("ü ${x}\t", OTHER),), by="x", at=AT.replace(microsecond=3)
     )
-    data = with_modules(ModuleLock(), [ENTRY, odd])
+    data = update_module_lock(ModuleLock(), [ENTRY, odd])
     lock = read_module_lock(data)
     assert data.startswith(b"# What the sources")
     assert [(module.source, module.version, module.files) for module in lock.modules] == [
         (module.source, module.version, module.files) for module in (ENTRY, odd)
     ]
-    found = lock.of(ENTRY.source, "")
+    found = lock.get_entry(ENTRY.source, "")
     assert found is not None
     assert (found.revision, found.by, found.at, found.line) == (ENTRY.revision, ENTRY.by, AT, 4)
-    assert lock.of(ENTRY.source, "1") is None
-    more = with_modules(lock, [LockedModule(source="b", revision="sha256:" + OTHER, by="x", at=AT)])
+    assert lock.get_entry(ENTRY.source, "1") is None
+    more = update_module_lock(lock, [LockedModule(source="b", revision="sha256:" + OTHER, by="x", at=AT)])
     assert more.startswith(data)
     assert len(read_module_lock(more).modules) == 3
 
@@ -57,7 +57,7 @@ def test_the_h1_is_that_of_a_folder() -> None:
     assert module.h1 == "h1:pJD3aUk3bGbSs6MiKa2SE8/BRpB8ivYT3qnv2XDZ2GU="
 
 
-GOOD = with_modules(ModuleLock(), [ENTRY]).decode()
+GOOD = update_module_lock(ModuleLock(), [ENTRY]).decode()
 
 
 @table(
@@ -87,41 +87,41 @@ def test_whatever_is_wrong_is_refused(before: str, after: str, says: str) -> Non
 
 def test_an_entry_that_could_not_be_read_is_not_written() -> None:
     with pytest.raises(OwnFileEditError, match="cannot say it"):
-        with_modules(ModuleLock(), [ENTRY, ENTRY])
+        update_module_lock(ModuleLock(), [ENTRY, ENTRY])
     with pytest.raises(OwnFileEditError, match="would not say exactly"):
-        with_modules(ModuleLock(), [LockedModule(source="s", by="a\udcffb", at=AT)])
+        update_module_lock(ModuleLock(), [LockedModule(source="s", by="a\udcffb", at=AT)])
 
 
 def test_a_tree_is_what_was_locked_or_the_differences_are_told() -> None:
-    assert held_against_entry(ENTRY, WHOLE).differences == ()
-    assert held_against_entry(ENTRY, PLAIN).differences == ()  # a second copy has no dots
-    assert held_against_entry(ENTRY, {"main.tf": OTHER, "new.tf": EMPTY}).differences == (
+    assert compare_with_lock_entry(ENTRY, WHOLE).differences == ()
+    assert compare_with_lock_entry(ENTRY, PLAIN).differences == ()  # a second copy has no dots
+    assert compare_with_lock_entry(ENTRY, {"main.tf": OTHER, "new.tf": EMPTY}).differences == (
         "new.tf is new",
         "main.tf is changed",
     )
-    assert held_against_entry(ENTRY, {".hidden/x": OTHER, "main.tf": EMPTY}).differences == (
+    assert compare_with_lock_entry(ENTRY, {".hidden/x": OTHER, "main.tf": EMPTY}).differences == (
         "a/.x is gone",
         ".hidden/x is changed",
     )
-    many = held_against_entry(ENTRY, {f"{place}.tf": EMPTY for place in range(9)}).differences
+    many = compare_with_lock_entry(ENTRY, {f"{place}.tf": EMPTY for place in range(9)}).differences
     assert (len(many), many[-1]) == (6, "and 5 more")
 
 
 def test_what_cannot_be_compared_is_open_and_no_difference() -> None:
-    assert held_against_entry(None, PLAIN).entry is None
-    assert held_against_entry(ENTRY, None) == held_against_entry(ENTRY, PLAIN)
-    assert held_against_entry(ENTRY, "it is damaged").open == "it is damaged"
+    assert compare_with_lock_entry(None, PLAIN).entry is None
+    assert compare_with_lock_entry(ENTRY, None) == compare_with_lock_entry(ENTRY, PLAIN)
+    assert compare_with_lock_entry(ENTRY, "it is damaged").unchecked_reason == "it is damaged"
     without = LockedModule(source="s", revision="0" * 40, by="x", at=AT)
-    assert "nothing was installed" in held_against_entry(without, PLAIN).open
+    assert "nothing was installed" in compare_with_lock_entry(without, PLAIN).unchecked_reason
 
 
 @pytest.mark.parametrize("line_end", ["\n", "\r\n"], ids=["lf", "crlf"])
 def test_an_entry_takes_the_place_of_the_one_that_its_source_has(line_end: str) -> None:
     at = datetime(2026, 11, 28, 5, tzinfo=UTC)
     entries = [LockedModule(source=each, revision="a" * 40, by="Ada", at=at) for each in ("x", "y", "z")]
-    text = with_modules(ModuleLock(), entries).decode().replace('module "y"', '# why\nmodule "y"') + "# end\n"
+    text = update_module_lock(ModuleLock(), entries).decode().replace('module "y"', '# why\nmodule "y"') + "# end\n"
     before = read_module_lock(text.replace("\n", line_end).encode())
-    after = with_modules(before, [replace(entries[1], revision="b" * 40), replace(entries[2], source="w")])
+    after = update_module_lock(before, [replace(entries[1], revision="b" * 40), replace(entries[2], source="w")])
     pieces = text.split("a" * 40)
     wanted = ("a" * 40).join([pieces[0], pieces[1] + "b" * 40 + pieces[2], pieces[3]])
     assert after.decode().startswith(wanted.replace("\n", line_end))
@@ -131,4 +131,4 @@ def test_an_entry_takes_the_place_of_the_one_that_its_source_has(line_end: str) 
 def test_a_block_whose_end_cannot_be_told_is_not_replaced() -> None:
     lock = read_module_lock(b'module "x" {\n by = "Ada"\n at = "2026-11-28T05:00:00Z"\n}# end\n')
     with pytest.raises(OwnFileEditError, match="where the block ends"):
-        with_modules(lock, lock.modules)
+        update_module_lock(lock, lock.modules)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from builders.tables import table
 
 from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.pinned_revisions import own_revision
+from lockwarden.core.modules.model.pinned_revisions import get_pinned_revision
 
 
 @table(
@@ -24,5 +24,5 @@ from lockwarden.core.modules.model.pinned_revisions import own_revision
     ],
 )
 def test_a_digest_or_a_commit_needs_nobody_to_be_asked(source: str, revision: str) -> None:
-    found = own_revision(ModuleCall(name="m", path="main.tf", line=1, source=source), "registry.opentofu.org")
+    found = get_pinned_revision(ModuleCall(name="m", path="main.tf", line=1, source=source), "registry.opentofu.org")
     assert ("" if found is None else found.revision) == revision

@@ -5,24 +5,26 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.model.calls import CallsFile, calls_of
+from lockwarden.core.modules.model.calls import CallsFile, extract_module_calls
 from lockwarden.core.modules.model.listing import ListedCall
-from lockwarden.core.modules.model.pins import PinnedFile, pinned_file
-from lockwarden.core.tfconfig.editing import read_body
+from lockwarden.core.modules.model.pins import PinnedFile, pin_file_sources
+from lockwarden.core.tfconfig.editing import parse_body
 from lockwarden.core.values.errors import FileChangedError
 
 SECRET = 'module "s" {\n  source = "https://ada:s3cret@example.test/v.zip"\n}\n'
 
 
 def listed(text: str, name: str = "main.tf", *, test: bool = False) -> list[ListedCall]:
-    body = read_body(text, in_json=name.endswith(".json"))
-    calls = calls_of([CallsFile(path=name, file=f"/x/{name}", body=body, test=test)])
-    return [ListedCall(key=call.name, call=call, classified=call.classified("registry.opentofu.org")) for call in calls]
+    body = parse_body(text, in_json=name.endswith(".json"))
+    calls = extract_module_calls([CallsFile(path=name, file=f"/x/{name}", body=body, test=test)])
+    return [
+        ListedCall(key=call.name, call=call, classification=call.classify("registry.opentofu.org")) for call in calls
+    ]
 
 
 def pinned(text: str, sources: dict[str, str], name: str = "main.tf", *, test: bool = False) -> PinnedFile:
     calls = listed(text, name, test=test)
-    return pinned_file(text.encode(), [(call, sources[call.key]) for call in calls if call.key in sources])
+    return pin_file_sources(text.encode(), [(call, sources[call.key]) for call in calls if call.key in sources])
 
 
 def test_two_modules_of_one_source_are_pinned_each_at_its_place() -> None:
@@ -37,7 +39,7 @@ def test_two_modules_of_one_source_are_pinned_each_at_its_place() -> None:
 def test_a_call_that_is_reached_by_two_ways_is_pinned_once() -> None:
     text = 'module "a" {\n  source = "x.test/m"\n}\n'
     (call,) = listed(text)
-    assert pinned_file(text.encode(), [(call, "x.test/n"), (call, "x.test/n")]).after.decode() == text.replace(
+    assert pin_file_sources(text.encode(), [(call, "x.test/n"), (call, "x.test/n")]).after.decode() == text.replace(
         'm"', 'n"'
     )
 
@@ -52,10 +54,10 @@ def test_people_are_shown_no_secret_of_any_source_and_the_file_keeps_it() -> Non
     found = pinned(text, {"a": "x.test/n"})
     assert b"s3cret" in found.after
     shown = text.replace("ada:s3cret@", "(secret)@")
-    assert (found.shown_before.decode(), found.shown_after.decode()) == (shown, shown.replace('m"', 'n"'))
+    assert (found.redacted_before.decode(), found.redacted_after.decode()) == (shown, shown.replace('m"', 'n"'))
     whole = 'module "a" {\n  source = "x.test/m"\n}\n'
     found = pinned(whole, {"a": "x.test/n"})
-    assert (found.shown_before, found.shown_after) == (found.before, found.after)
+    assert (found.redacted_before, found.redacted_after) == (found.before, found.after)
 
 
 @table(
@@ -70,4 +72,4 @@ def test_people_are_shown_no_secret_of_any_source_and_the_file_keeps_it() -> Non
 def test_a_file_that_is_another_by_now_is_refused(now: bytes) -> None:
     (call,) = listed('module "a" {\n  source = "x.test/m"\n}\n')
     with pytest.raises(FileChangedError, match=r"main\.tf was changed since it was read"):
-        pinned_file(now, [(call, "x.test/n")])
+        pin_file_sources(now, [(call, "x.test/n")])

@@ -13,8 +13,8 @@ from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ModuleListing
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.reading import LIMITS, list_calls
-from lockwarden.core.system.configuration_files import FolderFiles
-from lockwarden.core.tfconfig.files import Limits
+from lockwarden.core.system.configuration_files import DirectoryFiles
+from lockwarden.core.tfconfig.files import ConfigurationLimits
 from lockwarden.core.values.clients import Client
 
 
@@ -34,8 +34,8 @@ def call(name: str, source: str) -> str:
     return f'module "{name}" {{\n  source = "{source}"\n}}\n'
 
 
-def listed(top: Path, data_folder: str = "", limits: Limits = LIMITS) -> ModuleListing:
-    return list_calls(top / "root", FolderFiles(top, limits), named="root", data_folder=data_folder)
+def listed(top: Path, data_folder: str = "", limits: ConfigurationLimits = LIMITS) -> ModuleListing:
+    return list_calls(top / "root", DirectoryFiles(top, limits), display_path="root", data_directory=data_folder)
 
 
 def keys(found: ModuleListing) -> list[str]:
@@ -72,7 +72,7 @@ def test_calls_of_local_modules_follow_the_call_of_the_module(top: Path) -> None
     (top / "common" / "folder.tf").mkdir()
     found = listed(top)
     assert keys(found) == ["one", "far", "two", "r", "one.inner", "two.inner"]
-    assert [listed_call.folder for listed_call in found.calls if listed_call.key == "one.inner"] == ["common/inner"]
+    assert [listed_call.directory for listed_call in found.calls if listed_call.key == "one.inner"] == ["common/inner"]
     assert [
         (listed_call.call.path, listed_call.call.line) for listed_call in found.calls if listed_call.key == "two"
     ] == [("root/b.tf", 2)]
@@ -140,7 +140,7 @@ def test_installed_modules_are_read_where_the_client_says_that_they_lie(top: Pat
         "moved": InstalledState.OTHER_SOURCE,
         "odd": InstalledState.OTHER_SOURCE,
     }
-    assert (by_key["r"].version, by_key["r"].folder) == ("1.2.3", "root/.terraform/modules/r/sub/x")
+    assert (by_key["r"].version, by_key["r"].directory) == ("1.2.3", "root/.terraform/modules/r/sub/x")
     assert told(found) == [f"{modules}/r/sub/x/main.tf:5: the module “out” lies outside of the package: {modules}/g"]
 
 
@@ -263,7 +263,7 @@ def test_an_installed_module_outside_of_the_repository_is_not_read(top: Path, tm
 
 def test_tests_of_called_modules_and_names_beyond_the_limit_are_not_read(top: Path) -> None:
     put(top, {"root/main.tf": call("m", "./m"), "root/m/a.tf": "", "root/m/a.tftest.hcl": "x", "root/m/b.tf": ""})
-    found = listed(top, limits=Limits(names=2))
+    found = listed(top, limits=ConfigurationLimits(names=2))
     assert told(found) == ["root/m:0: it has more names than are read"]
 
 
@@ -291,15 +291,15 @@ def test_more_problems_than_the_limit_are_left_out(top: Path, monkeypatch: pytes
 def test_an_address_of_ten_kilobytes_is_refused_and_shown_short(top: Path) -> None:
     put(top, {"root/main.tf": call("m", f"https://example.test/{'a' * 10_000}")})
     (found,) = listed(top).calls
-    assert found.classified.pinning is Pinning.REFUSED
-    assert len(found.classified.reason) < 200
+    assert found.classification.pinning is Pinning.REFUSED
+    assert len(found.classification.reason) < 200
 
 
 def test_files_that_only_the_other_client_reads_are_noticed_and_can_be_read_by_its_rules(top: Path) -> None:
     put(top, {"root/main.tf": call("one", "acme/one/aws"), "root/main.tofu": call("two", "acme/two/aws")})
     found = listed(top)
     assert (keys(found), found.other_files) == (["two"], True)
-    other = list_calls(top / "root", FolderFiles(top, LIMITS), named="root", client=Client.TERRAFORM)
+    other = list_calls(top / "root", DirectoryFiles(top, LIMITS), display_path="root", client=Client.TERRAFORM)
     assert (keys(other), other.client) == (["one"], Client.TERRAFORM)
     (top / "root" / "main.tofu").unlink()
     assert not listed(top).other_files

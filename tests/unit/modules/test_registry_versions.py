@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.registry_versions import LONGEST, newest_version
+from lockwarden.core.modules.model.registry_versions import MAX_VERSION_LENGTH, select_newest_version
 
 
 @table(
@@ -37,11 +37,11 @@ from lockwarden.core.modules.model.registry_versions import LONGEST, newest_vers
         ("1.0.0beta2 x 1.0.0+build.5", "", "1.0.0+build.5"),
         ("1.0.0", "newest", None),
         ("1.0.0", "> 0.1, x", None),
-        ("1.0.0", f"> {'0' * LONGEST}", None),
-        (f"1.0.0 {'9' * (LONGEST + 1)}", "", "1.0.0"),
+        ("1.0.0", f"> {'0' * MAX_VERSION_LENGTH}", None),
+        (f"1.0.0 {'9' * (MAX_VERSION_LENGTH + 1)}", "", "1.0.0"),
         ("", "", None),
     ],
 )
 def test_the_newest_that_fits(versions: str, constraint: str, wanted: str | None) -> None:
-    found = newest_version(versions.split(), constraint)
+    found = select_newest_version(versions.split(), constraint)
     assert (None if found is None else str(found)) == wanted

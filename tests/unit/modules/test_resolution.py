@@ -5,20 +5,20 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.model.oci_sources import oci_source
+from lockwarden.core.modules.model.oci_sources import parse_oci_module_source
 from lockwarden.core.modules.model.resolution import (
     ArchiveUrl,
     GitRepository,
     PageUrl,
     Unresolved,
-    archive_url,
-    git_repository,
-    page_url,
-    pinned_archive,
-    pinned_git,
-    question_of,
-    revision_in,
-    wanted_references,
+    build_archive_request,
+    build_git_request,
+    build_module_request,
+    build_page_request,
+    find_ref_commit,
+    list_candidate_refs,
+    pin_archive_source,
+    pin_git_source,
 )
 from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
 
@@ -44,7 +44,7 @@ LISTING = (
     ],
 )
 def test_a_name_stands_for_what_a_fresh_clone_makes_of_it(ref: str, commit: str, how: str) -> None:
-    assert revision_in(LISTING, ref) == (commit, how)
+    assert find_ref_commit(LISTING, ref) == (commit, how)
 
 
 @table(
@@ -61,16 +61,16 @@ def test_a_name_stands_for_what_a_fresh_clone_makes_of_it(ref: str, commit: str,
     ],
 )
 def test_what_is_not_there_is_told_apart_from_what_only_a_clone_can_tell(ref: str, absent: bool) -> None:
-    found = revision_in(LISTING, ref)
+    found = find_ref_commit(LISTING, ref)
     assert isinstance(found, Unresolved)
     assert (found.absent, bool(found.hint)) == (absent, True)
 
 
 def test_a_repository_without_commits_has_no_default_branch() -> None:
-    found = revision_in(b"", "")
+    found = find_ref_commit(b"", "")
     assert isinstance(found, Unresolved)
     assert (found.absent, found.reason) == (True, "the repository has no default branch")
-    assert wanted_references("a b") == ()
+    assert list_candidate_refs("a b") == ()
 
 
 def remote(text: str) -> RemoteSource:
@@ -88,7 +88,7 @@ def remote(text: str) -> RemoteSource:
     ],
 )
 def test_a_source_of_git_is_a_repository_and_a_name(text: str, url: str, ref: str) -> None:
-    assert git_repository(remote(text)) == GitRepository(url, ref)
+    assert build_git_request(remote(text)) == GitRepository(url, ref)
 
 
 @table(
@@ -108,7 +108,7 @@ def test_a_source_of_git_is_a_repository_and_a_name(text: str, url: str, ref: st
     ],
 )
 def test_nobody_is_asked_with_a_secret_or_by_another_way_than_https_and_ssh(text: str) -> None:
-    found = git_repository(remote(text))
+    found = build_git_request(remote(text))
     assert isinstance(found, Unresolved)
     assert not found.absent
     assert "s3cret" not in found.reason + found.hint
@@ -124,7 +124,7 @@ def test_nobody_is_asked_with_a_secret_or_by_another_way_than_https_and_ssh(text
     ],
 )
 def test_the_pinned_source_has_the_commit_and_keeps_all_else(source: str, pinned: str) -> None:
-    assert pinned_git(source, A) == pinned
+    assert pin_git_source(source, A) == pinned
     assert not pinned or parse_module_source(pinned) != parse_module_source(source)
 
 
@@ -137,14 +137,14 @@ def test_the_pinned_source_has_the_commit_and_keeps_all_else(source: str, pinned
     ],
 )
 def test_an_archive_is_where_its_source_says_without_what_is_the_clients(text: str, url: str, kind: str) -> None:
-    assert archive_url(remote(text), text) == ArchiveUrl(url, kind)
+    assert build_archive_request(remote(text), text) == ArchiveUrl(url, kind)
 
 
 @pytest.mark.parametrize(
     "text", ["http://example.test/vpc.zip", "https:///vpc.zip", "https://ada:s3cret@example.test/vpc.zip"]
 )
 def test_no_archive_is_fetched_by_plain_http_or_with_a_password(text: str) -> None:
-    found = archive_url(remote(text), text)
+    found = build_archive_request(remote(text), text)
     assert isinstance(found, Unresolved)
     assert "s3cret" not in found.reason + found.hint
 
@@ -161,7 +161,7 @@ def test_no_archive_is_fetched_by_plain_http_or_with_a_password(text: str) -> No
     ],
 )
 def test_a_pinned_archive_has_its_checksum(source: str, pinned: str) -> None:
-    assert pinned_archive(source, "sha256:1") == pinned
+    assert pin_archive_source(source, "sha256:1") == pinned
 
 
 SHORT = A[:7]
@@ -179,14 +179,14 @@ SHORT = A[:7]
     ],
 )
 def test_the_beginning_of_a_commit_is_a_tag_then_a_commit_then_a_branch(listing: str, wanted: str) -> None:
-    found = revision_in(listing.encode(), SHORT)
+    found = find_ref_commit(listing.encode(), SHORT)
     assert not isinstance(found, Unresolved)
     assert found[0] == wanted
 
 
 def test_a_beginning_that_no_end_of_a_branch_has_or_several_is_open() -> None:
     for listing in (f"{B}\trefs/heads/main\n", f"{A}\trefs/heads/main\n{A[:-1]}0\trefs/heads/x\n"):
-        found = revision_in(listing.encode(), SHORT)
+        found = find_ref_commit(listing.encode(), SHORT)
         assert isinstance(found, Unresolved)
         assert not found.absent
         assert "write the whole ID" in found.hint
@@ -202,10 +202,13 @@ def test_a_beginning_that_no_end_of_a_branch_has_or_several_is_open() -> None:
     ],
 )
 def test_what_is_asked_goes_by_the_kind(text: str, wanted: object) -> None:
-    assert question_of(remote(text), text) == wanted
+    assert build_module_request(remote(text), text) == wanted
     oci = "oci://example.test/mods/vpc?tag=1.0.0"
-    assert question_of(remote(oci), oci) == oci_source(remote(oci))
-    assert oci_source(remote(f"{oci}")).whole == oci_source(remote("oci://example.test/mods/vpc//x?tag=2.0.0")).whole
+    assert build_module_request(remote(oci), oci) == parse_oci_module_source(remote(oci))
+    assert (
+        parse_oci_module_source(remote(f"{oci}")).repository_source
+        == parse_oci_module_source(remote("oci://example.test/mods/vpc//x?tag=2.0.0")).repository_source
+    )
 
 
 @table(
@@ -219,7 +222,7 @@ def test_what_is_asked_goes_by_the_kind(text: str, wanted: object) -> None:
     ],
 )
 def test_what_cannot_be_resolved_here_says_so_with_the_reason(text: str, why: str) -> None:
-    found = question_of(remote(text), text)
+    found = build_module_request(remote(text), text)
     assert isinstance(found, Unresolved)
     assert found.reason.startswith("it cannot be resolved here: ")
     assert why in found.reason
@@ -227,4 +230,4 @@ def test_what_cannot_be_resolved_here_says_so_with_the_reason(text: str, why: st
 
 
 def test_no_page_is_asked_for_with_a_password() -> None:
-    assert isinstance(page_url(remote("https://ada:s3cret@example.test/vpc"), "x"), Unresolved)
+    assert isinstance(build_page_request(remote("https://ada:s3cret@example.test/vpc"), "x"), Unresolved)

@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.model.oci_sources import oci_source
+from lockwarden.core.modules.model.oci_sources import parse_oci_module_source
 from lockwarden.core.modules.model.sources import (
     LocalSource,
     RegistryModuleSource,
     RemoteSource,
+    expand_source_shorthand,
     parse_module_source,
-    whole_address,
 )
 from lockwarden.core.values.clients import TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import ModuleSourceError
@@ -41,7 +41,7 @@ SHA = "ab" * 32
     ],
 )
 def test_short_forms_stand_for_whole_addresses(text: str, whole: str) -> None:
-    assert whole_address(text) == whole
+    assert expand_source_shorthand(text) == whole
 
 
 @table(
@@ -78,7 +78,7 @@ def test_a_source_has_its_parts() -> None:
     )
     remote = parse_module_source("bitbucket.org/acme/vpc//child?ref=v1")
     assert isinstance(remote, RemoteSource)
-    assert (remote.url.host, remote.url.path, remote.subdirectory, remote.asks_bitbucket) == (
+    assert (remote.url.host, remote.url.path, remote.subdirectory, remote.is_bitbucket_shorthand) == (
         "bitbucket.org",
         "/acme/vpc",
         "child",
@@ -97,7 +97,7 @@ def test_a_detector_puts_its_sub_directory_before_the_given_one() -> None:
 def oci(text: str) -> str:
     found = parse_module_source(text)
     assert isinstance(found, RemoteSource)
-    source = oci_source(found)
+    source = parse_oci_module_source(found)
     assert str(source).endswith(f"={source.reference}")
     return str(source)
 

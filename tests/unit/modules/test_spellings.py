@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.lock_changes import what_is_named
+from lockwarden.core.modules.model.lock_changes import identify_module_source
 
 
 @table(
@@ -20,7 +20,7 @@ from lockwarden.core.modules.model.lock_changes import what_is_named
     ],
 )
 def test_spellings_of_one_source_name_the_same(one: tuple[str, str], other: tuple[str, str]) -> None:
-    assert what_is_named(*one) == what_is_named(*other)
+    assert identify_module_source(*one) == identify_module_source(*other)
 
 
 @table(
@@ -37,4 +37,4 @@ def test_spellings_of_one_source_name_the_same(one: tuple[str, str], other: tupl
     ],
 )
 def test_others_name_something_else(one: tuple[str, str], other: tuple[str, str]) -> None:
-    assert what_is_named(*one) != what_is_named(*other)
+    assert identify_module_source(*one) != identify_module_source(*other)

@@ -14,7 +14,7 @@ import pytest
 
 from lockwarden.core.archives.inspection import ArchiveLimits
 from lockwarden.core.oci.layers import Layer, inspect_layers
-from lockwarden.core.oci.trees import TreeFacts
+from lockwarden.core.oci.trees import TreeMetadata
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.oci_references import Digest
 
@@ -58,7 +58,9 @@ def tar(entries: Iterable[tuple[tarfile.TarInfo, bytes]], form: int = tarfile.PA
     return buffer.getvalue()
 
 
-def inspect(tmp_path: Path, *layers: bytes, compress: bool = False, limits: ArchiveLimits | None = None) -> TreeFacts:
+def inspect(
+    tmp_path: Path, *layers: bytes, compress: bool = False, limits: ArchiveLimits | None = None
+) -> TreeMetadata:
     made = []
     for number, content in enumerate(layers):
         stored = gzip.compress(content) if compress else content

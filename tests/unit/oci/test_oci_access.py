@@ -15,9 +15,9 @@ from builders.tables import table
 
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.oci.authentication import Access
+from lockwarden.core.oci.authentication import RepositoryAuth
 from lockwarden.core.oci.credentials import NoCredentials, OciCredential
-from lockwarden.core.oci.registry import Registries
+from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.oci.tokens import DEFAULT_SECONDS, BearerToken, TokenRequest, fetch_token
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import OciRepository
@@ -150,8 +150,8 @@ def test_a_token_server_that_refuses_is_told_apart(status: int, credential: OciC
     assert "pä:ss" not in f"{caught.value.message} {caught.value.hint}"
 
 
-def access_of(registries: Registries, name: str = f"{HOST}/a") -> Access:
-    return registries.pulling(OciRepository.parse(name))
+def access_of(registries: OciClient, name: str = f"{HOST}/a") -> RepositoryAuth:
+    return registries.get_pull_auth(OciRepository.parse(name))
 
 
 def asked(
@@ -165,10 +165,10 @@ def asked(
         return answer(request)
 
     async def work(client: HttpClient) -> tuple[int, str]:
-        registries = Registries(client, known)
+        registries = OciClient(client, known)
         access = access_of(registries, name)
-        document = await registries.ask(access, f"{access.base}a/tags/list", stage=Stage.VERSIONS, limit=1000)
-        return document.status, access.credentials
+        document = await registries.request(access, f"{access.base}a/tags/list", stage=Stage.VERSIONS, limit=1000)
+        return document.status, access.credentials_origin
 
     status, credentials = run(noted, work)
     return status, credentials, known, seen
@@ -250,10 +250,10 @@ def test_a_rejected_password_is_not_sent_twice() -> None:
         return answer(request)
 
     async def work(client: HttpClient) -> None:
-        registries = Registries(client, Known(PASSWORD))
+        registries = OciClient(client, Known(PASSWORD))
         access = access_of(registries)
         for _ in range(2):
-            await registries.ask(access, f"{access.base}a/tags/list", stage=Stage.VERSIONS, limit=1000)
+            await registries.request(access, f"{access.base}a/tags/list", stage=Stage.VERSIONS, limit=1000)
 
     run(noted, work)
     assert ["authorization" in request.headers for request in seen] == [False, True, True]
@@ -293,7 +293,7 @@ def test_without_a_lookup_there_are_no_credentials() -> None:
 
 def test_a_challenge_of_another_place_is_not_the_registrys() -> None:
     async def work(client: HttpClient) -> list[bool]:
-        access = access_of(Registries(client))
+        access = access_of(OciClient(client))
         places = (
             f"https://{HOST}/v2/x",
             f"https://{HOST}:443/",
@@ -303,6 +303,6 @@ def test_a_challenge_of_another_place_is_not_the_registrys() -> None:
             "https://[",
             "https://a.test:port/",
         )
-        return [access.answers_for(place) for place in places]
+        return [access.is_registry_url(place) for place in places]
 
     assert run(challenging(), work) == [True, True, False, False, False, False, False]

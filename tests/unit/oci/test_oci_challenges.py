@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.oci.realms import MAX_CHALLENGES, MAX_LENGTH, challenges_in
+from lockwarden.core.oci.realms import MAX_CHALLENGES, MAX_LENGTH, parse_challenges
 
 BEARER = {"realm": "https://auth.test/token", "service": "r.test", "scope": "repository:a/b:pull"}
 
 
 def told(header: str) -> list[tuple[str, dict[str, str]]]:
-    return [(challenge.scheme, dict(challenge.parameters)) for challenge in challenges_in(header)]
+    return [(challenge.scheme, dict(challenge.parameters)) for challenge in parse_challenges(header)]
 
 
 @pytest.mark.parametrize(
@@ -60,5 +60,5 @@ def test_what_came_before_something_unreadable_counts() -> None:
 
 
 def test_a_long_header_is_read_as_far_as_the_limits_go() -> None:
-    assert len(challenges_in("Basic realm=x, " * 10_000)) == MAX_CHALLENGES
+    assert len(parse_challenges("Basic realm=x, " * 10_000)) == MAX_CHALLENGES
     assert told("Basic " + "x" * MAX_LENGTH * 4) == [("basic", {})]

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 from builders.tables import table
 
-from lockwarden.core.oci.documents import MAX_ENTRIES, read_config, read_image, read_index
-from lockwarden.core.oci.error_responses import errors_in
-from lockwarden.core.oci.pagination import next_link
+from lockwarden.core.oci.documents import MAX_ENTRIES, read_image, read_image_config, read_index
+from lockwarden.core.oci.error_responses import parse_registry_errors
+from lockwarden.core.oci.pagination import parse_next_link
 from lockwarden.core.oci.tags import MAX_TAGS, TagList
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.platforms import Platform
@@ -123,7 +123,7 @@ def test_what_is_in_it_beside_is_passed_over() -> None:
 
 
 def test_a_configuration_has_labels_and_digests_of_its_layers() -> None:
-    config = read_config(
+    config = read_image_config(
         body(
             os="linux",
             architecture="amd64",
@@ -132,18 +132,18 @@ def test_a_configuration_has_labels_and_digests_of_its_layers() -> None:
         )
     )
     assert config.platform == Platform("linux", "amd64")
-    assert (config.label("a"), config.label("number"), config.label("c")) == ("b", None, None)
+    assert (config.get_label("a"), config.get_label("number"), config.get_label("c")) == ("b", None, None)
     assert config.diff_ids == ("sha256:00",)
 
 
 def test_an_empty_configuration_says_nothing() -> None:
-    config = read_config(b"{}")
+    config = read_image_config(b"{}")
     assert (config.platform, config.labels, config.diff_ids) == (None, (), ())
 
 
 def test_a_configuration_with_too_many_layers_is_refused() -> None:
     with pytest.raises(BodyError, match="limit"):
-        read_config(body(rootfs={"diff_ids": ["x"] * (MAX_ENTRIES + 1)}))
+        read_image_config(body(rootfs={"diff_ids": ["x"] * (MAX_ENTRIES + 1)}))
 
 
 @table(
@@ -161,19 +161,21 @@ def test_a_configuration_with_too_many_layers_is_refused() -> None:
     ],
 )
 def test_the_link_to_the_next_page_is_found(header: str, target: str | None) -> None:
-    assert next_link(header) == target
+    assert parse_next_link(header) == target
 
 
 def test_errors_are_read_and_cut() -> None:
-    errors = errors_in(body(errors=[{"code": "NAME_UNKNOWN", "message": "m" * 500, "detail": {"x": 1}}, {}]))
+    errors = parse_registry_errors(
+        body(errors=[{"code": "NAME_UNKNOWN", "message": "m" * 500, "detail": {"x": 1}}, {}])
+    )
     assert errors[0].code == "NAME_UNKNOWN"
     assert len(errors[0].message) == 200
     assert (errors[1].code, errors[1].message) == ("", "")
-    assert errors_in(b"<html>") == ()
+    assert parse_registry_errors(b"<html>") == ()
 
 
 def test_tags_are_sorted_into_versions_and_others() -> None:
-    tags = TagList.of(("1.0", "1.0.0", "latest", "v1.0.0", "1.0.0_b", "1.0.0", "no tag/1.0.0"))
+    tags = TagList.from_tags(("1.0", "1.0.0", "latest", "v1.0.0", "1.0.0_b", "1.0.0", "no tag/1.0.0"))
     assert tags.tags == ("1.0", "1.0.0", "latest", "v1.0.0", "1.0.0_b", "no tag/1.0.0")
     assert dict(tags.versions) == {
         Version(1, 0, 0): ("1.0", "1.0.0"),
@@ -186,4 +188,4 @@ def test_many_tags_may_stand_for_one_version() -> None:
     """Zeros in front count for nothing, so that a registry may give one version as many tags as it likes."""
     zeros = ["0" * count for count in range(24)]
     tags = tuple(f"{major}1.{minor}2.{patch}3" for major in zeros for minor in zeros for patch in zeros)
-    assert TagList.of(tags).versions == {Version(1, 2, 3): tags}
+    assert TagList.from_tags(tags).versions == {Version(1, 2, 3): tags}

@@ -5,7 +5,7 @@ from __future__ import annotations
 import httpx
 from builders.tables import table
 
-from lockwarden.core.oci.realms import may_see_credentials, realm_objection, realm_url
+from lockwarden.core.oci.realms import can_receive_credentials, find_realm_violation, parse_realm
 
 PUBLIC = httpx.URL("https://registry.example.test/v2/")
 LOOPBACK = httpx.URL("https://localhost:5000/v2/")
@@ -14,7 +14,7 @@ PRIVATE = httpx.URL("https://10.0.0.1/v2/")
 
 
 def objection(realm: str, registry: httpx.URL) -> str:
-    return realm_objection(httpx.URL(realm), registry)
+    return find_realm_violation(httpx.URL(realm), registry)
 
 
 @table(
@@ -80,10 +80,10 @@ def test_a_realm_that_leads_astray_is_refused_with_its_reason(realm: str, regist
     ],
 )
 def test_credentials_are_for_the_registry_and_for_whom_somebody_vouches(realm: str, registry: str, seen: bool) -> None:
-    assert may_see_credentials(httpx.URL(realm), httpx.URL(registry), frozenset({"vouched.test"})) is seen
+    assert can_receive_credentials(httpx.URL(realm), httpx.URL(registry), frozenset({"vouched.test"})) is seen
 
 
 def test_what_is_no_url_is_no_realm() -> None:
-    assert realm_url("https://a.test:port/") is None
-    assert realm_url("https://a.test/" + "x" * 20_000) is None
-    assert realm_url("https://a.test/#part") == httpx.URL("https://a.test/")
+    assert parse_realm("https://a.test:port/") is None
+    assert parse_realm("https://a.test/" + "x" * 20_000) is None
+    assert parse_realm("https://a.test/#part") == httpx.URL("https://a.test/")

@@ -9,7 +9,14 @@ from builders.tables import table
 
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.oci_references import MAX_NAME, Digest, OciRepository, is_tag, tag_of, version_of
+from lockwarden.core.values.oci_references import (
+    MAX_NAME,
+    Digest,
+    OciRepository,
+    format_version_tag,
+    is_tag,
+    parse_version_tag,
+)
 from lockwarden.core.values.versions import Version
 
 
@@ -118,13 +125,13 @@ def test_what_is_no_digest_is_refused_with_its_reason(text: str, reason: str) ->
     ],
 )
 def test_a_tag_stands_for_the_version_with_a_plus_for_every_underscore(tag: str, version: str | None) -> None:
-    found = version_of(tag)
+    found = parse_version_tag(tag)
     assert (None if found is None else str(found)) == version
 
 
 def test_a_version_is_looked_for_under_its_canonical_tag() -> None:
-    assert tag_of(Version.parse("1.0")) == "1.0.0"
-    assert tag_of(Version.parse("1.0.0-rc.1+build.5")) == "1.0.0-rc.1_build.5"
+    assert format_version_tag(Version.parse("1.0")) == "1.0.0"
+    assert format_version_tag(Version.parse("1.0.0-rc.1+build.5")) == "1.0.0-rc.1_build.5"
 
 
 def test_a_tag_has_at_most_128_characters() -> None:

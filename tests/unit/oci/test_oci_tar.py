@@ -13,7 +13,7 @@ from unit.oci.tars import BINARY, PLAIN, file, folder, h1, inspect, layer_file, 
 
 from lockwarden.core.archives import compression
 from lockwarden.core.archives.inspection import ArchiveLimits
-from lockwarden.core.cache.unpacked_packages import inspect_folder
+from lockwarden.core.cache.unpacked_packages import inspect_directory
 from lockwarden.core.oci.layers import inspect_layers
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.oci_references import Digest
@@ -48,7 +48,7 @@ def test_what_the_real_tar_packs_hashes_as_the_folder_it_was_packed_from(tmp_pat
         packed = subprocess.run(
             ["tar", f"--format={form}", "-C", str(source), "-cf", "-", "."], check=True, capture_output=True
         ).stdout
-        assert inspect(tmp_path, packed).h1 == inspect_folder(source).h1
+        assert inspect(tmp_path, packed).h1 == inspect_directory(source).h1
 
 
 def changed(data: bytes, at: int, new: bytes, *, repair: bool = True) -> bytes:

@@ -10,7 +10,13 @@ from builders.tables import table
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.oci_references import OciRepository
-from lockwarden.core.values.oci_templates import MAX_LENGTH, UriTemplate, fitting, registry_of, repository_of
+from lockwarden.core.values.oci_templates import (
+    MAX_LENGTH,
+    UriTemplate,
+    expand_repository,
+    filter_matching_paths,
+    get_template_registry,
+)
 
 PLAIN = ProviderAddress.parse("example.test/acme/plain")
 
@@ -81,12 +87,12 @@ def test_what_leads_to_no_repository_is_told_in_the_templates_own_words(text: st
 def test_a_provider_with_other_letters_has_no_repository(address: str) -> None:
     template = UriTemplate.parse("r.test/{namespace}/{type}")
     with pytest.raises(InputError, match="not a repository's path"):
-        repository_of(template, ProviderAddress.parse(address))
+        expand_repository(template, ProviderAddress.parse(address))
 
 
 def test_a_host_with_a_port_has_no_repository() -> None:
     with pytest.raises(InputError):
-        repository_of(UriTemplate.parse("r.test/{hostname}"), ProviderAddress.parse("example.test:8443/acme/plain"))
+        expand_repository(UriTemplate.parse("r.test/{hostname}"), ProviderAddress.parse("example.test:8443/acme/plain"))
 
 
 @pytest.mark.parametrize(
@@ -94,18 +100,18 @@ def test_a_host_with_a_port_has_no_repository() -> None:
     [("r.test:5000/{type}", "r.test:5000"), ("{hostname}/{type}", None), ("a.{hostname}/x", None)],
 )
 def test_the_registry_is_known_where_it_is_one_for_all(template: str, registry: str | None) -> None:
-    assert registry_of(UriTemplate.parse(template)) == registry
+    assert get_template_registry(UriTemplate.parse(template)) == registry
 
 
 def test_repositories_fit_by_their_names() -> None:
     names = UriTemplate.parse("r.test/mirror/{namespace}/{type}")
     paths = ("mirror/acme/plain", "mirror/acme", "mirror/acme/plain/x", "other/acme/plain", "mirror.acme/plain")
-    assert fitting(names, paths) == ("mirror/acme/plain",)
+    assert filter_matching_paths(names, paths) == ("mirror/acme/plain",)
 
 
 def test_a_symbol_that_comes_twice_stands_for_the_same_twice() -> None:
     names = UriTemplate.parse("r.test/{type}/{namespace}-{type}")
-    assert fitting(names, ("plain/acme-plain", "plain/acme-other")) == ("plain/acme-plain",)
+    assert filter_matching_paths(names, ("plain/acme-plain", "plain/acme-other")) == ("plain/acme-plain",)
 
 
 @pytest.mark.parametrize("template", ["{hostname}-{namespace}-{type}", "{namespace}-{type}/{type}-{namespace}"])
@@ -114,13 +120,13 @@ def test_names_that_are_made_to_be_compared_for_ever_are_not(template: str) -> N
     names = UriTemplate.parse(f"r.test/{template}")
     long = "a-" * 2_000
     fits = template.format(hostname="h.test", namespace="n", type="t")
-    assert fitting(names, (f"{long}/", f"{long}a/{long}b", fits)) == (fits,)
+    assert filter_matching_paths(names, (f"{long}/", f"{long}a/{long}b", fits)) == (fits,)
 
 
 def test_symbols_share_what_stands_between_two_texts() -> None:
     names = UriTemplate.parse("r.test/x/{namespace}-{type}.p")
     paths = ("x/a-b.p", "x/a-b-c.p", "x/a.p-b.p", "x/-b.p", "x/a-.p", "x/a-b", "x/a/b-c.p", "x/a-b/c.p", "x/ab.p")
-    assert fitting(names, paths) == ("x/a-b.p", "x/a-b-c.p", "x/a.p-b.p")
+    assert filter_matching_paths(names, paths) == ("x/a-b.p", "x/a-b-c.p", "x/a.p-b.p")
 
 
 @dataclass(frozen=True)
@@ -138,11 +144,11 @@ class Other:
 
 def test_names_of_others_are_held_against_the_grammar() -> None:
     with pytest.raises(InputError):
-        repository_of(Other(), PLAIN)
+        expand_repository(Other(), PLAIN)
 
 
 def test_names_that_cannot_be_expanded_lead_to_no_registry_and_fit_nothing() -> None:
     with pytest.raises(InputError):
-        registry_of(Other(fails=True))
+        get_template_registry(Other(fails=True))
     with pytest.raises(InputError):
-        fitting(Other(fails=True), ("a/b",))
+        filter_matching_paths(Other(fails=True), ("a/b",))

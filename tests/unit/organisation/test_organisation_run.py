@@ -11,28 +11,28 @@ from builders.reading import parse
 from builders.reviews import HEADER, entry_text
 
 from lockwarden.core.organisation import run
-from lockwarden.core.organisation.committed_lock_files import CommittedFile, CommittedState, repository_label
+from lockwarden.core.organisation.committed_lock_files import CommittedFile, CommittedState, format_repository_label
 from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.workspace.lock_files import Loaded
+from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 TODAY = date(2026, 6, 1)
 ONE, TWO, THREE = (Hash(f"zh:{digit * 64}") for digit in "123")
 
 
 def state(name: str, files: dict[str, str], *, revision: str = "") -> CommittedState:
-    place = RepositoryRef(name=name, written=name, folder=Path("/clones") / name, revision=revision)
+    place = RepositoryRef(name=name, raw_path=name, directory=Path("/clones") / name, revision=revision)
     made = []
     for path, text in files.items():
-        label = f"{repository_label(place)}:{path}"
-        loaded = Loaded(path=label, lock_file=parse((HEADER + text).encode(), path=label), problems=())
+        label = f"{format_repository_label(place)}:{path}"
+        loaded = LoadedLockFile(path=label, lock_file=parse((HEADER + text).encode(), path=label), problems=())
         made.append(CommittedFile(path=path, loaded=loaded))
-    return CommittedState(place=place, commit="c" * 40, files=tuple(made))
+    return CommittedState(ref=place, commit="c" * 40, files=tuple(made))
 
 
 def test_no_repository_takes_the_name_of_another_one_at_a_revision() -> None:
-    states = run.ready(
+    states = run.prepare_states(
         [
             state("a", {"x:y": entry_text(ONE), "z": entry_text(ONE)}, revision="main"),
             state("a@main", {"x:y": entry_text(TWO)}),
@@ -41,12 +41,12 @@ def test_no_repository_takes_the_name_of_another_one_at_a_revision() -> None:
         today=TODAY,
         seen=None,
     )
-    audited = run.to_audit(states)
+    audited = run.list_loaded_files(states)
     names = [each.path for each in audited]
     assert names == ["a@main:x:y", "a@main:z", "a@main:x:y (2)", "a@main:x:y (3)"]
     assert [each.lock_file.path for each in audited if each.lock_file is not None] == names
     results = RunResult(sources=(), files=tuple(FileResult(path=name, review=well()) for name in names))
-    made = run.put_together(states, results, policy_files=(), standards_at="HEAD")
+    made = run.assemble_result(states, results, policy_files=(), standards_at="HEAD")
     assert [repository.label for repository in made.repositories] == ["a@main", "a@main (2)", "a@main:x"]
     assert [[file.result.path for file in repository.files] for repository in made.repositories] == [
         ["a@main:x:y", "a@main:z"],
@@ -66,11 +66,11 @@ def test_a_repository_beyond_the_limit_of_hashes_is_told_and_the_others_are_look
         state("two", {"x": entry_text(TWO)}),
     ]
     forgotten: list[str] = []
-    kept = tuple(run.within_limits(given, lambda committed_state: forgotten.append(committed_state.place.name)))
+    kept = tuple(run.apply_hash_limit(given, lambda committed_state: forgotten.append(committed_state.ref.name)))
     assert forgotten == ["large"]
     assert [
         (
-            committed_state.place.name,
+            committed_state.ref.name,
             len(committed_state.files),
             [str(problem.code) for problem in committed_state.problems],
         )
@@ -85,8 +85,8 @@ def test_a_repository_beyond_the_limit_of_hashes_is_told_and_the_others_are_look
 
 def test_every_file_is_held_against_how_the_others_lock_the_same_provider() -> None:
     old, new = (entry_text(hash_, version=version) for hash_, version in ((ONE, "1.0.0"), (TWO, "2.0.0")))
-    states = run.ready([state("a", {"x": old}), state("b", {"x": new})], today=TODAY, seen=None)
-    for file in run.to_audit(states):
-        assert file.standards.today == TODAY
-        (ways,) = file.standards.in_run.values()
+    states = run.prepare_states([state("a", {"x": old}), state("b", {"x": new})], today=TODAY, seen=None)
+    for file in run.list_loaded_files(states):
+        assert file.context.today == TODAY
+        (ways,) = file.context.in_run.values()
         assert {str(each.version) for each in ways} == {"1.0.0", "2.0.0"}

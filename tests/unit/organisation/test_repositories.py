@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.organisation.repositories import RepositoryRef, places_of, split_revision
+from lockwarden.core.organisation.repositories import RepositoryRef, find_repositories, split_revision
 from lockwarden.core.values.errors import InputError
 
 
@@ -52,9 +52,9 @@ def test_folders_are_searched_to_the_clones_and_no_further_and_links_are_told(tm
     (tmp_path / "all" / "b" / "file").symlink_to(tmp_path / "outside" / "no")
     (tmp_path / "all" / "b" / "circle").symlink_to("circle")
     (tmp_path / "all" / "empty").mkdir()
-    found = places_of(["all"], directory=tmp_path)
+    found = find_repositories(["all"], directory=tmp_path)
     assert told(found) == [("a/two.git", "", ""), ("b/link", "", "repository-is-a-link"), ("b/one", "", "")]
-    assert told(places_of(["all/empty"], directory=tmp_path)) == [("all/empty", "", "repository-missing")]
+    assert told(find_repositories(["all/empty"], directory=tmp_path)) == [("all/empty", "", "repository-missing")]
 
 
 def test_a_pattern_finds_repositories_and_folders_of_them_and_follows_no_link(tmp_path: Path) -> None:
@@ -62,23 +62,23 @@ def test_a_pattern_finds_repositories_and_folders_of_them_and_follows_no_link(tm
     clone(tmp_path / "b" / "infra")
     (tmp_path / "b" / "readme").write_text("")
     (tmp_path / "c").symlink_to(tmp_path / "a")
-    found = places_of(["*/infra", "[ab]", "c*"], directory=tmp_path)
+    found = find_repositories(["*/infra", "[ab]", "c*"], directory=tmp_path)
     assert told(found) == [("a/infra", "", ""), ("b/infra", "", ""), ("c", "", "repository-is-a-link")]
     # Nor one on the way, by which a clone would put its name on another's repository, or show one that is nobody's.
     clone(tmp_path / "all" / "team" / "infra" / "live")
     clone(tmp_path / "all" / "evil")
     (tmp_path / "all" / "evil" / "infra").symlink_to(tmp_path / "all" / "team" / "infra")
-    found = places_of(["all/*/infra/live"], directory=tmp_path)
+    found = find_repositories(["all/*/infra/live"], directory=tmp_path)
     assert told(found) == [("all/evil/infra", "", "repository-is-a-link"), ("all/team/infra/live", "", "")]
     (tmp_path / "mine").symlink_to(tmp_path / "all")
-    assert told(places_of(["mine/t*/infra/live"], directory=tmp_path)) == [("mine/team/infra/live", "", "")]
+    assert told(find_repositories(["mine/t*/infra/live"], directory=tmp_path)) == [("mine/team/infra/live", "", "")]
 
 
 def test_hundreds_of_namesakes_are_told_apart_and_none_is_taken_twice(tmp_path: Path) -> None:
     for number in range(300):
         clone(tmp_path / f"list{number}" / "infra")
         (tmp_path / f"list{number}" / "all.txt").write_text("infra\ninfra\ninfra@main\n")
-    found = places_of([f"list{number}/all.txt" for number in range(300)], directory=tmp_path)
+    found = find_repositories([f"list{number}/all.txt" for number in range(300)], directory=tmp_path)
     assert len(found) == 600
     assert len({(ref.name, ref.revision) for ref in found}) == 600
     assert found[0].name == str(tmp_path / "list0" / "infra")
@@ -89,7 +89,7 @@ def test_a_list_names_clones_elsewhere_bare_ones_and_what_is_not_there(tmp_path:
     bare(tmp_path / "clones" / "two.git")
     (tmp_path / "clones" / "three").mkdir()
     (tmp_path / "own.txt").write_text("# ours\n\n one@v1 \none\ntwo\nthree\nfour\n")
-    found = places_of(["own.txt"], directory=tmp_path, clones=tmp_path / "clones")
+    found = find_repositories(["own.txt"], directory=tmp_path, clones=tmp_path / "clones")
     assert told(found) == [
         ("one", "v1", ""),
         ("one", "", ""),
@@ -97,7 +97,7 @@ def test_a_list_names_clones_elsewhere_bare_ones_and_what_is_not_there(tmp_path:
         ("three", "", "repository-missing"),
         ("four", "", "repository-missing"),
     ]
-    assert found[2].folder == (tmp_path / "clones" / "two.git").resolve()
+    assert found[2].directory == (tmp_path / "clones" / "two.git").resolve()
     assert found[4].problem is not None
     assert found[4].problem.message.endswith("(own.txt:7)")
 
@@ -106,10 +106,10 @@ def test_a_list_names_clones_elsewhere_bare_ones_and_what_is_not_there(tmp_path:
 def test_a_line_that_names_no_repository_is_told_with_its_number(tmp_path: Path, line: str) -> None:
     (tmp_path / "own.txt").write_text(f"one\n{line}\n")
     with pytest.raises(InputError, match=r"own\.txt:2: “.*” names no repository"):
-        places_of(["own.txt"], directory=tmp_path)
+        find_repositories(["own.txt"], directory=tmp_path)
 
 
 def test_this_folder_is_called_by_its_name(tmp_path: Path) -> None:
-    assert told(places_of(["."], directory=clone(tmp_path / "payments"))) == [("payments", "", "")]
+    assert told(find_repositories(["."], directory=clone(tmp_path / "payments"))) == [("payments", "", "")]
     with pytest.raises(InputError, match="empty"):
-        places_of([""], directory=tmp_path)
+        find_repositories([""], directory=tmp_path)

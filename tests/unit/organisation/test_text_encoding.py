@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from lockwarden.core.audit.user_settings import read_user_settings
-from lockwarden.core.organisation.repositories import read_list
+from lockwarden.core.organisation.repositories import read_repository_list
 from lockwarden.core.values.errors import SettingsError
 from lockwarden.core.values.platforms import current_platform
 
@@ -26,7 +26,7 @@ def test_repository_list_ignores_comments_and_padding(tmp_path: Path, encoding: 
     lines = ["payments  # owner: @ops", " # retired", "c#-tools@fix#12\t# pinned", "my repo @ main\u00a0"]
     path = tmp_path / "repositories.txt"
     path.write_bytes(newline.join(lines).encode(encoding))
-    assert [(entry.name, entry.revision, entry.line) for entry in read_list(path, name="list")] == [
+    assert [(entry.name, entry.revision, entry.line) for entry in read_repository_list(path, name="list")] == [
         ("payments", "", 1),
         ("c#-tools", "fix#12", 3),
         ("my repo", "main", 4),

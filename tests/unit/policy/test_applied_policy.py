@@ -35,14 +35,14 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, Problem, SourceResult
 from lockwarden.core.policy.applied_policy import AppliedPolicy, apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.context import Standards
-from lockwarden.core.review.context import evidence_under as under
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.context import build_evidence as under
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts.rules import Verdict, judge_locked
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind, SignatureState
 
@@ -51,11 +51,11 @@ LOCKED = (zh("linux_amd64"), h1("linux_amd64"), zh("darwin_arm64"), h1("darwin_a
 
 
 def verdict(hash_: Hash, known: Audit, rules: Policy = PINNED) -> Verdict:
-    return judge_locked(hash_, under(apply_policy(rules, known), frozenset({LINUX}))).verdict
+    return evaluate_locked_hash(hash_, under(apply_policy(rules, known), frozenset({LINUX}))).verdict
 
 
 def why(hash_: Hash, known: Audit, rules: Policy = PINNED) -> str:
-    reasons = judge_locked(hash_, under(apply_policy(rules, known), frozenset({LINUX}))).reasons
+    reasons = evaluate_locked_hash(hash_, under(apply_policy(rules, known), frozenset({LINUX}))).reasons
     return "\n".join(reason.text for reason in reasons)
 
 
@@ -64,7 +64,7 @@ def problems(known: Audit, rules: Policy = PINNED) -> tuple[Problem, ...]:
 
 
 def held(known: Audit, *locked: Hash, rules: Policy = PINNED) -> Review:
-    return review(locked, known, platforms=[LINUX, DARWIN], standards=Standards(policy=rules))
+    return review(locked, known, platforms=[LINUX, DARWIN], standards=ReviewContext(policy=rules))
 
 
 class TestWithoutAPolicy:
@@ -133,9 +133,9 @@ class TestAnotherKey:
         (provider,) = done.providers
         assert {row.verdict for row in provider.rows} == {Verdict.UNEXPLAINED}
         assert provider.problems[0].code == "key-changed"
-        assert provider.alarmed
-        assert provider.weight[0] == 0
-        assert done.loudest == (provider, provider.problems[0])
+        assert provider.key_changed
+        assert provider.sort_key[0] == 0
+        assert done.top_error == (provider, provider.problems[0])
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_the_alarm_has_both_whole_fingerprints_the_owner_and_the_rule(self) -> None:
@@ -232,14 +232,14 @@ class TestAnotherKey:
         known = audit(two_documents([FINGERPRINT], [STRANGER], LINUX))
         done = held(known, zh("linux_amd64"))
         assert done.counts[Verdict.NEW] == 1
-        assert done.suggested(done.providers) == ()
+        assert done.list_suggestions(done.providers) == ()
 
 
 class TestTheList:
     def test_only_the_named_key_is_told_as_the_signer_of_what_disowns_a_hash(self) -> None:
         known = audit(signed_by(FINGERPRINT, STRANGER, downloaded=[LINUX]))
         evidence = under(apply_policy(PINNED, known), frozenset({LINUX}))
-        lines = judge_locked(zh("nobody"), evidence).reasons[0].evidence
+        lines = evaluate_locked_hash(zh("nobody"), evidence).reasons[0].evidence
         assert [line for line in lines if line.startswith("signed by")] == [f"signed by {FINGERPRINT[-16:]}"]
 
     def test_a_list_that_was_not_authenticated_never_becomes_so(self) -> None:
@@ -351,7 +351,7 @@ class TestNoSignatureThatCounts:
         ],
         ids=["down", "gone", "list not had", "nothing had"],
     )
-    def test_a_list_that_could_not_be_had_is_no_missing_key(self, origin: SourceAnswer) -> None:
+    def test_a_list_that_could_not_be_had_is_no_missing_key(self, origin: SourceResult) -> None:
         assert problems(audit(origin)) == ()
 
     def test_a_list_that_is_empty_was_had(self) -> None:

@@ -8,7 +8,7 @@ import pytest
 from builders.document_signing import NAMESPACE, Minisigner, ed25519
 from builders.tables import table
 
-from lockwarden.core.policy.model import Policy, together
+from lockwarden.core.policy.model import Policy, combine_policies
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.signature_schemes import SignatureScheme
@@ -44,7 +44,7 @@ def test_one_block_says_all_of_approvals() -> None:
     assert (found.approvals_from_change, found.approvals_signed) == (False, True)
     assert found.revoked_signers == {ADA.fingerprint, MINISIGN}
     assert [signer.line for signer in found.allowed_signers.signers] == [1]
-    assert [line.line for line in found.allowed_signers.void] == [2]
+    assert [line.line for line in found.allowed_signers.ignored] == [2]
     assert found.allowed_signers.path == "keys/allowed"
 
 
@@ -99,12 +99,12 @@ def test_two_policies_that_say_otherwise_of_approvals_both_count() -> None:
         read("approvals {\n  from_change = true\n}\n"),
         read(f'approvals {{\n  revoked = ["{MINISIGN}"]\n}}\n'),
     )
-    assert len(together([plain, revoking]).each) == 2
-    assert len(together([plain, plain]).each) == 1
+    assert len(combine_policies([plain, revoking]).layers) == 2
+    assert len(combine_policies([plain, plain]).layers) == 1
 
 
 def test_changes_may_approve_where_every_policy_lets_them() -> None:
     letting, other = Policy(path="a", approvals_from_change=True), Policy(path="b")
-    assert together([letting, letting]).lets_changes_approve
-    assert not together([letting, other]).lets_changes_approve
-    assert not together([other, letting]).lets_changes_approve
+    assert combine_policies([letting, letting]).lets_changes_approve
+    assert not combine_policies([letting, other]).lets_changes_approve
+    assert not combine_policies([other, letting]).lets_changes_approve

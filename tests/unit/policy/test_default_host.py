@@ -9,7 +9,7 @@ from builders.reviews import review
 
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import ReviewContext
 
 
 @pytest.mark.parametrize(
@@ -24,7 +24,7 @@ from lockwarden.core.review.context import Standards
     ],
 )
 def test_warns_without_failing(rules: Policy, warnings: int) -> None:
-    result = review([zh("linux_amd64")], audit(origin_with(LINUX)), standards=Standards(policy=rules))
+    result = review([zh("linux_amd64")], audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
     assert [problem.code for problem in result.providers[0].problems] == ["pattern-misses-host"] * warnings
     assert result.exit_code == 0
 

@@ -15,7 +15,7 @@ from lockwarden.core.policy.read import read_policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.public_keys import fingerprint_of, spki_of
+from lockwarden.core.values.public_keys import compute_spki_fingerprint, decode_pem_public_key
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 SPKI = "MCowBQYDK2VwAyEAA6EHv/POEL4dcN0Y50vAmWfk1jCbpQ1fHdyGZBJVMbg="
@@ -57,7 +57,7 @@ def complaints(text: str) -> str:
 
 
 def test_the_worked_fingerprint() -> None:
-    assert fingerprint_of(spki_of(PEM)) == FINGERPRINT
+    assert compute_spki_fingerprint(decode_pem_public_key(PEM)) == FINGERPRINT
     assert base64.b64encode(bytes.fromhex(FINGERPRINT[7:])) == b"oFCDfYUHBYLM9zlLCYiEfMMSy4glm4lImfbyOc8XkaU="
 
 
@@ -228,4 +228,4 @@ def test_a_mistake_is_told(text: str, message: str, hint: str) -> None:
 )
 def test_only_one_public_key_is_one(data: bytes, why: str) -> None:
     with pytest.raises(InputError, match=why):
-        spki_of(data)
+        decode_pem_public_key(data)

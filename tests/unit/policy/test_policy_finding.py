@@ -12,7 +12,7 @@ from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.workspace.files.policy_files import (
     POLICY_VARIABLE,
     FoundPolicy,
-    SearchedPolicy,
+    PolicySearchResult,
     find_policy,
     load_policy,
     search_policy,
@@ -59,7 +59,7 @@ def test_it_is_found_from_the_lock_file_s_folder_up_to_the_root(root: Path, fold
     assert found is not None
     assert (found.path, found.data) == (path, RULES)
     assert found.name == str(Path(folder) / POLICY_FILE_NAME)
-    assert (found.in_reach, found.chosen_by) == (True, "")
+    assert (found.untrusted, found.chosen_by) == (True, "")
 
 
 def test_the_nearest_one_counts_alone(root: Path) -> None:
@@ -79,11 +79,11 @@ def test_outside_of_a_repository_it_is_looked_for_up_to_the_root_of_the_file_sys
     above = put(root.parent)
     found = find(root, in_repository=False)
     assert found is not None
-    assert (found.path, found.name, found.in_reach) == (above, str(above), True)
+    assert (found.path, found.name, found.untrusted) == (above, str(above), True)
     path = put(root / "infra" / "live")
     found = find(root, in_repository=False)
     assert found is not None
-    assert (found.path, found.name, found.in_reach) == (path, POLICY_FILE_NAME, True)
+    assert (found.path, found.name, found.untrusted) == (path, POLICY_FILE_NAME, True)
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away, so another owner was NOT tested")
@@ -91,14 +91,14 @@ def test_outside_of_a_repository_a_file_of_another_user_does_not_count_and_is_to
     theirs = put(root / "infra", b"# theirs\n")
     os.chown(theirs, 12345, 12345)
     lock_file = root / "infra" / "live" / ".terraform.lock.hcl"
-    assert search_policy(lock_file, root=None) == SearchedPolicy(found=None, anothers=(theirs,))
+    assert search_policy(lock_file, root=None) == PolicySearchResult(policy_file=None, skipped=(theirs,))
     own = put(root)
     searched = search_policy(lock_file, root=None)
-    assert searched.found is not None
-    assert (searched.found.path, searched.anothers) == (own, (theirs,))
+    assert searched.policy_file is not None
+    assert (searched.policy_file.path, searched.skipped) == (own, (theirs,))
     inside = search_policy(lock_file, root=root)
-    assert inside.found is not None
-    assert inside.found.path == theirs, "within a repository git has looked at who it belongs to"
+    assert inside.policy_file is not None
+    assert inside.policy_file.path == theirs, "within a repository git has looked at who it belongs to"
 
 
 def test_a_lock_file_behind_a_link_out_of_the_repository_has_the_policy_beside_it_or_that_of_its_name(
@@ -127,10 +127,10 @@ def test_the_option_comes_before_the_variable_and_both_before_what_lies_around(t
     option, variable = str(tmp_path / "option.hcl"), str(tmp_path / "variable.hcl")
     by_option = find(root, option=option, variable=variable)
     assert by_option is not None
-    assert (by_option.name, by_option.chosen_by, by_option.in_reach) == (option, "--policy", False)
+    assert (by_option.name, by_option.chosen_by, by_option.untrusted) == (option, "--policy", False)
     by_variable = find(root, variable=variable)
     assert by_variable is not None
-    assert (by_variable.name, by_variable.chosen_by, by_variable.in_reach) == (variable, "LOCKWARDEN_POLICY", False)
+    assert (by_variable.name, by_variable.chosen_by, by_variable.untrusted) == (variable, "LOCKWARDEN_POLICY", False)
 
 
 def test_a_relative_name_starts_where_the_program_was_started(root: Path) -> None:
@@ -146,7 +146,7 @@ class TestReach:
     def test_a_named_file_in_the_repository_is_in_reach(self, root: Path) -> None:
         found = find(root, option=str(put(root)))
         assert found is not None
-        assert found.in_reach
+        assert found.untrusted
 
     def test_a_name_that_leads_into_the_repository_by_a_link_is_in_reach(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "link.hcl").symlink_to(put(root))
@@ -162,7 +162,7 @@ class TestReach:
         (tmp_path / "link.hcl").symlink_to(put(tmp_path))
         found = find(root, option=str(tmp_path / "link.hcl"))
         assert found is not None
-        assert not found.in_reach
+        assert not found.untrusted
 
     def test_a_folder_in_the_repository_that_leads_out_of_it_is_in_reach(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "elsewhere").mkdir()
@@ -171,7 +171,7 @@ class TestReach:
         for text in (f"../conf/{POLICY_FILE_NAME}", str(root / "conf" / POLICY_FILE_NAME)):
             found = find(root, option=text)
             assert found is not None
-            assert found.in_reach
+            assert found.untrusted
 
     def test_a_way_through_the_repository_is_in_reach_and_one_that_only_begins_in_it_is_not(
         self, tmp_path: Path, root: Path
@@ -179,15 +179,15 @@ class TestReach:
         outside = put(tmp_path)
         through = find(root, option=f"{root}/infra/../../{outside.name}")
         assert through is not None
-        assert through.in_reach
+        assert through.untrusted
         around = find(root, option=f"{root}/../{outside.name}")
         assert around is not None
-        assert not around.in_reach
+        assert not around.untrusted
 
     def test_without_a_repository_a_named_file_is_out_of_reach(self, root: Path) -> None:
         found = find(root, option=str(put(root)), in_repository=False)
         assert found is not None
-        assert not found.in_reach
+        assert not found.untrusted
 
 
 class TestRefusals:

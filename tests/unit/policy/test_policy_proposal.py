@@ -32,9 +32,9 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.policy_proposal import proposal
+from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
@@ -50,7 +50,7 @@ WIDGET, GADGET, THING = (
 
 
 def proposed(audits: Iterable[Audit], *files: LockFile) -> str:
-    return proposal(audits, files, seen=DAY).decode()
+    return propose_policy(audits, files, today=DAY).decode()
 
 
 def policy_of(text: str) -> Policy:
@@ -306,8 +306,8 @@ PRESENT = {
 def test_a_sound_lock_file_has_no_more_objections_under_its_own_proposal(audits: list[Audit], file: LockFile) -> None:
     policy = policy_of(proposed(audits, file))
 
-    def objections(standards: Standards) -> list[str]:
-        review = Review.start(file, settings=ClientSettings(), platforms=[LINUX], standards=standards)
+    def objections(standards: ReviewContext) -> list[str]:
+        review = Review.start(file, settings=ClientSettings(), platforms=[LINUX], context=standards)
         for each in audits:
             review = review.with_audit(each)
         return [
@@ -317,8 +317,8 @@ def test_a_sound_lock_file_has_no_more_objections_under_its_own_proposal(audits:
             if problem.severity is Severity.ERROR
         ]
 
-    assert objections(Standards(policy=policy)) == objections(Standards())
-    assert not objections(Standards())
+    assert objections(ReviewContext(policy=policy)) == objections(ReviewContext())
+    assert not objections(ReviewContext())
 
 
 def test_a_computed_hash_is_covered_by_the_signature_over_its_archive() -> None:

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.policy.model import NO_POLICY, Policy, Rule, together
+from lockwarden.core.policy.model import NO_POLICY, Policy, Rule, combine_policies
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.workspace.files.policy_files import policy_of
+from lockwarden.core.workspace.files.policy_files import build_policy
 
 FINGERPRINT = "0123456789ABCDEF0123456789ABCDEF01234567"
 EXAMPLE = f"""\
@@ -165,7 +165,7 @@ def test_a_folder_need_not_be_there_and_may_lead_in_a_circle(tmp_path: Path, fol
     (tmp_path / "far" / "away").mkdir(parents=True)
     (tmp_path / "link").symlink_to("far/away")
     data = f'mirror "{folder}" {{\n  trusted = true\n  providers = ["*/*/*"]\n}}\n'.encode()
-    policy = policy_of(data, path="p", folder=tmp_path / "x", files=lambda _: b"")
+    policy = build_policy(data, path="p", directory=tmp_path / "x", files=lambda _: b"")
     assert policy.mirrors[0].location == str(tmp_path / found)
 
 
@@ -202,21 +202,21 @@ class TestTogether:
 
     def test_those_that_ask_for_the_same_count_once_wherever_it_stands(self) -> None:
         policy, moved = read(EXAMPLE), read(f"# one line more\n{EXAMPLE}")
-        assert together([policy, moved]) == policy
-        assert together([policy]).each == (policy,)
-        assert together([]) == NO_POLICY
+        assert combine_policies([policy, moved]) == policy
+        assert combine_policies([policy]).layers == (policy,)
+        assert combine_policies([]) == NO_POLICY
 
     def test_what_any_of_them_says_is_told_and_each_is_there_alone(self) -> None:
         policy, other = (
             read(EXAMPLE),
             read(EXAMPLE.replace(FINGERPRINT, "AB" * 20).replace("linux_amd64", "linux_arm64")),
         )
-        both = together([policy, other, policy])
-        assert both.each == (policy, other)
+        both = combine_policies([policy, other, policy])
+        assert both.layers == (policy, other)
         somebody = address("registry.opentofu.org/example/widget")
         assert [key.fingerprint for key in both.keys_for(somebody)] == [FINGERPRINT, "AB" * 20]
         assert len(both.mirrors_for(somebody)) == len(both.requirements_for(somebody)) == 2
         assert both.platforms == policy.platforms | other.platforms
 
     def test_what_approvals_of_a_change_do_makes_another_policy(self) -> None:
-        assert len(together([NO_POLICY, read("approvals {\n  from_change = true\n}\n")]).each) == 2
+        assert len(combine_policies([NO_POLICY, read("approvals {\n  from_change = true\n}\n")]).layers) == 2

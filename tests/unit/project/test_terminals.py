@@ -5,18 +5,18 @@ from __future__ import annotations
 from builders.tables import table
 
 from lockwarden.core.values.terminals import (
-    Outlet,
-    Signs,
-    When,
-    in_ascii,
-    light_background,
-    signs_for,
+    ColourMode,
+    GlyphSet,
+    OutputTarget,
+    convert_to_ascii,
+    is_light_background,
+    select_glyph_set,
     wants_colours,
 )
 
-TERMINAL = Outlet(terminal=True, columns=80)
-PIPE = Outlet()
-FILE = Outlet(file=True)
+TERMINAL = OutputTarget(terminal=True, columns=80)
+PIPE = OutputTarget()
+FILE = OutputTarget(file=True)
 XTERM = {"TERM": "xterm-256color"}
 
 
@@ -24,7 +24,7 @@ XTERM = {"TERM": "xterm-256color"}
     ("when", "environ", "outlet", "coloured"),
     [
         (None, XTERM, TERMINAL, True),
-        (When.AUTO, XTERM, TERMINAL, True),
+        (ColourMode.AUTO, XTERM, TERMINAL, True),
         (None, {}, TERMINAL, True),
         (None, XTERM, PIPE, False),
         (None, {"TERM": "dumb"}, TERMINAL, False),
@@ -40,50 +40,50 @@ XTERM = {"TERM": "xterm-256color"}
         (None, {**XTERM, "FORCE_COLOR": "0"}, TERMINAL, False),
         (None, {**XTERM, "FORCE_COLOR": "False"}, TERMINAL, False),
         (None, {"FORCE_COLOR": "", "CLICOLOR_FORCE": "0"}, PIPE, False),
-        (When.NEVER, {"FORCE_COLOR": "1"}, TERMINAL, False),
-        (When.ALWAYS, {"NO_COLOR": "1", "TERM": "dumb"}, FILE, True),
+        (ColourMode.NEVER, {"FORCE_COLOR": "1"}, TERMINAL, False),
+        (ColourMode.ALWAYS, {"NO_COLOR": "1", "TERM": "dumb"}, FILE, True),
         (None, {"GITHUB_ACTIONS": "true"}, PIPE, True),
         (None, {"GITLAB_CI": "true"}, PIPE, True),
         (None, {"TF_BUILD": "True"}, PIPE, True),
         (None, {"GITLAB_CI": "true"}, FILE, False),
         (None, {"GITHUB_ACTIONS": "false"}, PIPE, False),
         (None, {"CI": "true"}, PIPE, False),
-        (When.AUTO, {"CI": "true", "GITHUB_ACTIONS": "true"}, PIPE, True),
+        (ColourMode.AUTO, {"CI": "true", "GITHUB_ACTIONS": "true"}, PIPE, True),
     ],
 )
-def test_colours(when: When | None, environ: dict[str, str], outlet: Outlet, coloured: bool) -> None:
+def test_colours(when: ColourMode | None, environ: dict[str, str], outlet: OutputTarget, coloured: bool) -> None:
     assert wants_colours(when, environ, outlet) is coloured
 
 
 @table(
     ("said", "environ", "outlet", "signs"),
     [
-        (None, {}, PIPE, Signs.UNICODE),
-        (None, {"LANG": "de_DE.UTF-8"}, TERMINAL, Signs.UNICODE),
-        (None, {"LANG": "de_DE.utf8@euro"}, TERMINAL, Signs.UNICODE),
-        (None, {"LANG": "en_US.UTF-8", "LC_ALL": "C"}, TERMINAL, Signs.ASCII),
-        (None, {"LC_ALL": "", "LC_CTYPE": "", "LANG": "POSIX"}, PIPE, Signs.ASCII),
-        (None, {"LC_ALL": "C", "LANG": "C"}, PIPE, Signs.ASCII),
-        (None, {"LC_CTYPE": "C.UTF-8", "LANG": "C"}, PIPE, Signs.UNICODE),
-        (None, {"LC_ALL": "de_DE.ISO-8859-1"}, PIPE, Signs.ASCII),
-        (None, {"LC_ALL": "C", "PYTHONIOENCODING": "utf-8"}, PIPE, Signs.UNICODE),
-        (None, {"LANG": "C.UTF-8", "PYTHONIOENCODING": "ascii"}, Outlet(encoding="ascii"), Signs.ASCII),
-        (None, {"LANG": "C.UTF-8"}, Outlet(encoding="ISO8859-1"), Signs.ASCII),
-        (None, {"LANG": "C.UTF-8"}, Outlet(encoding="UTF-16"), Signs.UNICODE),
-        (None, {"TERM": "linux", "LANG": "C.UTF-8"}, TERMINAL, Signs.ASCII),
-        (None, {"TERM": "linux", "LANG": "C.UTF-8"}, PIPE, Signs.UNICODE),
-        (Signs.UNICODE, {"TERM": "linux", "LC_ALL": "C"}, TERMINAL, Signs.UNICODE),
-        (Signs.ASCII, {"LANG": "C.UTF-8"}, TERMINAL, Signs.ASCII),
+        (None, {}, PIPE, GlyphSet.UNICODE),
+        (None, {"LANG": "de_DE.UTF-8"}, TERMINAL, GlyphSet.UNICODE),
+        (None, {"LANG": "de_DE.utf8@euro"}, TERMINAL, GlyphSet.UNICODE),
+        (None, {"LANG": "en_US.UTF-8", "LC_ALL": "C"}, TERMINAL, GlyphSet.ASCII),
+        (None, {"LC_ALL": "", "LC_CTYPE": "", "LANG": "POSIX"}, PIPE, GlyphSet.ASCII),
+        (None, {"LC_ALL": "C", "LANG": "C"}, PIPE, GlyphSet.ASCII),
+        (None, {"LC_CTYPE": "C.UTF-8", "LANG": "C"}, PIPE, GlyphSet.UNICODE),
+        (None, {"LC_ALL": "de_DE.ISO-8859-1"}, PIPE, GlyphSet.ASCII),
+        (None, {"LC_ALL": "C", "PYTHONIOENCODING": "utf-8"}, PIPE, GlyphSet.UNICODE),
+        (None, {"LANG": "C.UTF-8", "PYTHONIOENCODING": "ascii"}, OutputTarget(encoding="ascii"), GlyphSet.ASCII),
+        (None, {"LANG": "C.UTF-8"}, OutputTarget(encoding="ISO8859-1"), GlyphSet.ASCII),
+        (None, {"LANG": "C.UTF-8"}, OutputTarget(encoding="UTF-16"), GlyphSet.UNICODE),
+        (None, {"TERM": "linux", "LANG": "C.UTF-8"}, TERMINAL, GlyphSet.ASCII),
+        (None, {"TERM": "linux", "LANG": "C.UTF-8"}, PIPE, GlyphSet.UNICODE),
+        (GlyphSet.UNICODE, {"TERM": "linux", "LC_ALL": "C"}, TERMINAL, GlyphSet.UNICODE),
+        (GlyphSet.ASCII, {"LANG": "C.UTF-8"}, TERMINAL, GlyphSet.ASCII),
     ],
 )
-def test_signs(said: Signs | None, environ: dict[str, str], outlet: Outlet, signs: Signs) -> None:
-    assert signs_for(said, environ, outlet) is signs
+def test_signs(said: GlyphSet | None, environ: dict[str, str], outlet: OutputTarget, signs: GlyphSet) -> None:
+    assert select_glyph_set(said, environ, outlet) is signs
 
 
 def test_in_ascii_our_signs_have_words_and_everything_else_its_number() -> None:
-    assert in_ascii("✗ a → “b” … · ✓ ▲ –") == 'x a -> "b" ... - v ^ -'
-    assert in_ascii("ж é 💥") == r"\u0436 \xe9 \U0001f4a5"
-    assert in_ascii("plain") == "plain"
+    assert convert_to_ascii("✗ a → “b” … · ✓ ▲ –") == 'x a -> "b" ... - v ^ -'
+    assert convert_to_ascii("ж é 💥") == r"\u0436 \xe9 \U0001f4a5"
+    assert convert_to_ascii("plain") == "plain"
 
 
 @table(
@@ -105,4 +105,4 @@ def test_in_ascii_our_signs_have_words_and_everything_else_its_number() -> None:
     ],
 )
 def test_whether_the_background_is_light(answer: str, variable: str, light: bool | None) -> None:
-    assert light_background(answer, {"COLORFGBG": variable}) is light
+    assert is_light_background(answer, {"COLORFGBG": variable}) is light

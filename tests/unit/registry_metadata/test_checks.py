@@ -11,10 +11,10 @@ import pytest
 from builders.registry_metadata import SAMPLE, SAMPLE_H1, Registry, target
 from builders.tables import table
 
-from lockwarden.core.registry_metadata.checks import MetadataFile, form_findings, listed_findings
-from lockwarden.core.registry_metadata.cross_checks import AcrossFiles
+from lockwarden.core.registry_metadata.checks import MetadataChecker, check_metadata_format, check_version_lists
+from lockwarden.core.registry_metadata.cross_checks import CrossFileChecker
 from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, read_metadata
-from lockwarden.core.registry_metadata.sampling import Sampler, most_wrong
+from lockwarden.core.registry_metadata.sampling import Sampler, compute_error_bound
 from lockwarden.core.values.problem_codes import ProblemCode
 
 NOW = datetime(2026, 11, 29, tzinfo=UTC)
@@ -33,13 +33,13 @@ def found(
     document = complete()
     edit(document)
     metadata = read_metadata(json.dumps(document).encode(), "x")
-    rules = MetadataFile(metadata, namespace=namespace, name=name, now=NOW)
-    return [(each.code.value, each.message) for each in rules.findings()]
+    rules = MetadataChecker(metadata, namespace=namespace, name=name, now=NOW)
+    return [(each.code.value, each.message) for each in rules.check()]
 
 
 def test_a_good_file_has_no_finding() -> None:
     assert found() == []
-    assert list(form_findings((), canonical=True)) == []
+    assert list(check_metadata_format((), canonical=True)) == []
 
 
 def first(document: Any) -> Any:
@@ -122,12 +122,12 @@ def test_the_order_of_versions_and_the_trace_of_a_backfill_that_ended_are_told()
     made = [target("w", version, h1=SAMPLE_H1, size=1) for version in ("1.3.0", "1.4.0")]
     made += [target("w", version) for version in ("1.2.0", "1.1.0", "what")]
     metadata = read_metadata(Registry(made).file("acme", "w"), "x")
-    rules = MetadataFile(metadata, namespace="acme", name="w", now=NOW)
-    told = [each.message for each in rules.findings()]
+    rules = MetadataChecker(metadata, namespace="acme", name="w", now=NOW)
+    told = [each.message for each in rules.check()]
     assert told[0] == "version 1.4.0 stands below 1.3.0, and the newest comes first"
     assert "of 5 versions 3 have no h1 and size, 0 have some; none is from 1.2.0 down" in told[1]
     fresh = read_metadata(Registry([target("w", "1.1.0"), target("w", "1.0.0")]).file("acme", "w"), "x")
-    (only, *_) = MetadataFile(fresh, namespace="acme", name="w", now=NOW).findings()
+    (only, *_) = MetadataChecker(fresh, namespace="acme", name="w", now=NOW).check()
     assert only.message == "of 2 versions 2 have no h1 and size, 0 have some"
 
 
@@ -135,27 +135,27 @@ def test_lists_of_failed_and_unwanted_versions_are_held_against_those_that_are_t
     document = complete()
     document["versions_errors"].append({"version": "v1.1.0"})
     metadata = read_metadata(json.dumps(document).encode(), "x")
-    told = list(listed_findings(metadata, ["1.1.0", "9.9.9"]))
+    told = list(check_version_lists(metadata, ["1.1.0", "9.9.9"]))
     assert [(each.severity.value, each.version) for each in told] == [("note", 0), ("warning", 0)]
-    assert list(listed_findings(read_metadata(b"{}", "x"), ["1.1.0"])) == []
-    assert [each.code for each in form_findings(("odd",), canonical=False)] == [ProblemCode.METADATA_FORM] * 2
+    assert list(check_version_lists(read_metadata(b"{}", "x"), ["1.1.0"])) == []
+    assert [each.code for each in check_metadata_format(("odd",), canonical=False)] == [ProblemCode.METADATA_FORM] * 2
 
 
 def test_files_are_held_against_each_other() -> None:
-    across = AcrossFiles()
+    across = CrossFileChecker()
     good = read_metadata(json.dumps(complete()).encode(), "x")
-    assert list(across.findings("providers/a/acme/widget.json", good)) == []
-    assert list(across.findings("providers/o/other/widget.json", good)) == []
+    assert list(across.check("providers/a/acme/widget.json", good)) == []
+    assert list(across.check("providers/o/other/widget.json", good)) == []
     differing = complete()
     differing["versions"][0]["targets"][0] |= {"size": 297}
     differing["versions"][0]["targets"][1] |= {"h1": EMPTY_H1, "size": 0}
-    told = list(across.findings("providers/a/Acme/widget.json", read_metadata(json.dumps(differing).encode(), "x")))
+    told = list(across.check("providers/a/Acme/widget.json", read_metadata(json.dumps(differing).encode(), "x")))
     assert [each.code.value for each in told] == ["metadata-twin", *["metadata-contradiction"] * 2]
     assert "its shasum has another size than in providers/a/acme/widget.json" in told[1].message
     assert "its shasum has another h1" in told[2].message
     remade = complete()
     remade["versions"][0]["targets"][0] |= {"shasum": "b" * 64, "h1": None, "size": None}
-    (only,) = across.findings("providers/n/new/widget.json", read_metadata(json.dumps(remade).encode(), "x"))
+    (only,) = across.check("providers/n/new/widget.json", read_metadata(json.dumps(remade).encode(), "x"))
     assert "its URL has another shasum" in only.message
 
 
@@ -175,25 +175,25 @@ def sampler(number: int, seed: str) -> Sampler:
 def test_a_sample_is_the_same_for_its_seed_and_takes_of_each_stratum_its_share() -> None:
     one, again, other = (sampler(41, seed) for seed in ("7", "7", "8"))
     assert one.total == 164
-    drawn = one.drawn()
-    assert drawn == again.drawn()
-    assert drawn != other.drawn()
+    drawn = one.draw()
+    assert drawn == again.draw()
+    assert drawn != other.draw()
     assert len({each.url for each in drawn}) == 41
     by_path = {name: sum(each.path == name for each in drawn) for name in ("small", "middle", "large")}
     assert by_path["large"] in range(36, 40)
     assert by_path["middle"] in range(2, 5)
-    assert len(sampler(1000, "7").drawn()) == 164
-    assert len(sampler(1, "7").drawn()) == 1
-    assert Sampler(5, "7").drawn() == ()
+    assert len(sampler(1000, "7").draw()) == 164
+    assert len(sampler(1, "7").draw()) == 1
+    assert Sampler(5, "7").draw() == ()
 
 
 def test_the_confidence_is_that_of_clopper_and_pearson() -> None:
     # The rule of three, and values of tables for one-sided intervals of 95 %.
-    assert most_wrong(0, 300) == pytest.approx(1 - 0.05 ** (1 / 300))
-    assert most_wrong(0, 300) < 0.01
-    assert most_wrong(0, 3000) < 0.001
-    assert most_wrong(1, 10) == pytest.approx(0.3942, abs=1e-4)
-    assert most_wrong(2, 20) == pytest.approx(0.2826, abs=1e-4)
-    assert most_wrong(3, 3) == 1.0
-    assert most_wrong(9, 10) == pytest.approx(0.9949, abs=1e-4)
-    assert most_wrong(0, 0) == 1.0
+    assert compute_error_bound(0, 300) == pytest.approx(1 - 0.05 ** (1 / 300))
+    assert compute_error_bound(0, 300) < 0.01
+    assert compute_error_bound(0, 3000) < 0.001
+    assert compute_error_bound(1, 10) == pytest.approx(0.3942, abs=1e-4)
+    assert compute_error_bound(2, 20) == pytest.approx(0.2826, abs=1e-4)
+    assert compute_error_bound(3, 3) == 1.0
+    assert compute_error_bound(9, 10) == pytest.approx(0.9949, abs=1e-4)
+    assert compute_error_bound(0, 0) == 1.0

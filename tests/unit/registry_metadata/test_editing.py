@@ -10,18 +10,18 @@ import pytest
 from builders.registry_metadata import SAMPLE, SAMPLE_H1, SAMPLE_SIZE
 from builders.tables import table
 
-from lockwarden.core.registry_metadata.canonical import is_canonical, odd_keys
-from lockwarden.core.registry_metadata.editing import Fill, filled
+from lockwarden.core.registry_metadata.canonical import find_key_anomalies, is_canonical
+from lockwarden.core.registry_metadata.editing import Fill, fill_metadata
 from lockwarden.core.registry_metadata.model import (
     EMPTY_H1,
     MAX_SIZE,
     MetadataVersion,
     ProviderMetadata,
     Target,
-    provider_of,
+    parse_metadata_path,
     read_metadata,
 )
-from lockwarden.core.registry_metadata.spans import spans_of
+from lockwarden.core.registry_metadata.spans import locate_metadata_spans
 from lockwarden.core.values.errors import MetadataEditError, MetadataError
 
 DATA = SAMPLE.encode()
@@ -30,7 +30,7 @@ FILL = Fill(version=0, target=1, h1=SAMPLE_H1, size=SAMPLE_SIZE)
 
 
 def fill(data: bytes, *fills: Fill, every_target: bool = False) -> bytes:
-    return filled(data, fills, path="widget.json", every_target=every_target)
+    return fill_metadata(data, fills, path="widget.json", every_target=every_target)
 
 
 def test_just_the_two_lines_of_a_target_change() -> None:
@@ -138,13 +138,15 @@ def test_an_edit_that_would_say_more_is_refused(monkeypatch: pytest.MonkeyPatch)
 
 
 def test_spans_of_files_without_versions_or_targets_are_empty() -> None:
-    assert spans_of(b'{"versions": null, "x": {}}', "x") == ()
-    assert spans_of(b"{}", "x") == ()
-    (version,) = spans_of(b'{"versions":\n [\n{"targets": null}]}', "x")
+    assert locate_metadata_spans(b'{"versions": null, "x": {}}', "x") == ()
+    assert locate_metadata_spans(b"{}", "x") == ()
+    (version,) = locate_metadata_spans(b'{"versions":\n [\n{"targets": null}]}', "x")
     assert (version.line, version.targets) == (3, ())
     with pytest.raises(MetadataError, match="ends within"):
-        spans_of(b'{"versions": [', "x")
-    assert [(each.line, [target.line for target in each.targets]) for each in spans_of(DATA, "x")] == [(3, [11, 20])]
+        locate_metadata_spans(b'{"versions": [', "x")
+    assert [(each.line, [target.line for target in each.targets]) for each in locate_metadata_spans(DATA, "x")] == [
+        (3, [11, 20])
+    ]
 
 
 def test_canonical_is_what_the_registrys_tools_write() -> None:
@@ -159,13 +161,13 @@ def test_canonical_is_what_the_registrys_tools_write() -> None:
 
 
 def test_odd_keys_are_told_once_each() -> None:
-    assert odd_keys(DATA) == ()
-    assert odd_keys(b'{"versions": null, "versions_errors": 1}') == ()
+    assert find_key_anomalies(DATA) == ()
+    assert find_key_anomalies(b'{"versions": null, "versions_errors": 1}') == ()
     document = json.loads(SAMPLE)
     target = document["versions"][0]["targets"][1]
     document["versions"][0]["targets"][1] = {"arch": target.pop("arch"), **target, "sha1": ""}
     document["versions_errors"][0]["why"] = "x"
-    assert odd_keys(json.dumps(document).encode()) == (
+    assert find_key_anomalies(json.dumps(document).encode()) == (
         "a target has a key “sha1”, which the registry does not know",
         "a target has its keys in another order than the registry writes",
         "an error of a version has a key “why”, which the registry does not know",
@@ -182,15 +184,15 @@ def test_what_is_no_metadata_file_is_told() -> None:
 
 def test_the_model_tells_filled_half_filled_and_unfilled() -> None:
     metadata = read_metadata(DATA, "widget.json")
-    (version,) = metadata.listed
+    (version,) = metadata.listed_versions
     full, empty = version.packages
-    assert (full.filled, full.half_filled, empty.filled, empty.half_filled) == (True, False, False, False)
-    assert Target(h1="h1:x").half_filled
-    assert Target(size=1).half_filled
+    assert (full.is_filled, full.is_half_filled, empty.is_filled, empty.is_half_filled) == (True, False, False, False)
+    assert Target(h1="h1:x").is_half_filled
+    assert Target(size=1).is_half_filled
     assert empty.zh is not None
     assert Target(shasum="x").zh is None
-    assert str(version.parsed) == "1.1.0"
-    assert MetadataVersion(version="one").parsed is None
-    assert (ProviderMetadata().listed, MetadataVersion().packages) == ((), ())
-    assert provider_of("/x/Providers/A/Acme/Widget.JSON") == ("Acme", "Widget")
-    assert provider_of("modules/a/acme/widget.json") is None
+    assert str(version.parsed_version) == "1.1.0"
+    assert MetadataVersion(version="one").parsed_version is None
+    assert (ProviderMetadata().listed_versions, MetadataVersion().packages) == ((), ())
+    assert parse_metadata_path("/x/Providers/A/Acme/Widget.JSON") == ("Acme", "Widget")
+    assert parse_metadata_path("modules/a/acme/widget.json") is None

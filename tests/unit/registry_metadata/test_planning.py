@@ -10,18 +10,24 @@ import pytest
 from builders.registry_metadata import HOST, SAMPLE, SAMPLE_H1, Registry, target
 from builders.tables import table
 
-from lockwarden.core.registry_metadata.apply import filling_of
+from lockwarden.core.registry_metadata.apply import plan_fills
 from lockwarden.core.registry_metadata.journal_lines import (
     JournalLine,
     State,
-    merged,
+    encode_journal_line,
+    merge_journals,
     read_journal,
-    whole_part,
-    written,
+    strip_partial_line,
 )
-from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, ProviderMetadata, package_key, read_metadata
-from lockwarden.core.registry_metadata.plan import Planner, host_of_url
-from lockwarden.core.registry_metadata.shards import Shard, read_shard
+from lockwarden.core.registry_metadata.model import (
+    EMPTY_DIGEST,
+    EMPTY_H1,
+    ProviderMetadata,
+    compute_package_key,
+    read_metadata,
+)
+from lockwarden.core.registry_metadata.plan import Planner, extract_url_host
+from lockwarden.core.registry_metadata.shards import Shard, parse_shard
 from lockwarden.core.values.errors import InputError, MetadataError
 
 OTHER_H1 = "h1:AvKi3v2bzP/EAVIqUjdefk7Xk7/ET/2OQ9Jvg+ZLs0Q="
@@ -34,7 +40,9 @@ def metadata(*targets: Any) -> ProviderMetadata:
 
 def line(url: str, shasum: str = "a" * 64, state: State = State.DONE, **more: Any) -> JournalLine:
     values = {"zh": shasum, "size": 10, "h1_archive": SAMPLE_H1, "h1_dir": SAMPLE_H1} if state is State.DONE else {}
-    return JournalLine(key=package_key(url, shasum), url=url, zh_expected=shasum, state=state, **{**values, **more})
+    return JournalLine(
+        key=compute_package_key(url, shasum), url=url, zh_expected=shasum, state=state, **{**values, **more}
+    )
 
 
 def of_target(made: Any, state: State = State.DONE, **more: Any) -> JournalLine:
@@ -93,7 +101,7 @@ def test_twins_are_one_package_and_only_open_targets_are_planned() -> None:
     assert set(by_name) == {"w", "h"} | open_
     assert [subject.provider for subject in by_name["w"].subjects] == ["acme/w", "hashicorp/w"]
     assert by_name["h"].claims == (("", 7),)
-    assert plan.settled == {str(state): 1 for state in State if state.final and state is not State.MISSING}
+    assert plan.settled == {str(state): 1 for state in State if state.is_final and state is not State.MISSING}
     counts = plan.counts
     assert (counts.files, counts.targets, counts.filled, counts.half_filled) == (12, 13, 1, 1)
     assert (counts.filled_versions, counts.partial_versions, counts.unfilled_versions) == (1, 1, 11)
@@ -112,9 +120,9 @@ def test_what_cannot_be_asked_for_is_counted_by_its_reason() -> None:
     ]
     made.add("acme/a", metadata(*odd))
     plan = made.plan()
-    assert sorted(plan.refused.values()) == [1, 2, 3]
+    assert sorted(plan.skipped.values()) == [1, 2, 3]
     assert [package.url for package in plan.packages] == [odd[-1].download_url]
-    assert host_of_url("https://[broken") == ""
+    assert extract_url_host("https://[broken") == ""
 
 
 def test_shards_are_disjoint_and_whole() -> None:
@@ -134,20 +142,20 @@ def test_shards_are_disjoint_and_whole() -> None:
 @table("text", ["", "1", "0/2", "3/2", "1/", "/2", "a/b", "1/999999", "１/2"])
 def test_what_is_no_shard_is_told(text: str) -> None:
     with pytest.raises(InputError, match="is not NUMBER/OF"):
-        read_shard(text)
+        parse_shard(text)
 
 
 def test_a_shard_is_read() -> None:
-    assert read_shard("2/16") == Shard(2, 16)
+    assert parse_shard("2/16") == Shard(2, 16)
 
 
 def test_a_torn_last_line_is_ignored_and_any_other_damage_is_told_with_its_line() -> None:
     first, second = line("https://a/1"), line("https://a/2", state=State.MISSING, reason="404")
-    data = written(first) + written(second)
+    data = encode_journal_line(first) + encode_journal_line(second)
     assert read_journal(data, "j") == (first, second)
     assert read_journal(data[:-1], "j") == (first,)
     assert read_journal(data + b'{"key"', "j") == (first, second)
-    assert whole_part(b"torn") == b""
+    assert strip_partial_line(b"torn") == b""
     assert read_journal(b"", "j") == ()
     for broken in (b"{}\n", b"\xff\n", b"\n"):
         with pytest.raises(MetadataError, match="j:3: the journal is damaged here"):
@@ -168,34 +176,34 @@ def test_a_torn_last_line_is_ignored_and_any_other_damage_is_told_with_its_line(
 def test_a_line_that_contradicts_itself_is_damage(wrong: dict[str, Any], words: str) -> None:
     made = msgspec.structs.replace(line("https://a/1"), **wrong)
     with pytest.raises(MetadataError, match=words):
-        read_journal(written(made), "j")
+        read_journal(encode_journal_line(made), "j")
     empty = line("https://a/1", EMPTY_DIGEST)
-    assert "not those" in empty.flaw
+    assert "not those" in empty.validation_error
 
 
 def test_states_say_what_is_looked_at_again_and_what_a_person_has_to_see() -> None:
-    assert {state for state in State if not state.final} == {State.FAILED, State.THROTTLED}
-    assert {state for state in State if state.objects} == {State.CONFLICT, State.CHANGED, State.CORRUPT}
+    assert {state for state in State if not state.is_final} == {State.FAILED, State.THROTTLED}
+    assert {state for state in State if state.needs_attention} == {State.CONFLICT, State.CHANGED, State.CORRUPT}
 
 
 def test_journals_merge_by_what_is_known_for_ever_and_else_by_the_last_word() -> None:
     url = "https://a/1"
     done, again = line(url, finished="1"), line(url, finished="2", worker="w")
     failed, missing = line(url, state=State.FAILED), line(url, state=State.MISSING)
-    assert merged({"a": [failed], "b": [missing]})[done.key] is missing
-    assert merged({"a": [missing], "b": [failed]})[done.key] is failed
-    assert merged({"a": [failed, done], "b": [missing]})[done.key] is done
-    assert merged({"a": [done], "b": [again]})[done.key] is done
+    assert merge_journals({"a": [failed], "b": [missing]})[done.key] is missing
+    assert merge_journals({"a": [missing], "b": [failed]})[done.key] is failed
+    assert merge_journals({"a": [failed, done], "b": [missing]})[done.key] is done
+    assert merge_journals({"a": [done], "b": [again]})[done.key] is done
     other = line(url, h1_archive=OTHER_H1, worker="w7", finished="3")
     with pytest.raises(MetadataError, match="a and b contradict each other about https://a/1") as caught:
-        merged({"a": [done], "b": [other]})
+        merge_journals({"a": [done], "b": [other]})
     assert f"{OTHER_H1} and 10 bytes by w7, 3" in caught.value.message
     # The same bytes at another URL are the same bytes.
     elsewhere = line("https://b/1", h1_archive=OTHER_H1)
     assert elsewhere.zh == done.zh
     with pytest.raises(MetadataError, match="about the bytes of https://a/1 and https://b/1, which are the same"):
-        merged({"a": [failed, done], "b": [elsewhere]})
-    assert len(merged({"a": [done], "b": [line("https://b/1")]})) == 2
+        merge_journals({"a": [failed, done], "b": [elsewhere]})
+    assert len(merge_journals({"a": [done], "b": [line("https://b/1")]})) == 2
 
 
 def test_a_journal_fills_just_the_targets_with_its_url_and_digest() -> None:
@@ -211,21 +219,21 @@ def test_a_journal_fills_just_the_targets_with_its_url_and_digest() -> None:
     ]
     lines = [of_target(made_target) for made_target in made[1:7]] + [of_target(made[7], State.CHANGED)]
     journal = {journal_line.key: journal_line for journal_line in lines}
-    filling = filling_of(metadata(*made), journal)
+    filling = plan_fills(metadata(*made), journal)
     assert [(fill.version, fill.target) for fill in filling.fills] == [(0, 1), (1, 0), (4, 0)]
-    assert [(conflict.version, conflict.there, conflict.computed) for conflict in filling.conflicts] == [
+    assert [(conflict.version, conflict.existing, conflict.computed) for conflict in filling.conflicts] == [
         ("0.8.0", OTHER_H1, SAMPLE_H1),
         ("0.7.0", "99 bytes", "10 bytes"),
     ]
-    whole = filling_of(metadata(*made), journal, whole_versions=True)
+    whole = plan_fills(metadata(*made), journal, whole_versions=True)
     assert [fill.version for fill in whole.fills] == [1, 4]
     assert whole.withheld == 1
     # A target whose digest the registry's bump has changed meanwhile is another package.
     made[1].members = {"terraform-provider-w_v1.0.0": b"other"}
-    assert [(fill.version, fill.target) for fill in filling_of(metadata(*made), journal).fills] == [(1, 0), (4, 0)]
+    assert [(fill.version, fill.target) for fill in plan_fills(metadata(*made), journal).fills] == [(1, 0), (4, 0)]
 
 
 def test_the_key_is_that_of_url_and_digest() -> None:
-    read = read_metadata(SAMPLE.encode(), "x").listed[0].packages[1]
+    read = read_metadata(SAMPLE.encode(), "x").listed_versions[0].packages[1]
     assert read.key == hashlib.sha256(f"{read.download_url}\n{read.shasum}".encode()).hexdigest()
     assert read.platform == "linux_amd64"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from lockwarden.core.review.exit_codes import ExitCode, in_words, worst
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, describe_exit_code
 
 FINE, FINDINGS, UNUSABLE, INCOMPLETE = ExitCode(0), ExitCode(1), ExitCode(2), ExitCode(3)
 
@@ -20,8 +20,8 @@ FINE, FINDINGS, UNUSABLE, INCOMPLETE = ExitCode(0), ExitCode(1), ExitCode(2), Ex
     ],
 )
 def test_the_worst_is_unusable_then_findings_then_incomplete(codes: list[ExitCode], expected: int) -> None:
-    assert worst(codes) == expected
+    assert combine_exit_codes(codes) == expected
 
 
 def test_every_code_has_words_of_its_own() -> None:
-    assert len({in_words(code) for code in ExitCode}) == 4
+    assert len({describe_exit_code(code) for code in ExitCode}) == 4

@@ -16,7 +16,7 @@ from fakes.hostile import hostile
 from fakes.reviews import SUSPECT, audited, deciding
 
 from lockwarden.core.reports import review_page as page_module
-from lockwarden.core.reports.export import exported
+from lockwarden.core.reports.export import export_review
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.decisions import Decision
@@ -31,7 +31,7 @@ def decided() -> RunResult:
 
 @pytest.mark.parametrize("name", ["review.md", "review.json", "review.html", "REVIEW.HTML"])
 def test_each_form_has_what_was_decided(name: str) -> None:
-    text = exported(decided(), PurePath(name)).decode()
+    text = export_review(decided(), PurePath(name)).decode()
     assert SUSPECT.hash in text
     if name.endswith("json"):
         (lock_file,) = json.loads(text)["lock_files"]
@@ -48,7 +48,7 @@ def test_what_nobody_decided_is_no_part_of_a_report() -> None:
 
 def test_another_ending_is_refused_with_those_that_there_are() -> None:
     with pytest.raises(InputError, match=r"“\.pdf”") as refused:
-        exported(decided(), PurePath("review.pdf"))
+        export_review(decided(), PurePath("review.pdf"))
     assert ".html" in refused.value.hint
 
 
@@ -80,7 +80,7 @@ def test_the_page_is_one_file_in_which_nothing_runs_or_is_fetched() -> None:
     review = Review.start(world.lock_file(), settings=ClientSettings(), platforms=())
     for audit in world.audits:
         review = review.with_audit(audit)
-    text = exported(run_of(review), PurePath("x.html")).decode()
+    text = export_review(run_of(review), PurePath("x.html")).decode()
     page = Page(text)
     assert page.tags <= {
         *("html", "head", "meta", "title", "style", "body", "h1", "h2", "h3", "p", "ul", "li", "br", "code"),
@@ -95,7 +95,7 @@ def test_the_page_is_one_file_in_which_nothing_runs_or_is_fetched() -> None:
 
 def test_a_page_has_an_end(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(page_module, "MAX_ROWS", 3)
-    text = exported(decided(), PurePath("x.html")).decode()
+    text = export_review(decided(), PurePath("x.html")).decode()
     assert text.count('<td class="hash">') == 3
     assert "more are left out" in text
     assert "are left out.</p>" in text

@@ -28,10 +28,10 @@ from builders.standards import approval, side, standards
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.junit import junit_report
+from lockwarden.core.reports.junit import render_junit
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -66,7 +66,7 @@ CASES = {
 
 
 def suites(result: RunResult) -> list[ET.Element]:
-    return list(ET.fromstring(junit_report(result)))
+    return list(ET.fromstring(render_junit(result)))
 
 
 def cases(*reviews: Review) -> list[ET.Element]:
@@ -85,13 +85,13 @@ def outcome(case: ET.Element, tag: str) -> ET.Element:
 
 @pytest.mark.parametrize("name", CASES)
 def test_every_report_is_valid_by_the_schema(name: str) -> None:
-    assert [str(error) for error in schema().iter_errors(junit_report(CASES[name]))] == []
+    assert [str(error) for error in schema().iter_errors(render_junit(CASES[name]))] == []
 
 
 def test_the_schema_would_find_a_fault() -> None:
-    text = junit_report(run_of(swapped())).replace("<failure ", '<failure severity="high" ')
+    text = render_junit(run_of(swapped())).replace("<failure ", '<failure severity="high" ')
     assert not schema().is_valid(text)
-    assert not schema().is_valid(junit_report(run_of(well())).replace('tests="1"', 'tests="one"'))
+    assert not schema().is_valid(render_junit(run_of(well())).replace('tests="1"', 'tests="one"'))
 
 
 def test_a_suite_is_a_lock_file_and_a_case_a_provider() -> None:
@@ -208,12 +208,12 @@ def test_a_lock_file_without_providers_still_has_a_case() -> None:
 
 
 def test_the_whole_adds_its_suites_up() -> None:
-    root = ET.fromstring(junit_report(RunResult(sources=(), files=(*run_of(swapped(), silent()).files, unreadable()))))
+    root = ET.fromstring(render_junit(RunResult(sources=(), files=(*run_of(swapped(), silent()).files, unreadable()))))
     assert counts(root) == ("4", "1", "1", "1")
 
 
 def test_hostile_text_is_text_and_nothing_else() -> None:
-    text = junit_report(attacked())
+    text = render_junit(attacked())
     assert text.isascii()
     root = ET.fromstring(text)
     assert {element.tag for element in root.iter()} <= {
@@ -225,7 +225,7 @@ def test_hostile_text_is_text_and_nothing_else() -> None:
         "skipped",
         "system-out",
     }
-    assert root[-1].get("name") == reveal(ATTACK)
+    assert root[-1].get("name") == escape_controls(ATTACK)
     for element in root.iter():
         values = [element.text or "", *element.attrib.values()]
         assert all(char == "\n" or char.isprintable() for value in values for char in value)

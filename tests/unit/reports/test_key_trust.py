@@ -6,8 +6,8 @@ import pytest
 from builders.audits import ADDRESS, FINGERPRINT
 from builders.policies import STRANGER, key, policy, requirement
 
-from lockwarden.core.policy.model import Policy, together
-from lockwarden.core.review.signers.trusted_keys import Trust, key_trust
+from lockwarden.core.policy.model import Policy, combine_policies
+from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_key_trust
 
 NAMES, OTHERS, SILENT = policy(key()), policy(key(STRANGER)), policy(requirement(signed=True))
 
@@ -23,8 +23,8 @@ NAMES, OTHERS, SILENT = policy(key()), policy(key(STRANGER)), policy(requirement
         ([policy(key(), key(STRANGER, line=5)), NAMES], "policy.hcl line"),
     ],
 )
-def test_each_that_names_keys_for_the_provider_has_to_name_this_one(policies: list[Policy], expected: Trust) -> None:
-    found = key_trust(together(policies), ADDRESS, FINGERPRINT)
+def test_each_that_names_keys_for_the_provider_has_to_name_this_one(policies: list[Policy], expected: KeyTrust) -> None:
+    found = get_key_trust(combine_policies(policies), ADDRESS, FINGERPRINT)
     if isinstance(expected, str):
         assert isinstance(found, str)
     else:

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports import sarif
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.reports.sarif import rooted, sarif_report
+from lockwarden.core.reports.sarif import relativize_paths, render_sarif
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -31,7 +31,7 @@ LEVELS = ["error", "warning", "note"]
 
 
 def of(result: RunResult) -> Any:
-    return json.loads(sarif_report(result, version="1.2.3"))
+    return json.loads(render_sarif(result, version="1.2.3"))
 
 
 def run(*reviews: Review) -> Any:
@@ -227,7 +227,7 @@ def test_a_path_is_a_relative_uri_or_one_of_a_file(path: str, expected: str) -> 
 
 
 def test_nothing_from_outside_is_a_link_a_placeholder_or_a_control_character() -> None:
-    text = sarif_report(attacked(), version="1")
+    text = render_sarif(attacked(), version="1")
     assert all(char == "\n" or " " <= char <= "~" for char in text)
     for result in json.loads(text)["runs"][0]["results"]:
         message = result["message"]["text"]
@@ -273,4 +273,4 @@ def test_the_version_of_the_tool_is_told() -> None:
 )
 def test_paths_are_relative_to_the_repositorys_root_wherever_the_command_ran(path: str, placed: str) -> None:
     result = RunResult(sources=(), files=(FileResult(path=path),))
-    assert [file.path for file in rooted(result, "/repo", "/repo/infra/prod").files] == [placed]
+    assert [file.path for file in relativize_paths(result, "/repo", "/repo/infra/prod").files] == [placed]

@@ -25,15 +25,15 @@ from builders.reviews import HEADER, entry_text, review
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.conflicts.merge import Choices
-from lockwarden.core.conflicts.resolution import resolution
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer, SourceRef
-from lockwarden.core.policy.model import Policy, together
-from lockwarden.core.review.context import Standards
+from lockwarden.core.conflicts.merge import MergeChoices
+from lockwarden.core.conflicts.resolution import resolve_conflict
+from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
+from lockwarden.core.policy.model import Policy, combine_policies
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.bulk_decisions import decide_next
-from lockwarden.core.review.editing.propagation import followed, step_of
-from lockwarden.core.review.editing.write_warnings import matrix_of
+from lockwarden.core.review.editing.propagation import compute_step, propagate_step
+from lockwarden.core.review.editing.write_warnings import build_provider_matrix
 from lockwarden.core.review.lock_hints import correct_hint
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.hashes import Hash
@@ -43,7 +43,7 @@ from lockwarden.core.values.signature_schemes import SignatureScheme
 SIGNED = policy(requirement(signed=True))
 
 
-def serve(linux: str, darwin: str = "mac", source: SourceRef = MIRROR) -> SourceAnswer:
+def serve(linux: str, darwin: str = "mac", source: SourceRef = MIRROR) -> SourceResult:
     """Return a mirror whose packages have the hashes `h1(seed)` and `zh(seed)`."""
     seeds = {LINUX: linux, DARWIN: darwin}
     observations = [
@@ -65,7 +65,7 @@ def list_codes(result: Review) -> set[str]:
 
 def list_unlocked(result: Review) -> list[HashKey]:
     provider = result.providers[0]
-    return [HashKey.of(provider.address, row.hash) for row in provider.rows if not row.locked]
+    return [HashKey.from_hash(provider.address, row.hash) for row in provider.rows if not row.locked]
 
 
 @pytest.mark.parametrize(
@@ -80,7 +80,7 @@ def list_unlocked(result: Review) -> list[HashKey]:
         ),
     ],
 )
-def test_swapped_package_needs_consent(locked: list[Hash], sources: list[SourceAnswer]) -> None:
+def test_swapped_package_needs_consent(locked: list[Hash], sources: list[SourceResult]) -> None:
     result = review(locked, audit(*sources))
     assert not list_suggested(result)
     assert [row.hash for row in result.providers[0].rows if row.needs_consent] == [h1("swapped")]
@@ -101,14 +101,14 @@ def test_honest_mirror_is_suggested(locked: list[Hash]) -> None:
 def test_trusted_mirror_needs_no_consent() -> None:
     source = serve("new")
     by_policy = review(
-        [h1("old")], audit(source), standards=Standards(policy=policy(mirror(), requirement(signed=True)))
+        [h1("old")], audit(source), standards=ReviewContext(policy=policy(mirror(), requirement(signed=True)))
     )
     source = replace(source, observations=(*source.observations, (h1("new"), trusted(LINUX))))
     assert list_suggested(by_policy) == list_suggested(review([h1("old")], audit(source))) == {h1("new")}
 
 
 def test_approved_hash_is_suggested() -> None:
-    standards = Standards(policy=SIGNED, approvals=Approvals(records=(approval(h1("new")),)), today=TODAY)
+    standards = ReviewContext(policy=SIGNED, approvals=Approvals(records=(approval(h1("new")),)), today=TODAY)
     assert list_suggested(review([h1("old")], audit(serve("new")), standards=standards)) == {h1("new")}
 
 
@@ -117,7 +117,7 @@ def test_approved_hash_is_suggested() -> None:
     "rules",
     [
         SIGNED,
-        together([policy(), SIGNED]),
+        combine_policies([policy(), SIGNED]),
         policy(key()),
         policy(requirement(hosts=["other.example"])),
         policy(requirement(namespaces=["other"])),
@@ -125,49 +125,49 @@ def test_approved_hash_is_suggested() -> None:
     ],
 )
 def test_policy_violation_is_never_added_in_bulk(rules: Policy, locked: list[Hash]) -> None:
-    result = review(locked, audit(serve("new")), standards=Standards(policy=rules))
+    result = review(locked, audit(serve("new")), standards=ReviewContext(policy=rules))
     keys = list_unlocked(result)
     assert not list_suggested(result)
     assert not any(row.needs_consent for row in result.providers[0].rows)
-    assert not decide_next(result, result.providers[0], keys, keys[0]).made
+    assert not decide_next(result, result.providers[0], keys, keys[0]).decisions
 
 
 def test_signed_hashes_meet_the_policy() -> None:
     rules = policy(key(), replace(requirement(signed=True), signatures=frozenset({SignatureScheme.GPG})))
-    result = review([], audit(origin_with(LINUX)), standards=Standards(policy=rules))
+    result = review([], audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
     assert list_suggested(result) == {h1("linux_amd64"), zh("linux_amd64")}
 
 
 def test_already_locked_package_gets_no_warning() -> None:
-    result = review([zh("new")], audit(serve("new")), standards=Standards(policy=SIGNED))
+    result = review([zh("new")], audit(serve("new")), standards=ReviewContext(policy=SIGNED))
     assert list_codes(result) == {"not-signed"}
 
 
 def test_swapped_hash_is_added_only_individually() -> None:
     result = review([h1("old")], audit(serve("swapped")))
     keys = list_unlocked(result)
-    assert not decide_next(result, result.providers[0], keys, keys[0]).made
-    assert decide_next(result, result.providers[0], (), keys[0]).made == ((keys[0], Decision.ADD),)
+    assert not decide_next(result, result.providers[0], keys, keys[0]).decisions
+    assert decide_next(result, result.providers[0], (), keys[0]).decisions == ((keys[0], Decision.ADD),)
 
 
 def test_decision_does_not_spread_to_a_file_whose_policy_forbids_it() -> None:
     result = review([h1("old")], audit(serve("swapped")))
-    step = step_of(result, result.with_decisions(Decisions().decide([(list_unlocked(result)[0], Decision.ADD)])))
-    assert followed(step, result) is not None
-    assert followed(step, result.with_standards(Standards(policy=SIGNED))) is None
+    step = compute_step(result, result.with_decisions(Decisions().decide([(list_unlocked(result)[0], Decision.ADD)])))
+    assert propagate_step(step, result) is not None
+    assert propagate_step(step, result.with_context(ReviewContext(policy=SIGNED))) is None
 
 
 def test_resolve_does_not_prefer_the_swapped_side() -> None:
     merged = resolution_of(HEADER + between(entry_text(h1("old")), entry_text(h1("swapped"))), audit(serve("swapped")))
-    assert (merged.entries, merged.exit_code(None)) == ((), 1)
+    assert (merged.entries, merged.compute_exit_code(None)) == ((), 1)
 
 
 @pytest.mark.parametrize(("rules", "kept", "code"), [(policy(), {h1("linux"), h1("mac")}, 0), (SIGNED, {h1("mac")}, 1)])
 def test_resolve_merges_only_what_the_policy_allows(rules: Policy, kept: set[Hash], code: int) -> None:
     conflict = conflict_of(HEADER + between(entry_text(h1("mac")), entry_text(h1("linux"), h1("mac"))))
-    sides = [side.with_standards(Standards(policy=rules)) for side in reviews_of(conflict, [audit(serve("linux"))])]
-    merged = resolution(conflict, sides, Choices())
-    assert (merged.entries[0].hash_set, merged.exit_code(None)) == (kept, code)
+    sides = [side.with_context(ReviewContext(policy=rules)) for side in reviews_of(conflict, [audit(serve("linux"))])]
+    merged = resolve_conflict(conflict, sides, MergeChoices())
+    assert (merged.entries[0].hash_set, merged.compute_exit_code(None)) == (kept, code)
 
 
 def test_locked_platform_that_was_not_checked_causes_no_warning() -> None:
@@ -186,9 +186,9 @@ def test_lock_is_recommended_only_for_unrestricted_platforms() -> None:
 
 
 def test_coverage_does_not_recommend_a_forbidden_platform() -> None:
-    result = review([h1("mac")], audit(serve("new")), standards=Standards(policy=SIGNED))
+    result = review([h1("mac")], audit(serve("new")), standards=ReviewContext(policy=SIGNED))
     provider = result.providers[0]
-    matrix = matrix_of(result, provider, provider.entry)
+    matrix = build_provider_matrix(result, provider, provider.entry)
     assert matrix is not None
     (warning,) = (problem for problem in provider.problems if problem.code == "hashes-withheld")
-    assert matrix.cells[LINUX, MIRROR.id].remedy == warning.hint
+    assert matrix.cells[LINUX, MIRROR.id].hint == warning.hint

@@ -15,10 +15,10 @@ from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review import batch_evaluation as module
-from lockwarden.core.review.batch_evaluation import Judging
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.changes.other_versions import LockedElsewhere
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.changes.other_versions import VersionHashes
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values.clients import ClientSettings
@@ -36,8 +36,8 @@ def entry(*hashes: object, before: int = 0, constraints: str = "") -> LockedProv
     return lock_file(*blocks, text).providers[-1]
 
 
-def alone(one: LockedProvider, standards: Standards = NO_STANDARDS) -> ProviderReview:
-    return review_provider(one, MADE, settings=SETTINGS, platforms=WANTED, standards=standards)
+def alone(one: LockedProvider, standards: ReviewContext = EMPTY_CONTEXT) -> ProviderReview:
+    return review_provider(one, MADE, settings=SETTINGS, platforms=WANTED, context=standards)
 
 
 @pytest.fixture
@@ -55,79 +55,79 @@ def judged(monkeypatch: pytest.MonkeyPatch) -> list[LockedProvider]:
 
 @given(st.lists(st.sampled_from([*OWN, zh("planted"), zh("other")]), unique=True), st.integers(0, 3))
 def test_what_follows_another_is_what_it_would_be_by_itself(hashes: list[object], before: int) -> None:
-    judging = Judging(SETTINGS)
+    judging = BatchEvaluator(SETTINGS)
     first, second = entry(*hashes), entry(*hashes, before=before, constraints="~> 1.0")
     for provider in (first, second):
-        assert judging.review(provider, MADE, platforms=WANTED, standards=NO_STANDARDS) == alone(provider)
+        assert judging.review(provider, MADE, platforms=WANTED, context=EMPTY_CONTEXT) == alone(provider)
 
 
 def test_the_same_hashes_of_the_same_version_are_judged_once(judged: list[LockedProvider]) -> None:
-    judging = Judging(SETTINGS)
+    judging = BatchEvaluator(SETTINGS)
     for before in range(5):
-        judging.review(entry(*OWN, before=before), MADE, platforms=WANTED, standards=NO_STANDARDS)
+        judging.review(entry(*OWN, before=before), MADE, platforms=WANTED, context=EMPTY_CONTEXT)
     assert len(judged) == 1
 
 
 def test_anything_else_that_counts_is_judged_anew(judged: list[LockedProvider]) -> None:
-    judging = Judging(SETTINGS)
+    judging = BatchEvaluator(SETTINGS)
     provider = entry(*OWN)
     standards = [
-        NO_STANDARDS,
-        replace(NO_STANDARDS, policy=Policy(path="p", data=b"p")),
-        replace(NO_STANDARDS, approvals=Approvals(path="a", data=b"a")),
-        replace(NO_STANDARDS, today=date(2026, 1, 1)),
+        EMPTY_CONTEXT,
+        replace(EMPTY_CONTEXT, policy=Policy(path="p", data=b"p")),
+        replace(EMPTY_CONTEXT, approvals=Approvals(path="a", data=b"a")),
+        replace(EMPTY_CONTEXT, today=date(2026, 1, 1)),
     ]
     for context in standards:
-        judging.review(provider, MADE, platforms=WANTED, standards=context)
-    judging.review(entry(*OWN[:1]), MADE, platforms=WANTED, standards=NO_STANDARDS)
+        judging.review(provider, MADE, platforms=WANTED, context=context)
+    judging.review(entry(*OWN[:1]), MADE, platforms=WANTED, context=EMPTY_CONTEXT)
     judging.review(
-        replace(provider, version=replace(provider.version, patch=9)), MADE, platforms=WANTED, standards=NO_STANDARDS
+        replace(provider, version=replace(provider.version, patch=9)), MADE, platforms=WANTED, context=EMPTY_CONTEXT
     )
-    judging.review(provider, audit(origin_with(LINUX)), platforms=WANTED, standards=NO_STANDARDS)
-    judging.review(provider, MADE, platforms=frozenset(), standards=NO_STANDARDS)
+    judging.review(provider, audit(origin_with(LINUX)), platforms=WANTED, context=EMPTY_CONTEXT)
+    judging.review(provider, MADE, platforms=frozenset(), context=EMPTY_CONTEXT)
     assert len(judged) == 8
 
 
 def test_with_a_base_each_entry_has_its_own_past(judged: list[LockedProvider]) -> None:
-    judging = Judging(SETTINGS)
+    judging = BatchEvaluator(SETTINGS)
     for locked in ((), OWN[:1]):
         side = BaseSide(name="main", commit="1" * 40, lock_file=lock_file(entry_text(*locked)))
-        standards = replace(NO_STANDARDS, sides=(side,))
+        standards = replace(EMPTY_CONTEXT, sides=(side,))
         provider = entry(*OWN)
-        assert judging.review(provider, MADE, platforms=WANTED, standards=standards) == alone(provider, standards)
+        assert judging.review(provider, MADE, platforms=WANTED, context=standards) == alone(provider, standards)
     assert len(judged) == 4 - 2
 
 
-def based(one: LockedProvider, **past: object) -> Standards:
+def based(one: LockedProvider, **past: object) -> ReviewContext:
     """Standards whose base has the entry as it is, but for what is said."""
     text = entry_text(*(hash_.hash for hash_ in one.hashes), constraints=one.constraints)
     side = BaseSide(name="main", commit="1" * 40, lock_file=lock_file(text))
-    return replace(NO_STANDARDS, sides=(replace(side, **past),))
+    return replace(EMPTY_CONTEXT, sides=(replace(side, **past),))
 
 
 @given(st.lists(st.sampled_from([*OWN, zh("planted"), zh("other")]), unique=True), st.integers(0, 3))
 def test_what_a_base_has_as_well_is_what_it_would_be_by_itself(hashes: list[object], before: int) -> None:
-    judging = Judging(SETTINGS)
+    judging = BatchEvaluator(SETTINGS)
     for provider in (entry(*hashes), entry(*hashes, before=before, constraints="~> 1.0")):
         standards = based(provider)
-        assert judging.review(provider, MADE, platforms=WANTED, standards=standards) == alone(provider, standards)
+        assert judging.review(provider, MADE, platforms=WANTED, context=standards) == alone(provider, standards)
 
 
 def test_what_a_base_has_as_well_is_judged_once(judged: list[LockedProvider]) -> None:
-    judging = Judging(SETTINGS)
+    judging = BatchEvaluator(SETTINGS)
     for before in range(5):
         provider = entry(*OWN, before=before)
-        judging.review(provider, MADE, platforms=WANTED, standards=based(provider))
+        judging.review(provider, MADE, platforms=WANTED, context=based(provider))
     assert len(judged) == 1
-    judging.review(provider, MADE, platforms=WANTED, standards=NO_STANDARDS)
-    judging.review(provider, MADE, platforms=WANTED, standards=based(provider, name="other"))
+    judging.review(provider, MADE, platforms=WANTED, context=EMPTY_CONTEXT)
+    judging.review(provider, MADE, platforms=WANTED, context=based(provider, name="other"))
     assert len(judged) == 3
 
 
 def test_an_entry_of_whose_past_there_is_something_to_say_is_judged_by_itself(judged: list[LockedProvider]) -> None:
-    judging = Judging(SETTINGS)
+    judging = BatchEvaluator(SETTINGS)
     provider = entry(*OWN)
-    elsewhere = LockedElsewhere.of(provider, "in the history of main")
+    elsewhere = VersionHashes.from_entry(provider, "in the history of main")
     pasts = [
         based(provider, lock_file=None),
         based(provider, unreadable="it is damaged"),
@@ -135,11 +135,11 @@ def test_an_entry_of_whose_past_there_is_something_to_say_is_judged_by_itself(ju
         based(provider, lock_file=lock_file(entry_text(*OWN, version="0.9.0"))),
         based(provider, lock_file=lock_file(entry_text(*OWN, constraints="~> 1.0"))),
         based(provider, lock_file=lock_file(entry_text(OWN[0]))),
-        replace(based(provider), before={provider.address: (elsewhere,)}),
-        replace(based(provider), proposed=NO_STANDARDS),
+        replace(based(provider), history={provider.address: (elsewhere,)}),
+        replace(based(provider), proposed=EMPTY_CONTEXT),
     ]
     for standards in pasts:
-        assert not standards.kept(provider)
+        assert not standards.is_unchanged(provider)
         for _ in range(2):
-            assert judging.review(provider, MADE, platforms=WANTED, standards=standards) == alone(provider, standards)
+            assert judging.review(provider, MADE, platforms=WANTED, context=standards) == alone(provider, standards)
     assert len(judged) == 2 * len(pasts)

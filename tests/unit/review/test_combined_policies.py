@@ -8,9 +8,9 @@ from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.policy.model import NO_POLICY, Policy, together
-from lockwarden.core.review.combined_policies import strictest
-from lockwarden.core.review.context import Standards
+from lockwarden.core.policy.model import NO_POLICY, Policy, combine_policies
+from lockwarden.core.review.combined_policies import merge_strictest
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.severity import Severity
@@ -21,8 +21,8 @@ STRANGE = audit(signed_by(STRANGER, downloaded=[LINUX]))
 PINNED = policy(key())
 
 
-def under(*policies: Policy) -> Standards:
-    return Standards(policy=together(policies))
+def under(*policies: Policy) -> ReviewContext:
+    return ReviewContext(policy=combine_policies(policies))
 
 
 class TestSeveral:
@@ -30,7 +30,7 @@ class TestSeveral:
         for standards in (under(PINNED, NO_POLICY), under(NO_POLICY, PINNED)):
             (judged,) = review(OWN, STRANGE, standards=standards).providers
             (alone,) = review(OWN, STRANGE, standards=under(PINNED)).providers
-            assert judged.alarmed
+            assert judged.key_changed
             assert judged.rows == alone.rows
             assert judged.counts == alone.counts
             assert "key-changed" in {problem.code for problem in judged.problems}
@@ -64,60 +64,62 @@ class TestSeveral:
     def test_before_the_audit_every_row_waits_and_the_place_is_objected_to(self) -> None:
         waiting = review(OWN, standards=under(PINNED, policy(requirement(hosts=[])))).providers[0]
         assert [row.hash for row in waiting.rows] == list(OWN)
-        assert waiting.objected
+        assert waiting.has_failed
 
     def test_a_finding_that_a_record_accepts_hides_nothing_that_another_leaves_open(self) -> None:
-        records = Standards(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
+        records = ReviewContext(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
         (accepted,) = review((h1("planted"),), GOOD, standards=records).providers
         assert accepted.rows[0].verdict is Verdict.UNEXPLAINED
-        assert not accepted.objected
+        assert not accepted.has_failed
         rows = (replace(accepted.rows[0], verdict=Verdict.UNCHECKED), *accepted.rows[1:])
         for pair in ((accepted, replace(accepted, rows=rows)), (replace(accepted, rows=rows), accepted)):
-            assert strictest(pair).counts[Verdict.UNCHECKED] == 1
+            assert merge_strictest(pair).counts[Verdict.UNCHECKED] == 1
 
     def test_changes_against_the_base_stand_once(self) -> None:
         sides = (base(lock_file(entry_text(*OWN, version="2.0.0"))),)
-        (judged,) = review(OWN, GOOD, standards=Standards(policy=together([PINNED, NO_POLICY]), sides=sides)).providers
+        (judged,) = review(
+            OWN, GOOD, standards=ReviewContext(policy=combine_policies([PINNED, NO_POLICY]), sides=sides)
+        ).providers
         assert len({change.kind for change in judged.changes}) == len(judged.changes) > 0
 
 
 class TestProposed:
     def test_it_is_judged_beside_and_decides_nothing(self) -> None:
-        standards = Standards(proposed=under(PINNED))
+        standards = ReviewContext(proposed=under(PINNED))
         done = review(OWN, STRANGE, standards=standards)
         assert done.exit_code is review(OWN, STRANGE).exit_code
         (told,) = done.problems
         assert (told.code, told.severity) == ("proposed-standards", Severity.NOTE)
         assert f"exit code 1, not {int(done.exit_code)}" in told.message
         assert done.providers[0].proposed is not None
-        assert done.providers[0].proposed.alarmed
+        assert done.providers[0].proposed.key_changed
 
     def test_that_it_would_say_the_same_is_told_too(self) -> None:
-        done = review(OWN, GOOD, standards=Standards(proposed=under(policy(requirement(schemes=["h1"])))))
+        done = review(OWN, GOOD, standards=ReviewContext(proposed=under(policy(requirement(schemes=["h1"])))))
         assert [problem.message[-16:] for problem in done.problems] == ["exit code 0, too"]
 
     def test_before_the_audit_has_ended_nothing_is_told(self) -> None:
-        assert review(OWN, standards=Standards(proposed=under(PINNED))).problems == ()
+        assert review(OWN, standards=ReviewContext(proposed=under(PINNED))).problems == ()
 
     def test_a_record_that_only_the_change_brings_is_told_at_its_hash(self) -> None:
         records = Approvals(path="approvals.hcl", records=(approval(h1("planted")),))
-        standards = Standards(today=TODAY, proposed=Standards(today=TODAY, approvals=records))
+        standards = ReviewContext(today=TODAY, proposed=ReviewContext(today=TODAY, approvals=records))
         done = review((*OWN, h1("planted")), GOOD, standards=standards)
         row = next(row for row in done.providers[0].rows if row.hash == h1("planted"))
-        assert (row.verdict, row.objects, row.approval) == (Verdict.UNEXPLAINED, True, None)
+        assert (row.verdict, row.is_blocking, row.approval) == (Verdict.UNEXPLAINED, True, None)
         assert "comes with this change and does not count" in row.reasons[-1].text
         assert "exit code 0, not 1" in done.problems[0].message
 
     def test_audits_of_earlier_versions_reach_it(self) -> None:
         sides = (base(lock_file(entry_text(*OWN, version="1.2.3"))),)
-        held = Standards(sides=sides, proposed=Standards(sides=sides)).with_audits([GOOD])
+        held = ReviewContext(sides=sides, proposed=ReviewContext(sides=sides)).with_audits([GOOD])
         assert held.proposed is not None
         assert held.proposed.sides == held.sides
         assert held.sides[0].audits == (GOOD,)
 
     def test_people_edit_what_lies_on_disk(self) -> None:
         records = Approvals(path="approvals.hcl")
-        held = Standards(policy_on_disk=PINNED, approvals_on_disk=records)
-        assert (held.own_policy, held.own_approvals) == (PINNED, records)
-        alone = Standards(policy=PINNED, approvals=records)
-        assert (alone.own_policy, alone.own_approvals) == (PINNED, records)
+        held = ReviewContext(policy_on_disk=PINNED, approvals_on_disk=records)
+        assert (held.editable_policy, held.editable_approvals) == (PINNED, records)
+        alone = ReviewContext(policy=PINNED, approvals=records)
+        assert (alone.editable_policy, alone.editable_approvals) == (PINNED, records)

@@ -25,14 +25,14 @@ from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.evidence.observations import ListShape
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.policy.applied_policy import apply_policy
-from lockwarden.core.review.context import NO_STANDARDS, Standards
-from lockwarden.core.review.context import evidence_under as under
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.context import build_evidence as under
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -49,81 +49,81 @@ def provider(*locked: object, **held: object) -> ProviderReview:
 class TestRank:
     def test_the_alarm_then_loud_changes_then_findings_then_what_is_open_then_what_moved(self) -> None:
         alarmed = review(
-            OWN, audit(signed_by(STRANGER, downloaded=[LINUX])), standards=Standards(policy=policy(key()))
+            OWN, audit(signed_by(STRANGER, downloaded=[LINUX])), standards=ReviewContext(policy=policy(key()))
         ).providers[0]
-        swapped = provider(h1("x"), OWN[1], standards=Standards(sides=(base(lock_file(entry_text(*OWN))),)))
-        lost = provider(OWN[1], standards=Standards(sides=(base(lock_file(entry_text(*OWN))),)))
+        swapped = provider(h1("x"), OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
+        lost = provider(OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
         disowned = provider(*OWN, zh("planted"))
         unexplained = provider(*OWN, h1("planted"))
-        objected = provider(*OWN, standards=Standards(policy=policy(requirement(namespaces=[]))))
-        warned = provider(*OWN, standards=Standards(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),)))
+        objected = provider(*OWN, standards=ReviewContext(policy=policy(requirement(namespaces=[]))))
+        warned = provider(*OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),)))
         down = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="503", platforms=None))
         open_ = review(OWN, down).providers[0]
         new = provider(OWN[0])
-        changed = provider(*OWN, standards=Standards(sides=(base(lock_file(entry_text(*OWN, version="1.0.0"))),)))
+        changed = provider(*OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="1.0.0"))),)))
         waiting = review(OWN).providers[0]
         quiet = provider(*OWN)
         ranked = [
             alarmed, swapped, lost, disowned, unexplained, objected, warned, open_, new, changed, waiting, quiet,
         ]  # fmt: skip
-        weights = [each.weight for each in ranked]
+        weights = [each.sort_key for each in ranked]
         assert weights == sorted(weights)
         assert len(set(weights)) == len(weights)
 
     def test_a_change_does_not_move_a_provider_that_is_still_waiting(self) -> None:
-        older = Standards(sides=(base(lock_file(entry_text(zh("older"), version="1.0.0"))),))
-        newer = Standards(sides=(base(lock_file(entry_text(zh("older"), version="2.0.0"))),))
-        ranks = {review(OWN, standards=context).providers[0].weight[0] for context in (NO_STANDARDS, older, newer)}
+        older = ReviewContext(sides=(base(lock_file(entry_text(zh("older"), version="1.0.0"))),))
+        newer = ReviewContext(sides=(base(lock_file(entry_text(zh("older"), version="2.0.0"))),))
+        ranks = {review(OWN, standards=context).providers[0].sort_key[0] for context in (EMPTY_CONTEXT, older, newer)}
         assert len(ranks) == 1
 
     def test_a_swap_is_loud_before_the_audit_has_ended(self) -> None:
-        swapped = Standards(sides=(base(lock_file(entry_text(*OWN))),))
+        swapped = ReviewContext(sides=(base(lock_file(entry_text(*OWN))),))
         waiting = review((h1("x"), OWN[1]), standards=swapped).providers[0]
-        assert waiting.weight == provider(h1("x"), OWN[1], standards=swapped).weight
+        assert waiting.sort_key == provider(h1("x"), OWN[1], standards=swapped).sort_key
         assert waiting.problems[0].code == "change-hashes-swapped"
 
     def test_an_approved_finding_weighs_no_more_than_none(self) -> None:
-        standards = Standards(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
+        standards = ReviewContext(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
         approved, quiet = provider(*OWN, h1("planted"), standards=standards), provider(*OWN)
-        assert approved.weight == quiet.weight
-        assert (approved.approved, quiet.approved) == (1, 0)
+        assert approved.sort_key == quiet.sort_key
+        assert (approved.approved_count, quiet.approved_count) == (1, 0)
 
 
 class TestLoudest:
-    def two(self, standards: Standards) -> Review:
+    def two(self, standards: ReviewContext) -> Review:
         text = (entry_text(*OWN, address=OTHER), entry_text(h1("x"), OWN[1]))
-        begun = Review.start(lock_file(*text), settings=ClientSettings(), platforms=[LINUX], standards=standards)
+        begun = Review.start(lock_file(*text), settings=ClientSettings(), platforms=[LINUX], context=standards)
         return begun.with_audit(GOOD)
 
     def test_it_is_of_the_provider_that_weighs_most_not_of_the_first(self) -> None:
         before = lock_file(entry_text(address=OTHER), entry_text(*OWN))
-        done = self.two(Standards(policy=policy(requirement(namespaces=[])), sides=(base(before),)))
-        assert done.loudest is not None
-        assert (done.loudest[0].address.type, done.loudest[1].code) == ("widget", "change-hashes-swapped")
+        done = self.two(ReviewContext(policy=policy(requirement(namespaces=[])), sides=(base(before),)))
+        assert done.top_error is not None
+        assert (done.top_error[0].address.type, done.top_error[1].code) == ("widget", "change-hashes-swapped")
 
     def test_a_finding_that_is_no_problem_is_told_by_its_row(self) -> None:
-        assert review((*OWN, zh("planted")), GOOD).loudest is None
+        assert review((*OWN, zh("planted")), GOOD).top_error is None
 
     def test_warnings_are_not_loud(self) -> None:
-        standards = Standards(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
-        assert review(OWN, GOOD, standards=standards).loudest is None
+        standards = ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
+        assert review(OWN, GOOD, standards=standards).top_error is None
 
 
 class TestExitCode:
     WRONG = Problem(code=ProblemCode.APPROVALS_CHANGED, severity=Severity.ERROR, message="the policy changed, too")
 
     def test_an_error_of_the_standards_themselves_objects(self) -> None:
-        done = review(OWN, GOOD, standards=Standards(problems=(self.WRONG,)))
+        done = review(OWN, GOOD, standards=ReviewContext(problems=(self.WRONG,)))
         assert done.problems == (self.WRONG,)
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_a_warning_of_theirs_does_not(self) -> None:
         warning = replace(self.WRONG, severity=Severity.WARNING)
-        assert review(OWN, GOOD, standards=Standards(problems=(warning,))).exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert review(OWN, GOOD, standards=ReviewContext(problems=(warning,))).exit_code is ExitCode.OK
 
     def test_a_policy_that_does_not_count_for_its_owner_leaves_it_open(self) -> None:
         left_out = replace(self.WRONG, code="policy-of-another-user", severity=Severity.WARNING)
-        assert review(OWN, GOOD, standards=Standards(problems=(left_out,))).exit_code is ExitCode.INCOMPLETE
+        assert review(OWN, GOOD, standards=ReviewContext(problems=(left_out,))).exit_code is ExitCode.INCOMPLETE
 
 
 class TestOtherStandards:
@@ -132,29 +132,29 @@ class TestOtherStandards:
             lock_file(entry_text(*OWN), entry_text(*OWN, address=OTHER)), settings=ClientSettings(), platforms=[LINUX]
         ).with_audit(audit(signed_by(STRANGER, downloaded=[LINUX])))
         decided = begun.with_decisions(
-            begun.decisions.decide([(HashKey.of(begun.providers[0].address, OWN[0]), Decision.DROP)])
+            begun.decisions.decide([(HashKey.from_hash(begun.providers[0].address, OWN[0]), Decision.DROP)])
         )
-        held = decided.with_standards(Standards(policy=policy(key())))
+        held = decided.with_context(ReviewContext(policy=policy(key())))
         assert (held.exit_code, decided.exit_code) == (ExitCode.FINDINGS, ExitCode.INCOMPLETE)
-        assert held.providers[0].alarmed
-        assert held.providers[1].waiting
+        assert held.providers[0].key_changed
+        assert held.providers[1].is_pending
         assert held.decisions is decided.decisions
-        assert held.with_standards(NO_STANDARDS) == decided
+        assert held.with_context(EMPTY_CONTEXT) == decided
 
     def test_bulk_approval_passes_over_an_alarmed_provider_and_no_other(self) -> None:
         text = (entry_text(OWN[1]), entry_text(OWN[1], address=OTHER))
         rules = policy(key(), key(STRANGER, providers=OTHER, line=5))
         begun = Review.start(
-            lock_file(*text), settings=ClientSettings(), platforms=[LINUX], standards=Standards(policy=rules)
+            lock_file(*text), settings=ClientSettings(), platforms=[LINUX], context=ReviewContext(policy=rules)
         )
         known = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
         other = replace(known, address=begun.providers[1].address)
         strange = replace(audit(signed_by("A" * 40, downloaded=[LINUX])), address=known.address)
         done = begun.with_audit(known).with_audit(other)
-        assert [key_.address for key_, _ in done.suggested(done.providers)] == [str(known.address), OTHER]
+        assert [key_.address for key_, _ in done.list_suggestions(done.providers)] == [str(known.address), OTHER]
         alarmed = begun.with_audit(strange).with_audit(other)
-        assert [each.alarmed for each in alarmed.providers] == [True, False]
-        assert [key_.address for key_, _ in alarmed.suggested(alarmed.providers)] == [OTHER]
+        assert [each.key_changed for each in alarmed.providers] == [True, False]
+        assert [key_.address for key_, _ in alarmed.list_suggestions(alarmed.providers)] == [OTHER]
 
 
 class TestContradictions:
@@ -162,14 +162,14 @@ class TestContradictions:
         origin = signed_by(STRANGER, downloaded=[LINUX])
         lie = (h1("lie"), reported(LINUX, shape=ListShape.PACKAGES))
         known = audit(replace(origin, observations=(*origin.observations, lie)))
-        done = review(OWN, known, standards=Standards(policy=policy(key())))
+        done = review(OWN, known, standards=ReviewContext(policy=policy(key())))
         assert "registry-h1-differs" in {problem.code for problem in done.providers[0].problems}
 
     def test_two_differences_one_of_a_trusted_mirror(self) -> None:
         other = computed(LINUX, source=MIRROR, package_zh=zh("other"))
         known = audit(origin_with(LINUX), answer(MIRROR, (zh("other"), other), platforms=[LINUX]))
         trusting, bare = (
-            review(OWN, known, standards=context) for context in (Standards(policy=policy(mirror())), NO_STANDARDS)
+            review(OWN, known, standards=context) for context in (ReviewContext(policy=policy(mirror())), EMPTY_CONTEXT)
         )
         assert [problem.severity for problem in trusting.providers[0].problems] == [Severity.WARNING]
         assert [problem.severity for problem in bare.providers[0].problems] == [Severity.ERROR]
@@ -188,13 +188,13 @@ class TestContradictions:
         other = (h1("claimed"), computed(DARWIN, source=MIRROR, package_zh=zh("other")))
         for source_answers in ([known], [known, answer(MIRROR, other, platforms=[DARWIN])]):
             evidence = Evidence(audit(*source_answers), frozenset({DARWIN}))
-            assert judge_unlocked(h1("claimed"), evidence, recorded="reported").verdict is Verdict.NEW
+            assert evaluate_unlocked_hash(h1("claimed"), evidence, recorded="reported").verdict is Verdict.NEW
 
 
 class TestSentences:
     def test_a_refused_hash_that_is_not_locked_says_why_it_is_only_offered(self) -> None:
         known = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        rows = review((), known, standards=Standards(policy=policy(key()))).providers[0].rows
+        rows = review((), known, standards=ReviewContext(policy=policy(key()))).providers[0].rows
         row = next(row for row in rows if row.hash == OWN[0])
         assert row.verdict is Verdict.OFFERED
         assert row.reasons[0].text.startswith(
@@ -206,7 +206,7 @@ class TestSentences:
         evidence = under(
             apply_policy(policy(key()), audit(gone, answer(MIRROR, platforms=[LINUX]))), frozenset({LINUX})
         )
-        judgement = judge_locked(zh("a"), evidence)
+        judgement = evaluate_locked_hash(zh("a"), evidence)
         assert judgement.verdict is Verdict.UNEXPLAINED
         assert "does not know acme/widget 1.2.3" in judgement.reasons[0].text
 
@@ -216,8 +216,12 @@ class TestSentences:
         silent = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
         for hash_ in OWN:
             assert "downloading the package of linux_amd64 or darwin_arm64 would settle it" in (
-                judge_locked(hash_, under(apply_policy(policy(), audit(gone, half)), frozenset())).reasons[-1].text
+                evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(gone, half)), frozenset()))
+                .reasons[-1]
+                .text
             )
             assert "ask again when the source answers" in (
-                judge_locked(hash_, under(apply_policy(policy(), audit(gone, silent)), frozenset())).reasons[-1].text
+                evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(gone, silent)), frozenset()))
+                .reasons[-1]
+                .text
             )

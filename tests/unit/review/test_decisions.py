@@ -7,31 +7,31 @@ from builders.tables import table
 from hypothesis import given
 from hypothesis import strategies as st
 
-from lockwarden.core.review.bulk_exclusions import suggestion
+from lockwarden.core.review.bulk_exclusions import suggest_decision
 from lockwarden.core.review.decisions import (
     Decision,
     Decisions,
     HashKey,
-    choices,
-    default_decision,
-    next_choice,
+    cycle_decision,
+    get_default_decision,
+    list_allowed_decisions,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
 
-ONE = HashKey.of(ADDRESS, zh("one"))
-TWO = HashKey.of(ADDRESS, h1("two"))
+ONE = HashKey.from_hash(ADDRESS, zh("one"))
+TWO = HashKey.from_hash(ADDRESS, h1("two"))
 
 
 def test_a_decision_is_about_a_hash_of_a_provider() -> None:
     decided = Decisions().decide([(ONE, Decision.DROP)])
-    assert decided.of(ONE) is Decision.DROP
-    assert decided.of(TWO) is None
+    assert decided.get(ONE) is Decision.DROP
+    assert decided.get(TWO) is None
 
 
 def test_one_step_may_decide_many_and_one_undo_takes_all_of_it_back() -> None:
     start = Decisions().decide([(ONE, Decision.KEEP)])
     both = start.decide([(ONE, Decision.DROP), (TWO, Decision.ADD)])
-    assert both.undo().made == start.made
+    assert both.undo().current == start.current
     assert both.undo().redo() == both
 
 
@@ -65,7 +65,7 @@ def test_undo_then_redo_restores_the_exact_state(steps: list[tuple[HashKey, Deci
     undone = min(back, len(states) - 1)
     for _ in range(undone):
         current = current.undo()
-    assert current.made == states[-1 - undone].made
+    assert current.current == states[-1 - undone].current
     for _ in range(undone):
         current = current.redo()
     assert current == states[-1]
@@ -85,24 +85,24 @@ def test_undo_then_redo_restores_the_exact_state(steps: list[tuple[HashKey, Deci
 def test_each_verdict_has_its_default_its_advice_and_its_choices(
     verdict: Verdict, default: Decision, advised: Decision | None, allowed: tuple[Decision, ...]
 ) -> None:
-    assert default_decision(verdict) is default
-    assert suggestion(verdict, usable=True, alarmed=False) is advised
-    assert suggestion(verdict, usable=False, alarmed=False) is None
-    assert suggestion(verdict, usable=True, alarmed=True) is None
-    assert choices(verdict, usable=True) == allowed
+    assert get_default_decision(verdict) is default
+    assert suggest_decision(verdict, usable=True, key_changed=False) is advised
+    assert suggest_decision(verdict, usable=False, key_changed=False) is None
+    assert suggest_decision(verdict, usable=True, key_changed=True) is None
+    assert list_allowed_decisions(verdict, usable=True) == allowed
 
 
 def test_a_hash_that_can_never_match_cannot_be_added() -> None:
-    assert choices(Verdict.OFFERED, usable=False) == (Decision.UNDECIDED,)
+    assert list_allowed_decisions(Verdict.OFFERED, usable=False) == (Decision.UNDECIDED,)
 
 
 def test_one_key_drops_a_finding_and_goes_round_all_its_choices() -> None:
-    allowed = choices(Verdict.DISOWNED, usable=True)
+    allowed = list_allowed_decisions(Verdict.DISOWNED, usable=True)
     seen = [Decision.UNDECIDED]
     for _ in range(3):
-        seen.append(next_choice(seen[-1], allowed))
+        seen.append(cycle_decision(seen[-1], allowed))
     assert seen == [Decision.UNDECIDED, Decision.DROP, Decision.KEEP, Decision.UNDECIDED]
 
 
 def test_a_decision_that_no_longer_fits_starts_the_round_anew() -> None:
-    assert next_choice(Decision.ADD, choices(Verdict.CONFIRMED, usable=True)) is Decision.DROP
+    assert cycle_decision(Decision.ADD, list_allowed_decisions(Verdict.CONFIRMED, usable=True)) is Decision.DROP

@@ -6,7 +6,13 @@ from builders.reading import parse
 from builders.reviews import HEADER, entry_text
 
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.drift import Drift, DriftKind, drift_of, loudest_drift_first, under_both_registries
+from lockwarden.core.review.drift import (
+    Drift,
+    DriftKind,
+    find_drift,
+    find_dual_registry_providers,
+    sort_drift_by_severity,
+)
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version
@@ -21,19 +27,19 @@ def lock_file(path: str, *blocks: str) -> LockFile:
 
 
 def ways(drift: Drift) -> list[tuple[str, set[Hash], tuple[str, ...]]]:
-    return [(str(form.version), set(form.hashes), form.paths) for form in drift.forms]
+    return [(str(form.version), set(form.hashes), form.paths) for form in drift.variants]
 
 
 def test_one_file_cannot_drift_nor_can_files_that_lock_the_same() -> None:
-    assert drift_of([]) == ()
-    assert drift_of([lock_file("a", entry_text(ONE), entry_text(TWO, address=OTHER))]) == ()
-    assert drift_of([lock_file("a", entry_text(ONE, TWO)), lock_file("b", entry_text(ONE, TWO))]) == ()
+    assert find_drift([]) == ()
+    assert find_drift([lock_file("a", entry_text(ONE), entry_text(TWO, address=OTHER))]) == ()
+    assert find_drift([lock_file("a", entry_text(ONE, TWO)), lock_file("b", entry_text(ONE, TWO))]) == ()
 
 
 def test_neither_the_order_of_the_hashes_nor_constraints_nor_other_providers_make_a_difference() -> None:
     first = lock_file("a", entry_text(ONE, TWO, constraints="~> 1.0"))
     turned = entry_text(ONE, TWO).replace(f'"{ONE}"', '"x"').replace(f'"{TWO}"', f'"{ONE}"').replace('"x"', f'"{TWO}"')
-    assert drift_of([first, lock_file("b", turned, entry_text(THREE, address=OTHER))]) == ()
+    assert find_drift([first, lock_file("b", turned, entry_text(THREE, address=OTHER))]) == ()
 
 
 def test_other_versions_drift_the_newest_first() -> None:
@@ -42,9 +48,9 @@ def test_other_versions_drift_the_newest_first() -> None:
         lock_file("b", entry_text(TWO, version="1.10.0")),
         lock_file("c", entry_text(ONE, version="1.9.0")),
     ]
-    (drift,) = drift_of(files)
+    (drift,) = find_drift(files)
     assert ways(drift) == [("1.10.0", {TWO}, ("b",)), ("1.9.0", {ONE}, ("a", "c"))]
-    assert [drift.lacking(form) for form in drift.forms] == [frozenset(), frozenset()]
+    assert [drift.find_missing_hashes(form) for form in drift.variants] == [frozenset(), frozenset()]
 
 
 def test_other_hashes_of_one_version_drift_and_tell_what_each_lacks() -> None:
@@ -54,21 +60,21 @@ def test_other_hashes_of_one_version_drift_and_tell_what_each_lacks() -> None:
         lock_file("c", entry_text(ONE, TWO)),
         lock_file("d", entry_text(THREE)),
     ]
-    (drift,) = drift_of(files)
+    (drift,) = find_drift(files)
     assert ways(drift) == [("1.2.3", {ONE, TWO}, ("b", "c")), ("1.2.3", {ONE}, ("a",)), ("1.2.3", {THREE}, ("d",))]
-    assert [drift.lacking(form) for form in drift.forms] == [{THREE}, {TWO, THREE}, {ONE, TWO}]
+    assert [drift.find_missing_hashes(form) for form in drift.variants] == [{THREE}, {TWO, THREE}, {ONE, TWO}]
 
 
 def test_what_other_versions_have_is_not_lacking() -> None:
     files = [lock_file("a", entry_text(ONE)), lock_file("b", entry_text(TWO, version="2.0.0"))]
-    (drift,) = drift_of(files)
-    assert all(not drift.lacking(form) for form in drift.forms)
+    (drift,) = find_drift(files)
+    assert all(not drift.find_missing_hashes(form) for form in drift.variants)
 
 
 def test_metadata_makes_another_version() -> None:
     files = [lock_file("a", entry_text(ONE, version="1.0.0+a")), lock_file("b", entry_text(ONE, version="1.0.0+b"))]
-    (drift,) = drift_of(files)
-    assert {form.version for form in drift.forms} == {Version.parse("1.0.0+a"), Version.parse("1.0.0+b")}
+    (drift,) = find_drift(files)
+    assert {form.version for form in drift.variants} == {Version.parse("1.0.0+a"), Version.parse("1.0.0+b")}
 
 
 def test_providers_are_in_the_order_of_a_lock_file_and_each_file_finds_its_way() -> None:
@@ -76,21 +82,21 @@ def test_providers_are_in_the_order_of_a_lock_file_and_each_file_finds_its_way()
         lock_file("a", entry_text(ONE, address=OTHER), entry_text(ONE, address="registry.opentofu.org/acme/b")),
         lock_file("b", entry_text(TWO, address=OTHER), entry_text(TWO, address="registry.opentofu.org/acme/b")),
     ]
-    first, second = drift_of(files)
+    first, second = find_drift(files)
     assert [first.address, second.address] == [
         ProviderAddress.parse("registry.opentofu.org/acme/b"),
         ProviderAddress.parse(OTHER),
     ]
-    form = second.form_in("b")
+    form = second.find_variant("b")
     assert form is not None
     assert form.hashes == {TWO}
-    assert second.form_in("elsewhere") is None
+    assert second.find_variant("elsewhere") is None
 
 
 def stands_out(*files: LockFile) -> dict[str, tuple[DriftKind, ...]]:
     """What each file differs in from what is usual, in the only drift that there is."""
-    (drift,) = drift_of(files)
-    return {path: form.kinds for form in drift.forms for path in form.paths}
+    (drift,) = find_drift(files)
+    return {path: form.kinds for form in drift.variants for path in form.paths}
 
 
 def test_of_versions_the_files_stand_out_that_have_another_one_than_most() -> None:
@@ -116,13 +122,13 @@ def test_of_checksums_the_files_stand_out_that_have_others_than_most_and_all_whe
 
 def test_h1_hashes_alone_are_ordinary() -> None:
     files = [lock_file(name, entry_text(ONE, hash_)) for name, hash_ in (("a", LINUX), ("b", MAC))]
-    (drift,) = drift_of(files)
+    (drift,) = find_drift(files)
     assert drift.kinds == (DriftKind.PLATFORMS,)
-    assert not any(form.stands_out for form in drift.forms)
+    assert not any(form.is_notable for form in drift.variants)
     files.append(lock_file("c", entry_text(TWO, LINUX)))
-    (drift,) = drift_of(files)
+    (drift,) = find_drift(files)
     assert drift.kinds == (DriftKind.CHECKSUMS, DriftKind.PLATFORMS)
-    assert [form.paths for form in drift.forms if form.stands_out] == [("c",)]
+    assert [form.paths for form in drift.variants if form.is_notable] == [("c",)]
 
 
 def test_a_file_without_checksums_has_none_that_differ() -> None:
@@ -136,8 +142,8 @@ def test_a_file_without_checksums_has_none_that_differ() -> None:
         "b": (),
         "c": (DriftKind.PLATFORMS,),
     }
-    (drift,) = drift_of([without, one])
-    assert not any(form.stands_out for form in drift.forms)
+    (drift,) = find_drift([without, one])
+    assert not any(form.is_notable for form in drift.variants)
     two = lock_file("d", entry_text(TWO))
     assert stands_out(without, one, two) == {
         "a": (DriftKind.NO_CHECKSUMS,),
@@ -160,7 +166,7 @@ def test_the_loudest_drift_is_told_first() -> None:
         )
         for name, h1, zh, of, more in (("a", LINUX, ONE, "1.0.0", []), ("b", MAC, TWO, "2.0.0", [ONE]))
     ]
-    assert [drift.kinds[0] for drift in loudest_drift_first(drift_of(files))] == list(DriftKind)
+    assert [drift.kinds[0] for drift in sort_drift_by_severity(find_drift(files))] == list(DriftKind)
 
 
 def test_a_provider_under_both_default_registries_is_found_once_and_no_other_host_counts() -> None:
@@ -170,6 +176,6 @@ def test_a_provider_under_both_default_registries_is_found_once_and_no_other_hos
         lock_file("b", entry_text(ONE, address=there)),
         lock_file("c", entry_text(ONE, address=here)),
     ]
-    (both,) = under_both_registries(files)
-    assert both.places == ((ProviderAddress.parse(there), ("b",)), (ProviderAddress.parse(here), ("a", "c")))
-    assert under_both_registries(files[:1]) == ()
+    (both,) = find_dual_registry_providers(files)
+    assert both.locations == ((ProviderAddress.parse(there), ("b",)), (ProviderAddress.parse(here), ("a", "c")))
+    assert find_dual_registry_providers(files[:1]) == ()

@@ -13,14 +13,14 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.exit_codes import (
     ExitCode,
-    code_after_locking,
-    code_for,
-    code_of_failure,
-    code_of_finding,
-    in_words,
-    worst,
+    combine_exit_codes,
+    describe_exit_code,
+    get_error_exit_code,
+    get_lock_exit_code,
+    get_severity_exit_code,
+    select_exit_code,
 )
-from lockwarden.core.review.signers.key_use import code_of_signatures
+from lockwarden.core.review.signers.key_use import get_signatures_exit_code
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.severity import Severity
@@ -33,9 +33,9 @@ WORST_FIRST = (ExitCode.UNUSABLE_INPUT, ExitCode.FINDINGS, ExitCode.INCOMPLETE)
 def test_the_worst_of_what_there_is_decides(there: tuple[bool, bool, bool]) -> None:
     found = [code for code, is_there in zip(WORST_FIRST, there, strict=True) if is_there]
     unusable, objected, incomplete = there
-    expected = found[0] if found else ExitCode.NOTHING_TO_OBJECT
-    assert code_for(unusable=unusable, objected=objected, incomplete=incomplete) is expected
-    assert worst(found) is expected
+    expected = found[0] if found else ExitCode.OK
+    assert select_exit_code(unusable=unusable, failed=objected, incomplete=incomplete) is expected
+    assert combine_exit_codes(found) is expected
 
 
 @pytest.mark.parametrize(
@@ -44,22 +44,22 @@ def test_the_worst_of_what_there_is_decides(there: tuple[bool, bool, bool]) -> N
 def test_an_error_objects_a_warning_leaves_something_open_and_a_note_does_neither(
     severity: Severity, code: int
 ) -> None:
-    assert code_of_finding(severity) == code
+    assert get_severity_exit_code(severity) == code
 
 
 def test_every_code_has_words_of_its_own() -> None:
-    assert len({in_words(code) for code in ExitCode}) == len(ExitCode) == 4
+    assert len({describe_exit_code(code) for code in ExitCode}) == len(ExitCode) == 4
 
 
 def test_locking_never_ends_well_while_a_platform_is_lacking_and_keeps_what_is_worse() -> None:
-    assert [code_after_locking(code, lacking=True) for code in ExitCode] == [1, 1, 2, 3]
-    assert [code_after_locking(code, lacking=False) for code in ExitCode] == [0, 1, 2, 3]
+    assert [get_lock_exit_code(code, missing_platforms=True) for code in ExitCode] == [1, 1, 2, 3]
+    assert [get_lock_exit_code(code, missing_platforms=False) for code in ExitCode] == [0, 1, 2, 3]
 
 
 def test_only_a_failure_without_an_answer_leaves_it_open() -> None:
-    assert code_of_failure(NoAnswerError("silent", stage=Stage.PACKAGE)) == 3
-    assert code_of_failure(BadAnswerError("odd", stage=Stage.PACKAGE)) == 1
-    assert code_of_failure(ArchiveError("no zip", code=ArchiveFault.NOT_A_FILE)) == 1
+    assert get_error_exit_code(NoAnswerError("silent", stage=Stage.PACKAGE)) == 3
+    assert get_error_exit_code(BadAnswerError("odd", stage=Stage.PACKAGE)) == 1
+    assert get_error_exit_code(ArchiveError("no zip", code=ArchiveFault.NOT_A_FILE)) == 1
 
 
 def test_a_signature_that_a_client_would_refuse_comes_before_a_source_that_is_silent() -> None:
@@ -68,8 +68,8 @@ def test_a_signature_that_a_client_would_refuse_comes_before_a_source_that_is_si
     silent = answer(MIRROR, outcome=Outcome.NO_ANSWER)
     good, bad = (replace(answer(ORIGIN), signatures=(signature,)) for signature in (accepted, refused))
 
-    assert code_of_signatures([audit(good)]) == 0
-    assert code_of_signatures([audit(good), audit(good, silent)]) == 3
-    assert code_of_signatures([audit(bad, silent)]) == 1
-    assert code_of_signatures([audit(good), audit()]) == 3
-    assert code_of_signatures([]) == 0
+    assert get_signatures_exit_code([audit(good)]) == 0
+    assert get_signatures_exit_code([audit(good), audit(good, silent)]) == 3
+    assert get_signatures_exit_code([audit(bad, silent)]) == 1
+    assert get_signatures_exit_code([audit(good), audit()]) == 3
+    assert get_signatures_exit_code([]) == 0

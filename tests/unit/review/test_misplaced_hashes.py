@@ -22,8 +22,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.review.context import NO_STANDARDS, Standards
-from lockwarden.core.review.misplaced_hashes import with_other_providers
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import NOT_A_PACKAGE
@@ -45,10 +45,10 @@ def reviewed(
     locked: tuple[Hash, ...],
     *audits: Audit,
     others: tuple[Hash, ...] = THEIRS,
-    standards: Standards = NO_STANDARDS,
+    standards: ReviewContext = EMPTY_CONTEXT,
 ) -> Review:
     blocks = (entry_text(*locked), entry_text(*others, address=str(OTHER), version="1.4.0"))
-    review = Review.start(lock_file(*blocks), settings=ClientSettings(), platforms=[LINUX, DARWIN], standards=standards)
+    review = Review.start(lock_file(*blocks), settings=ClientSettings(), platforms=[LINUX, DARWIN], context=standards)
     for each in audits:
         review = review.with_audit(each)
     return review
@@ -61,8 +61,8 @@ def texts(provider: ProviderReview, hash_: Hash) -> list[str]:
 
 def test_a_finding_says_first_whose_it_is_and_stays_what_it_was() -> None:
     before = reviewed(THEIRS, OF_WIDGET, OF_OTHER)
-    (after,) = with_other_providers([before])
-    was, now = before.provider(ADDRESS), after.provider(ADDRESS)
+    (after,) = annotate_misplaced_hashes([before])
+    was, now = before.get_provider(ADDRESS), after.get_provider(ADDRESS)
     for hash_ in THEIRS:
         assert texts(now, hash_)[0] == TOLD
         assert texts(now, hash_)[1:-1] == texts(was, hash_)[:-1]
@@ -73,23 +73,23 @@ def test_a_finding_says_first_whose_it_is_and_stays_what_it_was() -> None:
     assert [(row.hash, row.verdict, row.approval) for row in now.rows] == [
         (row.hash, row.verdict, row.approval) for row in was.rows
     ]
-    assert (now.problems, now.weight, after.exit_code) == (was.problems, was.weight, before.exit_code)
-    assert after.provider(OTHER) is before.provider(OTHER)
-    assert with_other_providers([after]) == (after,)
+    assert (now.problems, now.sort_key, after.exit_code) == (was.problems, was.sort_key, before.exit_code)
+    assert after.get_provider(OTHER) is before.get_provider(OTHER)
+    assert annotate_misplaced_hashes([after]) == (after,)
 
 
 def test_what_another_file_of_the_run_has_counts_and_what_it_does_not_lock_too() -> None:
     mine = replace(reviewed(THEIRS, OF_WIDGET), providers=reviewed(THEIRS, OF_WIDGET).providers[:1])
     theirs = reviewed((zh("own"),), OF_OTHER, others=())
-    told, kept = with_other_providers([mine, theirs])
-    assert texts(told.provider(ADDRESS), THEIRS[0])[0] == TOLD
+    told, kept = annotate_misplaced_hashes([mine, theirs])
+    assert texts(told.get_provider(ADDRESS), THEIRS[0])[0] == TOLD
     assert kept is theirs
 
 
 def test_who_only_locks_a_hash_owns_nothing() -> None:
     for others, known in ((THEIRS, ()), ((zh("planted"),), (OF_OTHER,))):
         begun = reviewed(others, OF_WIDGET, *known, others=others)
-        assert with_other_providers([begun]) == (begun,)
+        assert annotate_misplaced_hashes([begun]) == (begun,)
 
 
 def test_what_is_no_package_belongs_to_nobody() -> None:
@@ -97,18 +97,18 @@ def test_what_is_no_package_belongs_to_nobody() -> None:
     seen = ((manifest, signed(file_name="manifest.json")), (manifest, reported(file_name="manifest.json")))
     known = audit(answer(ORIGIN, *seen, lists=[zh_list(manifest)]), address=OTHER, version=Version.parse("1.4.0"))
     begun = reviewed((manifest,), OF_WIDGET, known, others=(manifest,))
-    (row,) = begun.provider(OTHER).rows
+    (row,) = begun.get_provider(OTHER).rows
     assert (row.verdict, row.label) == (Verdict.CONFIRMED, NOT_A_PACKAGE)
-    assert with_other_providers([begun]) == (begun,)
+    assert annotate_misplaced_hashes([begun]) == (begun,)
 
 
 def test_what_a_record_accepts_says_it_last_and_stays_accepted() -> None:
     unlisted = audit(origin_with(DARWIN, authenticated=False))
-    standards = Standards(approvals=Approvals(records=(approval(THEIRS[0]),)), today=TODAY)
-    (after,) = with_other_providers([reviewed(THEIRS, unlisted, OF_OTHER, standards=standards)])
-    (row,) = [hash_row for hash_row in after.provider(ADDRESS).rows if hash_row.hash == THEIRS[0]]
+    standards = ReviewContext(approvals=Approvals(records=(approval(THEIRS[0]),)), today=TODAY)
+    (after,) = annotate_misplaced_hashes([reviewed(THEIRS, unlisted, OF_OTHER, standards=standards)])
+    (row,) = [hash_row for hash_row in after.get_provider(ADDRESS).rows if hash_row.hash == THEIRS[0]]
     assert row.verdict is Verdict.UNEXPLAINED
-    assert not row.objects
+    assert not row.is_blocking
     assert row.reasons[0].tone is Tone.FOR
     assert (row.reasons[-1].tone, row.reasons[-1].text) == (Tone.NOTE, TOLD)
 
@@ -119,8 +119,8 @@ def test_several_owners_are_named_in_order_and_counted_beyond_two() -> None:
     review = Review.start(lock_file(*blocks), settings=ClientSettings(), platforms=[LINUX])
     for known in (OF_WIDGET, *(audit(origin_with(LINUX), address=address) for address in others)):
         review = review.with_audit(known)
-    (after,) = with_other_providers([review])
-    assert texts(after.provider(ADDRESS), THEIRS[0])[0] == (
+    (after,) = annotate_misplaced_hashes([review])
+    assert texts(after.get_provider(ADDRESS), THEIRS[0])[0] == (
         "belongs to registry.example.test/acme/a 1.2.3 and to registry.example.test/acme/b 1.2.3 and to 2 more, whose"
         " own sources have it"
     )
@@ -128,6 +128,6 @@ def test_several_owners_are_named_in_order_and_counted_beyond_two() -> None:
 
 def test_only_findings_are_told() -> None:
     shared = reviewed(THEIRS, audit(origin_with(LINUX)), OF_OTHER)
-    assert with_other_providers([shared]) == (shared,)
+    assert annotate_misplaced_hashes([shared]) == (shared,)
     unasked = reviewed(THEIRS, OF_OTHER)
-    assert with_other_providers([unasked]) == (unasked,)
+    assert annotate_misplaced_hashes([unasked]) == (unasked,)

@@ -13,7 +13,7 @@ from builders.audits import LINUX, h1, zh
 from builders.reading import SECOND_READER, edited
 from builders.reviews import HEADER, entry_text
 
-from lockwarden.core.coverage.cells import with_readonly
+from lockwarden.core.coverage.cells import add_readonly_note
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.lockfile.edit import HashChange
 from lockwarden.core.lockfile.model import LockFile
@@ -22,7 +22,7 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.workspace.files.client_lock_files import as_client_reads, read_for_client
+from lockwarden.core.workspace.files.client_lock_files import read_for_client, reinterpret_for_client
 
 OLD, NEW = "registry.terraform.io/hashicorp/null", "registry.opentofu.org/hashicorp/null"
 MOVED = ProviderAddress.parse(NEW)
@@ -71,7 +71,7 @@ def test_whatever_it_was_read_by_before_it_is_read_by_the_client_that_counts(
 ) -> None:
     text = header + entry_text(A, address=OLD)
     expected = read(tmp_path, text, client=client)
-    assert as_client_reads(read(tmp_path, text, client=before), SECOND_READER, client=client) == expected
+    assert reinterpret_for_client(read(tmp_path, text, client=before), SECOND_READER, client=client) == expected
 
 
 @pytest.mark.parametrize(
@@ -127,12 +127,12 @@ def test_where_both_are_required_the_set_of_providers_is_as_it_should_be(tmp_pat
     both = "".join(f'    p{at} = {{\n      source = "{each}"\n    }}\n' for at, each in enumerate((OLD, NEW)))
     configuration = f"terraform {{\n  required_providers {{\n{both}  }}\n}}\n"
     found = read(tmp_path, HEADER + entry_text(A, address=OLD), configuration=configuration)
-    assert as_client_reads(found, SECOND_READER, client=None) == found
+    assert reinterpret_for_client(found, SECOND_READER, client=None) == found
     review = Review.start(found, settings=ClientSettings(), platforms=[LINUX])
     (problem,) = [problem for provider in review.providers for problem in provider.problems]
     assert str(problem.severity) == "error"
     assert problem.hint == "add its hashes, as “lockwarden lock” does"
-    assert with_readonly(CELL, found.moved[0]) == CELL
+    assert add_readonly_note(CELL, found.moved[0]) == CELL
 
 
 def test_an_entry_that_stands_in_no_file_is_no_change_and_no_entry_without_hashes(tmp_path: Path) -> None:

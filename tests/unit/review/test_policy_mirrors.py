@@ -29,15 +29,15 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ListShape, Observation, ReportedByTrustedMirror
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer, SourceRef
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.context import Standards
-from lockwarden.core.review.context import evidence_under as under
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.context import build_evidence as under
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.review.verdicts.rules import Judgement, Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -56,7 +56,7 @@ def giving(
     source: SourceRef = MIRROR,
     listed_too: tuple[Platform, ...] = (),
     refused: str = "",
-) -> SourceAnswer:
+) -> SourceResult:
     """A mirror that gives out packages of its own (seed) or the origin's, and knows of more platforms."""
     seen = [
         (
@@ -69,20 +69,20 @@ def giving(
     return answer(source, *seen, platforms=[*platforms, *listed_too])
 
 
-def judged(hash_: Hash, *source_answers: SourceAnswer, rules: Policy = TRUSTING) -> Judgement:
-    return judge_locked(hash_, under(apply_policy(rules, audit(*source_answers)), frozenset({LINUX})))
+def judged(hash_: Hash, *source_answers: SourceResult, rules: Policy = TRUSTING) -> Evaluation:
+    return evaluate_locked_hash(hash_, under(apply_policy(rules, audit(*source_answers)), frozenset({LINUX})))
 
 
-def verdict(hash_: Hash, *source_answers: SourceAnswer, rules: Policy = TRUSTING) -> Verdict:
+def verdict(hash_: Hash, *source_answers: SourceResult, rules: Policy = TRUSTING) -> Verdict:
     return judged(hash_, *source_answers, rules=rules).verdict
 
 
-def why(hash_: Hash, *source_answers: SourceAnswer, rules: Policy = TRUSTING) -> str:
+def why(hash_: Hash, *source_answers: SourceResult, rules: Policy = TRUSTING) -> str:
     return "\n".join(reason.text for reason in judged(hash_, *source_answers, rules=rules).reasons)
 
 
 def held(known: Audit, *locked: Hash, rules: Policy = TRUSTING) -> Review:
-    return review(locked, known, standards=Standards(policy=rules))
+    return review(locked, known, standards=ReviewContext(policy=rules))
 
 
 class TestAMirrorInTheOriginsPlace:
@@ -94,7 +94,7 @@ class TestAMirrorInTheOriginsPlace:
         (problem,) = done.providers[0].problems
         assert (problem.code, problem.severity) == ("other-bytes", Severity.WARNING)
         assert "which .lockwarden.hcl line 6 trusts in its place" in problem.message
-        assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert done.exit_code is ExitCode.OK
 
     @pytest.mark.parametrize("others_first", [True, False])
     def test_each_of_two_sources_that_lead_to_one_place_has_the_trust_of_that_place(self, others_first: bool) -> None:
@@ -175,7 +175,7 @@ class TestAMirrorInTheOriginsPlace:
 class TestWhatItLists:
     def promising(
         self, *listings: tuple[Hash, Observation], kept: bool = True, client_refusal: str = ""
-    ) -> SourceAnswer:
+    ) -> SourceResult:
         promised = [zh("linux_amd64")] if kept else []
         fact = package(LINUX, zh=zh("linux_amd64"), promised=promised, client_refusal=client_refusal)
         seen = computed(LINUX, source=MIRROR, package_zh=zh("linux_amd64"))
@@ -202,7 +202,7 @@ class TestWhatItLists:
                 lock_file(entry_text(address=str(DEFAULT_HOST_ADDRESS))),
                 settings=ClientSettings(),
                 platforms=[LINUX],
-                standards=Standards(policy=rules),
+                context=ReviewContext(policy=rules),
             )
             rows = begun.with_audit(known).providers[0].rows
             return next(row.verdict for row in rows if row.hash == zh("darwin_arm64"))
@@ -235,7 +235,7 @@ class TestWhatItLists:
     ) -> None:
         known = audit(origin_with(LINUX, DARWIN), self.promising((zh("planted"), listed(platform))))
         done = held(known, zh("planted"))
-        assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert done.exit_code is ExitCode.OK
         (problem,) = done.providers[0].problems
         assert (problem.code, problem.severity) == ("mirror-lists-other", Severity.WARNING)
         assert f"lists {zh('planted')} for {platform or 'no platform'}" in problem.message
@@ -338,9 +338,9 @@ class TestOtherMirrorsBesideATrustedOne:
         assert verdict(STRANGE[1], GONE, half, rules=NO_POLICY) is Verdict.UNCHECKED
 
     def test_nothing_new_is_taken_from_them(self) -> None:
-        def offered(*source_answers: SourceAnswer, rules: Policy = TRUSTING) -> Judgement:
+        def offered(*source_answers: SourceResult, rules: Policy = TRUSTING) -> Evaluation:
             evidence = under(apply_policy(rules, audit(*source_answers)), frozenset({LINUX}))
-            return judge_unlocked(zh("other"), evidence, recorded="computed")
+            return evaluate_unlocked_hash(zh("other"), evidence, recorded="computed")
 
         assert offered(self.OTHER, rules=NO_POLICY).verdict is Verdict.NEW
         judgement = offered(giving(LINUX), self.OTHER)
@@ -360,7 +360,7 @@ class TestTrustOfTheCommandLine:
         assert verdict(h1("a"), GONE, known, rules=NO_POLICY) is Verdict.CONFIRMED
 
     @pytest.mark.parametrize("origin", [DOWN, origin_with(listed_too=[LINUX])], ids=["down", "answered"])
-    def test_where_the_origin_is_asked_its_h1_is_a_promise_like_any_other(self, origin: SourceAnswer) -> None:
+    def test_where_the_origin_is_asked_its_h1_is_a_promise_like_any_other(self, origin: SourceResult) -> None:
         known = answer(MIRROR, (h1("a"), trusted(LINUX)), platforms=[LINUX])
         assert verdict(h1("a"), origin, known, rules=NO_POLICY) is Verdict.UNCHECKED
 

@@ -6,8 +6,8 @@ import pytest
 from builders.audits import DARWIN, LINUX, MIRROR, ORIGIN, answer, audit, computed, h1, origin_with, package, zh
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
-from lockwarden.core.review.recorded_sources import BeyondFirst, beyond_first
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.review.recorded_sources import ExtraHashes, find_extra_hashes
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 
@@ -22,17 +22,17 @@ FIRST = answer(
 BEHIND = origin_with(LINUX)
 
 
-def chain(*answers: SourceAnswer) -> Audit:
+def chain(*answers: SourceResult) -> Audit:
     return replace(audit(*answers), chain=tuple(result.source.id for result in answers))
 
 
-def beyond(known: Audit, *added: Hash) -> BeyondFirst | None:
+def beyond(known: Audit, *added: Hash) -> ExtraHashes | None:
     settings = ClientSettings(client=Client.TERRAFORM)
-    return beyond_first(known, added, settings=settings, platforms=frozenset({LINUX}))
+    return find_extra_hashes(known, added, settings=settings, platforms=frozenset({LINUX}))
 
 
 def test_a_mirror_in_front_is_recorded_by_its_h1_and_the_signed_list_behind_it_is_not() -> None:
-    assert beyond(chain(FIRST, BEHIND), ZH, H1) == BeyondFirst(method=MIRROR.id, hashes=(ZH,))
+    assert beyond(chain(FIRST, BEHIND), ZH, H1) == ExtraHashes(method=MIRROR.id, hashes=(ZH,))
 
 
 def test_the_order_of_the_methods_decides() -> None:

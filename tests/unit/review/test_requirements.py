@@ -27,11 +27,11 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import NO_APPROVALS, Approvals
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
 from lockwarden.core.policy.model import PolicyRequirement, TrustedMirror
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.requirements import place_problems
+from lockwarden.core.review.requirements import check_allowed_address
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
@@ -42,14 +42,14 @@ OWN = (h1("linux_amd64"), zh("linux_amd64"))
 
 
 def held(
-    known: Audit | SourceAnswer,
+    known: Audit | SourceResult,
     *locked: Hash,
     rule: PolicyRequirement,
     also: tuple[TrustedMirror, ...] = (),
     approvals: Approvals = NO_APPROVALS,
 ) -> Review:
     audited = known if isinstance(known, Audit) else audit(known)
-    standards = Standards(policy=policy(rule, *also), approvals=approvals, today=TODAY)
+    standards = ReviewContext(policy=policy(rule, *also), approvals=approvals, today=TODAY)
     return review(locked, audited, platforms=[LINUX], standards=standards)
 
 
@@ -65,7 +65,7 @@ def the_problem(done: Review, code: str) -> Problem:
 
 class TestPlace:
     def problems(self, address: str, **rule: tuple[str, ...]) -> list[Problem]:
-        return list(place_problems(ProviderAddress.parse(address), [requirement(**rule)]))  # type: ignore[arg-type]
+        return list(check_allowed_address(ProviderAddress.parse(address), [requirement(**rule)]))  # type: ignore[arg-type]
 
     def test_a_host_and_a_namespace_that_are_allowed_are_no_problem(self) -> None:
         assert (
@@ -102,20 +102,20 @@ class TestPlace:
         assert self.problems("BÜCHER/x", namespaces=("bücher",)) == []
 
     def test_it_needs_no_audit(self) -> None:
-        standards = Standards(policy=policy(requirement(hosts=["registry.opentofu.org"])))
+        standards = ReviewContext(policy=policy(requirement(hosts=["registry.opentofu.org"])))
         begun = review(OWN, standards=standards)
         assert begun.exit_code is ExitCode.FINDINGS
 
     def test_rules_for_other_providers_require_nothing(self) -> None:
         rule = requirement(hosts=[], signed=True, platforms=[WINDOWS], providers="registry.example.test/other/*")
-        assert held(origin_with(LINUX), *OWN, rule=rule).exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert held(origin_with(LINUX), *OWN, rule=rule).exit_code is ExitCode.OK
 
 
 class TestSigned:
     RULE = requirement(signed=True)
 
     def test_signed_hashes_and_what_was_computed_from_a_signed_archive_have_it(self) -> None:
-        assert held(origin_with(LINUX), *OWN, rule=self.RULE).exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert held(origin_with(LINUX), *OWN, rule=self.RULE).exit_code is ExitCode.OK
 
     def test_an_unsigned_list_is_an_error_that_counts_the_hashes_and_names_the_rule(self) -> None:
         done = held(origin_with(LINUX, authenticated=False), *OWN, rule=self.RULE)
@@ -175,7 +175,7 @@ class TestSigned:
         one = held(unsigned, *OWN, rule=self.RULE, approvals=Approvals(records=(approval(OWN[0]),)))
         assert str(OWN[1]) in the_problem(one, "not-signed").message
         both = held(unsigned, *OWN, rule=self.RULE, approvals=Approvals(records=(approval(*OWN),)))
-        assert (told(both), both.exit_code) == ([], ExitCode.NOTHING_TO_OBJECT)
+        assert (told(both), both.exit_code) == ([], ExitCode.OK)
 
 
 class TestSchemes:
@@ -281,7 +281,7 @@ class TestPlatforms:
 
     def test_requirements_of_several_rules_add_up(self) -> None:
         rules = policy(requirement(schemes=["h1"], line=3), requirement(schemes=["zh"], line=9))
-        done = review((Hash("h9:x"),), audit(origin_with(LINUX)), standards=Standards(policy=rules))
+        done = review((Hash("h9:x"),), audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
         first, second = (problem.message for problem in done.providers[0].problems if problem.code == "scheme-required")
         assert "h1 hash, which .lockwarden.hcl line 3 requires" in first
         assert "zh hash, which .lockwarden.hcl line 9 requires" in second
@@ -304,6 +304,6 @@ class TestPlatforms:
         (answer(MIRROR, platforms=[LINUX]), "look at that platform, too: --platform darwin_arm64"),
     ],
 )
-def test_what_would_tell_whether_a_platform_is_locked_fits_why_it_is_open(known: SourceAnswer, hint: str) -> None:
+def test_what_would_tell_whether_a_platform_is_locked_fits_why_it_is_open(known: SourceResult, hint: str) -> None:
     done = held(known, rule=requirement(platforms=frozenset({DARWIN})))
     assert the_problem(done, "platform-unchecked").hint == hint

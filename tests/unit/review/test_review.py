@@ -29,7 +29,7 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.status import Answer
+from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
@@ -42,14 +42,14 @@ OWN = (h1("linux_amd64"), zh("linux_amd64"))
 
 def decided(started: Review, *choices: tuple[Hash, Decision]) -> Review:
     return started.with_decisions(
-        Decisions().decide([(HashKey.of(ADDRESS, hash_), choice) for hash_, choice in choices])
+        Decisions().decide([(HashKey.from_hash(ADDRESS, hash_), choice) for hash_, choice in choices])
     )
 
 
 class TestAnswer:
     def test_all_confirmed_is_nothing_to_object_to(self) -> None:
         done = review(OWN, audit(origin_with(LINUX)))
-        assert (done.exit_code, done.answer) == (ExitCode.NOTHING_TO_OBJECT, "Nothing to object to")
+        assert (done.exit_code, done.status) == (ExitCode.OK, "Nothing to object to")
         assert done.counts == {Verdict.CONFIRMED: 2}
 
     def test_hashes_that_could_be_added_are_no_objection(self) -> None:
@@ -60,12 +60,12 @@ class TestAnswer:
     @pytest.mark.parametrize("planted", [zh("planted"), h1("planted")])
     def test_a_planted_hash_is_a_finding(self, planted: Hash) -> None:
         done = review((*OWN, planted), audit(origin_with(LINUX)))
-        assert (done.exit_code, done.answer) == (ExitCode.FINDINGS, "Do not commit yet")
+        assert (done.exit_code, done.status) == (ExitCode.FINDINGS, "Do not commit yet")
 
     def test_an_origin_that_is_down_is_incomplete(self) -> None:
         down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="refused", platforms=None)
         done = review(OWN, audit(down))
-        assert (done.exit_code, done.answer) == (ExitCode.INCOMPLETE, "Not everything was checked")
+        assert (done.exit_code, done.status) == (ExitCode.INCOMPLETE, "Not everything was checked")
 
     def test_a_second_source_that_is_down_is_incomplete_even_when_all_is_confirmed(self) -> None:
         down = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="refused", platforms=None)
@@ -78,7 +78,7 @@ class TestAnswer:
 
     def test_a_source_that_does_not_have_the_release_is_an_answer(self) -> None:
         absent = answer(MIRROR, outcome=Outcome.NOT_THERE, platforms=None)
-        assert review(OWN, audit(origin_with(LINUX), absent)).exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert review(OWN, audit(origin_with(LINUX), absent)).exit_code is ExitCode.OK
 
     def test_findings_weigh_more_than_incompleteness(self) -> None:
         down = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="refused", platforms=None)
@@ -86,11 +86,11 @@ class TestAnswer:
 
     def test_before_the_audits_have_ended_nothing_is_counted_and_nothing_is_promised(self) -> None:
         begun = review(OWN)
-        assert (begun.exit_code, begun.answer, begun.counts) == (ExitCode.INCOMPLETE, "Still checking", {})
+        assert (begun.exit_code, begun.status, begun.counts) == (ExitCode.INCOMPLETE, "Still checking", {})
 
     def test_an_empty_lock_file_has_nothing_to_object_to(self) -> None:
         empty = Review.start(lock_file(), settings=ClientSettings(), platforms=[LINUX])
-        assert empty.exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert empty.exit_code is ExitCode.OK
 
 
 class TestProblems:
@@ -190,7 +190,7 @@ class TestWeight:
             review(OWN),
             review(OWN, confirmed),
         ]
-        order = [weight.providers[0].weight for weight in weights]
+        order = [weight.providers[0].sort_key for weight in weights]
         assert order == sorted(order)
         assert len(set(order)) == len(order)
 
@@ -199,7 +199,7 @@ class TestDecisions:
     def test_what_nothing_objects_to_is_kept_and_the_rest_waits(self) -> None:
         done = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
         (provider,) = done.providers
-        assert {row.verdict: done.decision(provider, row) for row in provider.rows} == {
+        assert {row.verdict: done.get_decision(provider, row) for row in provider.rows} == {
             Verdict.DISOWNED: Decision.UNDECIDED,
             Verdict.CONFIRMED: Decision.KEEP,
             Verdict.NEW: Decision.UNDECIDED,
@@ -208,24 +208,24 @@ class TestDecisions:
     def test_undecided_changes_nothing(self) -> None:
         done = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
         assert done.changes == {}
-        assert done.next_lock_file(SECOND_READER) == done.lock_file.data
+        assert done.render_lock_file(SECOND_READER) == done.lock_file.data
 
     def test_only_new_hashes_are_suggested_and_a_finding_never_is(self) -> None:
         done = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
-        assert dict(done.suggested(done.providers)) == {
-            HashKey.of(ADDRESS, h1("darwin_arm64")): Decision.ADD,
-            HashKey.of(ADDRESS, zh("darwin_arm64")): Decision.ADD,
+        assert dict(done.list_suggestions(done.providers)) == {
+            HashKey.from_hash(ADDRESS, h1("darwin_arm64")): Decision.ADD,
+            HashKey.from_hash(ADDRESS, zh("darwin_arm64")): Decision.ADD,
         }
 
     def test_what_a_person_has_decided_is_not_suggested_again(self) -> None:
         done = review(OWN, audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
         added = decided(done, (h1("darwin_arm64"), Decision.ADD))
-        assert HashKey.of(ADDRESS, h1("darwin_arm64")) not in dict(added.suggested(added.providers))
+        assert HashKey.from_hash(ADDRESS, h1("darwin_arm64")) not in dict(added.list_suggestions(added.providers))
 
     def test_the_next_lock_file_has_exactly_what_was_decided(self) -> None:
         done = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
         after = decided(done, (zh("planted"), Decision.DROP), (h1("darwin_arm64"), Decision.ADD))
-        assert after.next_lock_file(SECOND_READER).decode() == HEADER + entry_text(*OWN, h1("darwin_arm64"))
+        assert after.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*OWN, h1("darwin_arm64"))
 
     def test_approving_a_mirrors_hash_adds_that_hash_and_nothing_else(self) -> None:
         other = answer(MIRROR, (zh("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
@@ -233,14 +233,14 @@ class TestDecisions:
         row = next(row for row in done.providers[0].rows if row.hash == zh("other"))
         assert row.verdict is Verdict.OFFERED
         after = decided(done, (zh("other"), Decision.ADD))
-        assert after.next_lock_file(SECOND_READER).decode() == HEADER + entry_text(*OWN, zh("other"))
+        assert after.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*OWN, zh("other"))
 
     def test_a_decision_that_no_longer_fits_falls_back_to_how_the_hash_stands(self) -> None:
         done = review(OWN, audit(origin_with(LINUX)))
         stale = decided(done, (OWN[0], Decision.ADD))
         (provider,) = stale.providers
         row = next(row for row in provider.rows if row.hash == OWN[0])
-        assert stale.decision(provider, row) is Decision.KEEP
+        assert stale.get_decision(provider, row) is Decision.KEEP
         assert stale.changes == {}
 
     def test_dropping_a_hash_that_is_not_locked_says_nothing(self) -> None:
@@ -257,12 +257,12 @@ class TestAudits:
             platforms=[LINUX],
         )
         done = begun.with_audit(audit(origin_with(LINUX)))
-        assert [provider.waiting for provider in done.providers] == [False, True]
-        assert done.provider(other) is begun.provider(other)
+        assert [provider.is_pending for provider in done.providers] == [False, True]
+        assert done.get_provider(other) is begun.get_provider(other)
 
     def test_a_provider_that_the_lock_file_does_not_have_is_a_key_error(self) -> None:
         with pytest.raises(KeyError, match="acme/other"):
-            review(OWN).provider(ProviderAddress.parse("registry.example.test/acme/other"))
+            review(OWN).get_provider(ProviderAddress.parse("registry.example.test/acme/other"))
 
     def test_a_hash_listed_twice_is_one_row_at_its_first_line(self) -> None:
         text = f'\nprovider "{ADDRESS}" {{\n  version = "1.2.3"\n  hashes = ["{OWN[0]}",\n    "{OWN[0]}"]\n}}\n'
@@ -292,10 +292,14 @@ class TestAudits:
 def test_what_waits_for_an_audit_that_never_comes_was_not_checked() -> None:
     begun = not_audited()
 
-    assert begun.answer_while(running=True) is Answer.CHECKING
-    assert begun.answer_while(running=False) is Answer.INCOMPLETE
-    assert audited().answer_while(running=True) is Answer.FINDINGS
+    assert begun.get_status(running=True) is ReviewStatus.CHECKING
+    assert begun.get_status(running=False) is ReviewStatus.INCOMPLETE
+    assert audited().get_status(running=True) is ReviewStatus.FINDINGS
 
 
 def test_what_a_person_has_to_see_to() -> None:
-    assert {each for each in Answer if each.objects} == {Answer.UNREADABLE, Answer.UNWRITTEN, Answer.FINDINGS}
+    assert {each for each in ReviewStatus if each.is_blocking} == {
+        ReviewStatus.UNREADABLE,
+        ReviewStatus.UNWRITTEN,
+        ReviewStatus.FINDINGS,
+    }

@@ -20,14 +20,16 @@ from builders.audits import (
 )
 
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM, HashRow, rows_of, waiting_rows
+from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM, HashRow, build_hash_rows, build_pending_rows
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import Hash
 
 
 def rows(known: Audit, *locked: Hash) -> tuple[HashRow, ...]:
-    return rows_of({hash_: line for line, hash_ in enumerate(locked, start=7)}, Evidence(known, frozenset({LINUX})), {})
+    return build_hash_rows(
+        {hash_: line for line, hash_ in enumerate(locked, start=7)}, Evidence(known, frozenset({LINUX})), {}
+    )
 
 
 def test_every_hash_that_is_locked_or_seen_has_one_row() -> None:
@@ -118,6 +120,6 @@ def test_platforms_that_only_a_mirror_claims_give_way_to_those_that_are_known() 
 
 
 def test_rows_before_the_audit_has_ended_say_that_nothing_is_known_yet() -> None:
-    (row,) = waiting_rows({zh("l"): 9})
+    (row,) = build_pending_rows({zh("l"): 9})
     assert (row.verdict, row.line, row.locked, row.observations) == (Verdict.UNCHECKED, 9, True, ())
     assert "has not ended yet" in row.reasons[0].text

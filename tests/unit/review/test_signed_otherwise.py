@@ -32,18 +32,18 @@ from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.dispositions import Summary, fold
+from lockwarden.core.evidence.dispositions import Summary, merge_observations
 from lockwarden.core.evidence.observations import Observation
-from lockwarden.core.evidence.seen_signatures import SeenSignature, signature_evidence, signature_in_words
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.seen_signatures import SeenSignature, describe_other_signature, list_signature_evidence
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import OtherKey, Policy, Rule, TrustedKey
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.review.context import Standards, evidence_under
-from lockwarden.core.review.requirements import covered_by
-from lockwarden.core.review.signers.other_signatures import signings_in_run, signings_of
+from lockwarden.core.review.context import ReviewContext, build_evidence
+from lockwarden.core.review.requirements import is_signed_with
+from lockwarden.core.review.signers.other_signatures import collect_other_signings, collect_run_signings
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme, Signer
@@ -69,7 +69,7 @@ def naming(*keys: OtherKey, **more: object) -> Policy:
     return replace(policy(), path="policy.hcl", other_keys=keys, **more)
 
 
-def mirror(signature: SeenSignature = GOOD, *, installed: bool = True) -> SourceAnswer:
+def mirror(signature: SeenSignature = GOOD, *, installed: bool = True) -> SourceResult:
     """A mirror whose index names two packages, of which one was downloaded."""
     packages = [package(LINUX, zh=zh("linux"), h1=h1("linux"), promised=[zh("linux")])] if installed else []
     seen: list[tuple[Hash, Observation]] = [
@@ -81,22 +81,22 @@ def mirror(signature: SeenSignature = GOOD, *, installed: bool = True) -> Source
     return replace(answer(MIRROR, *seen, packages=packages), other_signatures=(signature,))
 
 
-def origin(*seeds: str, authenticated: bool = True) -> SourceAnswer:
+def origin(*seeds: str, authenticated: bool = True) -> SourceResult:
     seen = [(zh(seed), signed(LINUX) if authenticated else reported(LINUX)) for seed in seeds]
     listing = zh_list(*map(zh, seeds), authenticated=authenticated)
     return answer(ORIGIN, *seen, packages=[], lists=[listing])
 
 
 def judged(rules: Policy, asked: Audit, now: datetime = NOW) -> Evidence:
-    return evidence_under(apply_policy(rules, asked, now), PLATFORMS)
+    return build_evidence(apply_policy(rules, asked, now), PLATFORMS)
 
 
 def test_a_key_that_the_policy_names_confirms_and_offers_what_the_signed_index_leads_to() -> None:
     evidence = judged(naming(key()), audit(mirror()))
-    verdict = judge_locked(zh("darwin"), evidence)
+    verdict = evaluate_locked_hash(zh("darwin"), evidence)
     assert verdict.verdict is Verdict.CONFIRMED
     assert "policy.hcl line 3 names this signer" in verdict.reasons[0].text
-    offer = judge_unlocked(zh("darwin"), evidence, recorded="")
+    offer = evaluate_unlocked_hash(zh("darwin"), evidence, recorded="")
     assert offer.verdict is Verdict.NEW
     assert f"policy.hcl line 3 names the signer, {COSIGN_KEY}; no client would record it" in offer.reasons[0].text
 
@@ -109,16 +109,16 @@ def test_a_key_that_the_policy_names_confirms_and_offers_what_the_signed_index_l
 def test_without_a_rule_for_the_provider_it_counts_for_nothing(rules: Policy) -> None:
     """S32: an empty list of keys trusts nothing."""
     evidence = judged(rules, audit(mirror()))
-    assert judge_locked(zh("darwin"), evidence).verdict is Verdict.UNCHECKED
-    assert judge_unlocked(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
+    assert evaluate_locked_hash(zh("darwin"), evidence).verdict is Verdict.UNCHECKED
+    assert evaluate_unlocked_hash(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
     assert not evidence.audit.dispositions[zh("darwin")].signed_otherwise_by
-    told = judge_locked(zh("darwin"), evidence).reasons[0].text
+    told = evaluate_locked_hash(zh("darwin"), evidence).reasons[0].text
     assert "whom no rule of the policy names for this provider" in told
 
 
 def test_what_no_package_was_installed_from_is_offered_and_not_new() -> None:
     evidence = judged(naming(key()), audit(mirror(installed=False)))
-    assert judge_unlocked(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
+    assert evaluate_unlocked_hash(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
 
 
 @pytest.mark.parametrize("outcome", [Outcome.ANSWERED, Outcome.NO_ANSWER])
@@ -126,15 +126,17 @@ def test_it_never_stands_against_the_origin_nor_in_for_its_silence(outcome: Outc
     """S45: a hash that GPG's list disowns stays disowned."""
     by_origin = origin("linux") if outcome is Outcome.ANSWERED else answer(ORIGIN, outcome=outcome, detail="silent")
     evidence = judged(naming(key()), audit(by_origin, mirror()))
-    verdict = judge_locked(zh("darwin"), evidence).verdict
+    verdict = evaluate_locked_hash(zh("darwin"), evidence).verdict
     assert verdict is (Verdict.DISOWNED if outcome is Outcome.ANSWERED else Verdict.UNCHECKED)
-    assert judge_unlocked(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
+    assert evaluate_unlocked_hash(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
 
 
 def test_what_the_origin_lists_too_is_counted() -> None:
     evidence = judged(naming(key()), audit(origin("linux", "darwin"), mirror()))
     counted = [
-        observation for observation in evidence.observations(zh("darwin")) if evidence.counts(zh("darwin"), observation)
+        observation
+        for observation in evidence.get_observations(zh("darwin"))
+        if evidence.is_sufficient(zh("darwin"), observation)
     ]
     assert len(counted) == 2
 
@@ -157,7 +159,11 @@ def test_whatever_became_of_it_changes_nothing_of_what_gpg_says(state: EvidenceS
         ),
     )
     alone, both = judged(rules, without), judged(rules, beside)
-    assert judge_locked(zh("linux"), alone).verdict is judge_locked(zh("linux"), both).verdict is Verdict.CONFIRMED
+    assert (
+        evaluate_locked_hash(zh("linux"), alone).verdict
+        is evaluate_locked_hash(zh("linux"), both).verdict
+        is Verdict.CONFIRMED
+    )
     for evidence in (alone, both):
         assert evidence.audit.dispositions[zh("linux")].signed_by_gpg_key_ids == {FINGERPRINT[-16:]}
         assert evidence.audit.summary is Summary.SIGNED
@@ -176,7 +182,7 @@ def test_two_signers_of_one_document_are_a_union() -> None:
     other = f"sha256:{'b' * 64}"
     signatures = [seen_signature(rule="policy", fingerprint=each) for each in (COSIGN_KEY, other)]
     seen = [signed_otherwise(LINUX, signature=signature) for signature in signatures]
-    assert {signer.fingerprint for signer in fold(seen).signed_otherwise_by} == {COSIGN_KEY, other}
+    assert {signer.fingerprint for signer in merge_observations(seen).signed_otherwise_by} == {COSIGN_KEY, other}
 
 
 @table(
@@ -189,15 +195,17 @@ def test_a_keys_window_is_judged_at_the_proven_time_or_else_now(
 ) -> None:
     """S27."""
     rules = naming(key(not_after=datetime(2027, 6, 1, tzinfo=UTC)))
-    (signing,) = signings_of(Standards(policy=rules, now=now), audit(mirror(seen_signature(signed_at=signed_at))))
+    (signing,) = collect_other_signings(
+        ReviewContext(policy=rules, now=now), audit(mirror(seen_signature(signed_at=signed_at)))
+    )
     assert signing.signature.counts is counts
     assert signing.signature.state is (EvidenceState.GOOD if counts else EvidenceState.KEY_EXPIRED)
     assert counts or "lets it sign until 2027-06-01" in signing.signature.detail
 
 
 def test_of_several_policies_each_has_to_name_the_signer() -> None:
-    review_ = review([zh("darwin")], audit(mirror()), standards=Standards(policy=naming(key(), also=(naming(),))))
-    (signing,) = signings_in_run([review_])
+    review_ = review([zh("darwin")], audit(mirror()), standards=ReviewContext(policy=naming(key(), also=(naming(),))))
+    (signing,) = collect_run_signings([review_])
     assert not signing.signature.counts
     assert signing.hashes == {zh("linux"), zh("darwin")}
 
@@ -205,7 +213,7 @@ def test_of_several_policies_each_has_to_name_the_signer() -> None:
 def test_a_mirrors_package_under_such_a_key_is_not_refused_for_want_of_gpgs_and_the_origins_is() -> None:
     pin = TrustedKey(rule=Rule("policy.hcl", 1), fingerprint=FINGERPRINT, owner="", providers=key().providers)
     rules = naming(key(), keys=(pin,))
-    assert judge_locked(h1("linux"), judged(rules, audit(mirror()))).verdict is Verdict.CONFIRMED
+    assert evaluate_locked_hash(h1("linux"), judged(rules, audit(mirror()))).verdict is Verdict.CONFIRMED
     given = answer(
         ORIGIN,
         (zh("linux"), reported(LINUX)),
@@ -213,7 +221,7 @@ def test_a_mirrors_package_under_such_a_key_is_not_refused_for_want_of_gpgs_and_
         (h1("linux"), computed(LINUX, package_zh=zh("linux"))),
         lists=[zh_list(zh("linux"), authenticated=False)],
     )
-    assert judge_locked(h1("linux"), judged(rules, audit(given, mirror()))).verdict is not Verdict.CONFIRMED
+    assert evaluate_locked_hash(h1("linux"), judged(rules, audit(given, mirror()))).verdict is not Verdict.CONFIRMED
 
 
 def test_a_required_scheme_that_nothing_signs_fails() -> None:
@@ -223,8 +231,8 @@ def test_a_required_scheme_that_nothing_signs_fails() -> None:
     required = read_policy(rules.encode(), path="policy.hcl", folder=Path("/")).requirements
     locked = [zh("linux"), zh("darwin"), h1("linux")]
 
-    def told(keys: tuple[OtherKey, ...], *answers: SourceAnswer) -> list[str]:
-        held = Standards(policy=naming(*keys, requirements=required), now=NOW)
+    def told(keys: tuple[OtherKey, ...], *answers: SourceResult) -> list[str]:
+        held = ReviewContext(policy=naming(*keys, requirements=required), now=NOW)
         found = review(locked, audit(*answers), standards=held).providers[0].problems
         return [problem.message for problem in found if problem.code == "signature-required"]
 
@@ -237,10 +245,10 @@ def test_a_required_scheme_that_nothing_signs_fails() -> None:
 
 def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
     evidence = judged(naming(key()), audit(origin("linux"), mirror()))
-    assert covered_by(SignatureScheme.GPG, zh("linux"), evidence)
-    assert covered_by(SignatureScheme.COSIGN_KEY, h1("linux"), evidence)
-    assert not covered_by(SignatureScheme.SSHSIG, h1("linux"), evidence)
-    assert not covered_by(SignatureScheme.GPG, zh("darwin"), evidence)
+    assert is_signed_with(SignatureScheme.GPG, zh("linux"), evidence)
+    assert is_signed_with(SignatureScheme.COSIGN_KEY, h1("linux"), evidence)
+    assert not is_signed_with(SignatureScheme.SSHSIG, h1("linux"), evidence)
+    assert not is_signed_with(SignatureScheme.GPG, zh("darwin"), evidence)
 
 
 @table(
@@ -265,14 +273,17 @@ def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
     ],
 )
 def test_words_never_say_more_than_was_checked(signature: SeenSignature, words: str) -> None:
-    assert signature_in_words(signature).endswith(words)
+    assert describe_other_signature(signature).endswith(words)
 
 
 def test_claims_are_told_as_claims_and_a_time_as_proven_or_not() -> None:
     seen = replace(seen_signature(claims=(("release", "1.2.3"),)), log=LogState.NOT_CHECKED)
-    assert signature_evidence(seen)[-2:] == ("log: not checked, no time proven", "the signer states release: 1.2.3")
-    assert "time proven" in signature_evidence(replace(seen, signed_at=SIGNED_AT))[3]
-    assert "on 2026-05-01" in signature_in_words(replace(seen, signed_at=SIGNED_AT))
+    assert list_signature_evidence(seen)[-2:] == (
+        "log: not checked, no time proven",
+        "the signer states release: 1.2.3",
+    )
+    assert "time proven" in list_signature_evidence(replace(seen, signed_at=SIGNED_AT))[3]
+    assert "on 2026-05-01" in describe_other_signature(replace(seen, signed_at=SIGNED_AT))
 
 
 def test_an_identity_is_named_whole() -> None:

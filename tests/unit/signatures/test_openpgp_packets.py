@@ -153,7 +153,7 @@ class TestSignaturePackets:
 
     def test_what_is_not_covered_is_left_out_but_for_the_maker(self) -> None:
         (found,) = read_packets(signature(unhashed=subpacket(0x80 | 100, b"x") + ISSUER))
-        (plain,) = read_packets(read_signature(found).naming(MAKER_ID))
+        (plain,) = read_packets(read_signature(found).encode_with_issuer(MAKER_ID))
         assert plain.raw == signature()
 
     def test_long_subpackets_are_read(self) -> None:
@@ -458,7 +458,7 @@ class TestKeyBlocks:
         )
         primary = next(shape for fingerprint, shape in block.keys.items() if shape.primary == fingerprint)
         assert (primary.user_ids, primary.user_attributes) == (2, 1)
-        assert len(list(block.subkeys_of(primary.primary))) == 1
+        assert len(list(block.iter_subkeys(primary.primary))) == 1
 
     def test_keys_of_other_versions_have_no_fingerprint_here(self) -> None:
         assert inspect_key_block(packet(6, b"\x06key") + packet(14, b"\x06sub")).keys == {}

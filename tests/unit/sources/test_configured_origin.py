@@ -7,29 +7,29 @@ from pathlib import Path
 import pytest
 from builders.audits import DEFAULT_HOST_ADDRESS, VERSION
 
-from lockwarden.core.audit.configured_sources import configured_sources, with_sources
+from lockwarden.core.audit.configured_sources import list_configured_sources, with_sources
 from lockwarden.core.audit.scheduler import ReleasePlan
 from lockwarden.core.audit.source_specs import name_sources
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.method_selection import effective_installation
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.method_selection import resolve_installation
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.platforms import Platform
 
 
 def asked(home: Path, working_folder: Path) -> list[str]:
     """The kinds of the sources that are asked for a provider, without any configuration."""
-    surroundings = Surroundings(
+    surroundings = ClientEnvironment(
         environ={"HOME": str(home), "XDG_DATA_DIRS": str(home / "share")},
         account_home="",
         platform=Platform("linux", "amd64"),
         directory=str(working_folder),
     )
-    specs = configured_sources(effective_installation(load_cli_config(surroundings), surroundings), surroundings)
+    specs = list_configured_sources(resolve_installation(load_cli_config(surroundings), surroundings), surroundings)
     named = {ref.id: spec for ref, spec in zip(name_sources(specs), specs, strict=True)}
     release = with_sources(
         ReleasePlan(address=DEFAULT_HOST_ADDRESS, version=VERSION, locked=frozenset()),
         named,
-        holds=lambda folder, address: True,
+        contains=lambda folder, address: True,
     )
     assert release.sources is not None
     return sorted(named[id_].kind.value for id_ in release.sources)

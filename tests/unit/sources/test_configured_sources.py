@@ -6,12 +6,12 @@ from pathlib import Path
 
 from builders.audits import ADDRESS, VERSION
 
-from lockwarden.core.audit.configured_sources import ORIGINS, configured_sources, overridden, with_sources
+from lockwarden.core.audit.configured_sources import ORIGINS, apply_dev_override, list_configured_sources, with_sources
 from lockwarden.core.audit.scheduler import ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.method_selection import effective_installation
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.method_selection import resolve_installation
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import ProviderInstallation
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.addresses import ProviderAddress
@@ -21,8 +21,8 @@ from lockwarden.core.values.severity import Severity
 OTHER = ProviderAddress.parse("registry.example.test/acme/other")
 
 
-def around(folder: Path) -> Surroundings:
-    return Surroundings(
+def around(folder: Path) -> ClientEnvironment:
+    return ClientEnvironment(
         environ={"HOME": str(folder), "XDG_DATA_DIRS": str(folder / "share")},
         account_home="",
         platform=Platform("linux", "amd64"),
@@ -33,17 +33,17 @@ def around(folder: Path) -> Surroundings:
 def installation(folder: Path, *methods: str) -> ProviderInstallation:
     lines = ["provider_installation {", *methods, "}"] if methods else []
     (folder / ".tofurc").write_text("\n".join([*lines, ""]), encoding="utf-8")
-    return effective_installation(load_cli_config(around(folder)).checked(), around(folder))
+    return resolve_installation(load_cli_config(around(folder)).raise_for_errors(), around(folder))
 
 
 def sources(folder: Path, *methods: str) -> tuple[SourceSpec, ...]:
-    return configured_sources(installation(folder, *methods), around(folder))
+    return list_configured_sources(installation(folder, *methods), around(folder))
 
 
 def chosen(specs: tuple[SourceSpec, ...], address: ProviderAddress) -> ReleasePlan:
     named = {ref.id: spec for ref, spec in zip(name_sources(specs), specs, strict=True)}
     release = ReleasePlan(address=address, version=VERSION, locked=frozenset())
-    return with_sources(release, named, holds=lambda folder, address: False)
+    return with_sources(release, named, contains=lambda folder, address: False)
 
 
 def test_without_a_configuration_the_origins_are_the_only_source(tmp_path: Path) -> None:
@@ -109,8 +109,8 @@ def test_a_provider_that_nothing_serves_is_a_problem(tmp_path: Path) -> None:
 def test_an_override_is_a_note_for_its_provider_alone(tmp_path: Path) -> None:
     made = installation(tmp_path, f'dev_overrides {{\n "{ADDRESS}" = "/build"\n}}', "direct {}")
     release = ReleasePlan(address=ADDRESS, version=VERSION, locked=frozenset())
-    (note,) = overridden(release, made).problems
+    (note,) = apply_dev_override(release, made).problems
     assert (note.code, note.severity) == ("dev-override", Severity.NOTE)
     assert note.message == f"{tmp_path / '.tofurc'}:3 replaces {ADDRESS} with what is in /build"
     other = ReleasePlan(address=OTHER, version=VERSION, locked=frozenset())
-    assert overridden(other, made) == other
+    assert apply_dev_override(other, made) == other

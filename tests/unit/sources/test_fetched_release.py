@@ -26,7 +26,7 @@ from builders.registry_cases import (
 
 from lockwarden.core.cache.local_packages import StoredPackage
 from lockwarden.core.evidence.observations import ReportedByRegistry
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer, SourceKind, SourceRef
+from lockwarden.core.evidence.source_answers import Outcome, SourceKind, SourceRef, SourceResult
 from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.protocols.registry_documents import MAX_PLATFORMS, PackageClaim, UnsignedPackages
 from lockwarden.core.sources.registry.fetched_release import FetchedRelease
@@ -67,19 +67,19 @@ def downloaded(zh: Hash = LINUX_ZH, error: ArchiveError | None = None) -> Packag
 def test_lists_that_name_every_platform_are_complete() -> None:
     release = known(answers={LINUX: answer()}, lists={LINUX: signed_sums()})
     assert release.complete
-    assert release.source_answer().lists[0].complete
+    assert release.build_result().lists[0].complete
 
 
 def test_lists_are_complete_together() -> None:
     half = known(answers={LINUX: answer()}, lists={LINUX: signed_sums(ONLY_LINUX)})
     assert half.uncovered == {DARWIN}
-    assert not half.source_answer().lists[0].complete
+    assert not half.build_result().lists[0].complete
     whole = known(
         answers={LINUX: answer(), DARWIN: answer(DARWIN)},
         lists={LINUX: signed_sums(ONLY_LINUX), DARWIN: signed_sums(ONLY_DARWIN)},
     )
-    assert whole.source_answer().lists[0].complete
-    assert len(whole.source_answer().lists[0].documents) == 2
+    assert whole.build_result().lists[0].complete
+    assert len(whole.build_result().lists[0].documents) == 2
 
 
 def test_a_platform_that_is_announced_and_denied_is_not_covered_by_a_list_for_another() -> None:
@@ -95,7 +95,7 @@ def test_a_denied_platform_is_absent_where_no_list_names_it() -> None:
     answers = {LINUX: answer(), WINDOWS: ABSENT, DARWIN: ABSENT}
     every = known(announced=BOTH | {WINDOWS}, answers=answers, lists={LINUX: signed_sums()})
     assert every.complete
-    assert every.source_answer().absent == {WINDOWS}
+    assert every.build_result().absent == {WINDOWS}
     alone = known(announced=frozenset({LINUX}), answers=answers, lists={LINUX: signed_sums(ONLY_LINUX)})
     assert alone.complete
     assert alone.absent == {WINDOWS, DARWIN}
@@ -116,7 +116,7 @@ def test_a_list_that_is_not_used_makes_nothing_complete() -> None:
         answers={LINUX: answer(), DARWIN: answer(DARWIN)}, lists={LINUX: signed_sums(ONLY_LINUX), DARWIN: bad}
     )
     assert not release.complete
-    assert release.source_answer().lists[0].hashes == {LINUX_ZH}
+    assert release.build_result().lists[0].hashes == {LINUX_ZH}
 
 
 def test_a_list_that_is_unsigned_among_signed_ones_adds_nothing_and_takes_nothing_away() -> None:
@@ -126,7 +126,7 @@ def test_a_list_that_is_unsigned_among_signed_ones_adds_nothing_and_takes_nothin
         downloads={DARWIN: downloaded(DARWIN_ZH)},
         checked={DARWIN: None},
     )
-    source_answer = release.source_answer()
+    source_answer = release.build_result()
     assert source_answer.lists[0].complete
     assert source_answer.lists[0].authenticated
     assert source_answer.lists[0].hashes == {LINUX_ZH}
@@ -185,7 +185,7 @@ class TestUnsignedClaims:
         )
 
     def refusals(self, release: FetchedRelease) -> list[str]:
-        return [seen.refused for hash_, seen in release.source_answer().observations if hash_ == self.PLANTED]
+        return [seen.refused for hash_, seen in release.build_result().observations if hash_ == self.PLANTED]
 
     def test_while_its_document_does_not_answer_the_list_is_open_and_the_claim_does_not_count(self) -> None:
         for open_ in (
@@ -194,7 +194,7 @@ class TestUnsignedClaims:
             self.release(answer(self.PLAN9), DOWN),
             self.release(answer(self.PLAN9, os="linux")),
         ):
-            assert open_.open == {self.PLAN9}
+            assert open_.unresolved == {self.PLAN9}
             assert not open_.complete
             assert self.refusals(open_) == ["no list of checksums that could be read names such a package"]
 
@@ -207,13 +207,13 @@ class TestUnsignedClaims:
             assert closed.complete
             assert self.refusals(closed)[0].startswith(("SHA256SUMS does not list", "the list is not signed"))
             assert all(self.refusals(closed))
-            assert "reported-hashes-contradict-sums" in {problem.code for problem in closed.source_answer().problems}
+            assert "reported-hashes-contradict-sums" in {problem.code for problem in closed.build_result().problems}
 
     def test_a_list_of_its_own_that_cannot_be_used_leaves_the_others_open(self) -> None:
         bad = signed_sums(f"{'e' * 64}  plan9.zip\n", judgement(SignatureState.BAD))
         release = self.release(answer(self.PLAN9), bad)
         assert not release.complete
-        assert not any(seen.vouches for hash_, seen in release.source_answer().observations if hash_ == self.PLANTED)
+        assert not any(seen.vouches for hash_, seen in release.build_result().observations if hash_ == self.PLANTED)
 
     def test_claims_do_not_complete_a_list_that_names_one_platform(self) -> None:
         claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_ZH,), size=7),))
@@ -227,7 +227,7 @@ class TestUnsignedClaims:
 def test_an_answer_for_another_release_is_not_used_and_told() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_H1,), size=1),))
     astray = answer(filename="terraform-provider-widget_1.0.1_linux_amd64.zip", packages=claims)
-    source_answer = known(answers={LINUX: astray}, checked={LINUX: None}).source_answer()
+    source_answer = known(answers={LINUX: astray}, checked={LINUX: None}).build_result()
     assert source_answer.observations == ()
     assert source_answer.packages[0].outcome is Outcome.NO_ANSWER
     assert source_answer.packages[0].detail == "the registry answers with a file of widget 1.0.1"
@@ -240,14 +240,14 @@ def test_an_answer_for_another_release_is_not_used_and_told() -> None:
 def test_an_answer_with_the_file_of_another_platform_is_not_used() -> None:
     name = "terraform-provider-widget_1.0.0_darwin_arm64.zip"
     release = known(answers={LINUX: answer(filename=name)}, checked={LINUX: None}, lists={DARWIN: signed_sums()})
-    assert release.package_facts(LINUX).detail == "the registry answers with a file of darwin_arm64"
-    assert not release.good_answers
+    assert release.describe_package(LINUX).detail == "the registry answers with a file of darwin_arm64"
+    assert not release.matching_responses
 
 
 def test_an_answer_for_another_platform_is_not_used_and_told() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_H1,), size=1),))
     release = known(answers={LINUX: answer(os="plan9", packages=claims)}, checked={LINUX: None})
-    source_answer = release.source_answer()
+    source_answer = release.build_result()
     assert source_answer.observations == ()
     assert source_answer.packages[0].outcome is Outcome.NO_ANSWER
     assert "instead of linux_amd64" in source_answer.packages[0].client_refusal
@@ -260,7 +260,7 @@ def test_what_a_registry_reports_does_not_count_when_its_list_could_not_be_had()
         answers={LINUX: answer(), DARWIN: answer(DARWIN, packages=claims)},
         lists={LINUX: signed_sums(ONLY_LINUX), DARWIN: DOWN},
     )
-    reports = [seen for hash_, seen in release.source_answer().observations if hash_ == DARWIN_H1]
+    reports = [seen for hash_, seen in release.build_result().observations if hash_ == DARWIN_H1]
     assert [isinstance(seen, ReportedByRegistry) and seen.refused for seen in reports] == [
         "its list of checksums could not be checked"
     ]
@@ -273,7 +273,7 @@ def test_a_package_that_was_hashed_is_told_with_its_list() -> None:
         downloads={LINUX: downloaded()},
         checked={LINUX: None},
     )
-    source_answer = release.source_answer()
+    source_answer = release.build_result()
     assert source_answer.packages[0].hashes == {LINUX_ZH, LINUX_H1}
     assert not source_answer.packages[0].client_refusal
     assert not source_answer.problems
@@ -286,7 +286,7 @@ def test_bytes_that_are_no_archive_say_why() -> None:
         downloads={LINUX: downloaded(error=ArchiveError("it is a web page", code=ArchiveFault.HTML))},
         checked={LINUX: None},
     )
-    assert release.source_answer().packages[0].client_refusal == "it is no archive: it is a web page"
+    assert release.build_result().packages[0].client_refusal == "it is no archive: it is a web page"
 
 
 def test_the_first_thing_that_went_wrong_is_why_there_is_no_package() -> None:
@@ -298,7 +298,7 @@ def test_the_first_thing_that_went_wrong_is_why_there_is_no_package() -> None:
         downloads={DARWIN: later},
         checked=checked,
     )
-    source_answer = release.source_answer()
+    source_answer = release.build_result()
     assert [(package.outcome, package.detail) for package in source_answer.packages] == [
         (Outcome.NO_ANSWER, "it is down"),
         (Outcome.NO_ANSWER, "another"),
@@ -311,7 +311,7 @@ def test_the_first_thing_that_went_wrong_is_why_there_is_no_package() -> None:
 
 
 def test_a_platform_without_a_package_is_not_there() -> None:
-    (package,) = known(answers={LINUX: ABSENT}, checked={LINUX: None}).source_answer().packages
+    (package,) = known(answers={LINUX: ABSENT}, checked={LINUX: None}).build_result().packages
     assert (package.outcome, package.detail) == (Outcome.NOT_THERE, "there is none")
 
 
@@ -331,7 +331,7 @@ def test_a_refusal_of_every_package_comes_before_all_others() -> None:
         downloads={LINUX: downloaded()},
         checked={LINUX: None},
     )
-    assert release.source_answer().packages[0].client_refusal == "the list of versions is odd"
+    assert release.build_result().packages[0].client_refusal == "the list of versions is odd"
 
 
 def test_one_document_behind_several_answers_is_told_once() -> None:
@@ -339,7 +339,7 @@ def test_one_document_behind_several_answers_is_told_once() -> None:
     release = known(
         answers={LINUX: answer(), DARWIN: answer(DARWIN)}, lists={LINUX: listed, DARWIN: signed_sums(f"{SUMS}\n")}
     )
-    source_answer = release.source_answer()
+    source_answer = release.build_result()
     assert len(source_answer.signatures) == 1
     assert len(source_answer.keys) == 1
     assert [problem.code for problem in source_answer.problems] == ["sums-empty-line"]
@@ -351,12 +351,12 @@ def test_a_finding_is_the_same_whatever_came_first() -> None:
     lists: dict[Platform, Any] = {LINUX: signed_sums(ONLY_LINUX), DARWIN: signed_sums(ONLY_DARWIN)}
     downloads = {LINUX: downloaded(), DARWIN: downloaded(DARWIN_ZH)}
 
-    def made(order: list[Platform]) -> SourceAnswer:
+    def made(order: list[Platform]) -> SourceResult:
         return known(
             answers={platform: answers[platform] for platform in order},
             lists={platform: lists[platform] for platform in order if platform in lists},
             downloads={platform: downloads[platform] for platform in order if platform in downloads},
             checked=dict.fromkeys(order),
-        ).source_answer()
+        ).build_result()
 
     assert made([LINUX, DARWIN, WINDOWS]) == made([WINDOWS, DARWIN, LINUX]) == made([DARWIN, WINDOWS, LINUX])

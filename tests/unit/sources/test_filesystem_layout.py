@@ -45,7 +45,7 @@ def test_an_unpacked_package_is_a_folder_below_its_version(tmp_path: Path) -> No
         ("1.2.3-rc.1+b", "darwin_arm64", f"{FOLDER}/1.2.3-rc.1+b/darwin_arm64"),
     ]
     assert not any(package.packed for package in found.packages)
-    assert [str(package.version) for package in found.of_version(Version(1, 2, 3))] == ["1.2.3"]
+    assert [str(package.version) for package in found.select_version(Version(1, 2, 3))] == ["1.2.3"]
     assert found.ignored == ()
 
 

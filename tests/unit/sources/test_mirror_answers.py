@@ -9,7 +9,12 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.sources.protocols import mirror_documents as answers
-from lockwarden.core.sources.protocols.mirror_documents import MAX_HASHES, MAX_TEXT, read_archives, read_mirror_index
+from lockwarden.core.sources.protocols.mirror_documents import (
+    MAX_HASHES,
+    MAX_STRING_LENGTH,
+    read_archives,
+    read_mirror_index,
+)
 from lockwarden.core.values.go_json import BodyError, looks_like_html, read_json
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -154,7 +159,7 @@ def test_archives_are_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     many = json.dumps({"archives": {"a_b": {"hashes": ["zh:x"] * (MAX_HASHES + 1)}}})
     with pytest.raises(BodyError, match="hashes for one platform"):
         read_archives(many.encode())
-    long = json.dumps({"archives": {"a_b": {"url": "../" * MAX_TEXT}}})
+    long = json.dumps({"archives": {"a_b": {"url": "../" * MAX_STRING_LENGTH}}})
     with pytest.raises(BodyError, match="characters in one text"):
         read_archives(long.encode())
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.sources.protocols.mirror_urls import archive_url, document_url
+from lockwarden.core.sources.protocols.mirror_urls import build_mirror_document_url, resolve_archive_url
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import BadAnswerError, Stage
 
@@ -34,11 +34,13 @@ FOLDER = "https://mirror.example.test/p/example.test/acme/widget"
     ],
 )
 def test_documents_lie_below_the_base_with_the_host_in_punycode(base: str, address: str, url: str) -> None:
-    assert document_url(base, ProviderAddress.parse(address), "index.json") == url
+    assert build_mirror_document_url(base, ProviderAddress.parse(address), "index.json") == url
 
 
 def test_a_version_with_metadata_keeps_its_sign() -> None:
-    url = document_url("https://m.test/", ProviderAddress.parse("example.test/acme/widget"), "1.2.3-rc.1+a.b.json")
+    url = build_mirror_document_url(
+        "https://m.test/", ProviderAddress.parse("example.test/acme/widget"), "1.2.3-rc.1+a.b.json"
+    )
     assert url == "https://m.test/example.test/acme/widget/1.2.3-rc.1+a.b.json"
 
 
@@ -56,7 +58,7 @@ def test_a_version_with_metadata_keeps_its_sign() -> None:
     ],
 )
 def test_an_archives_url_is_relative_to_its_document(written: str, url: str) -> None:
-    assert archive_url(DOCUMENT, written) == url
+    assert resolve_archive_url(DOCUMENT, written) == url
 
 
 @table(
@@ -70,5 +72,5 @@ def test_an_archives_url_is_relative_to_its_document(written: str, url: str) -> 
 )
 def test_what_is_no_url_is_a_bad_answer(written: str, code: str) -> None:
     with pytest.raises(BadAnswerError) as caught:
-        archive_url(DOCUMENT, written)
+        resolve_archive_url(DOCUMENT, written)
     assert (caught.value.code, caught.value.stage) == (code, Stage.ARCHIVES)

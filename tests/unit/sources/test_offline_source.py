@@ -13,25 +13,25 @@ import httpx
 from builders.audits import ADDRESS, LINUX, MIRROR, ORIGIN, VERSION, audit, zh
 from builders.stored_packages import receive
 
-from lockwarden.core.audit.network import opened_network
+from lockwarden.core.audit.network import open_network
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.cache.fresh_packages import FreshPackageStore
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import ignore
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer, SourceRef
+from lockwarden.core.evidence.events import ignore_event
+from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Verdict, judge_locked
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
 from lockwarden.core.sources.offline import OfflineSource
 from lockwarden.core.values.clients import ClientSettings
 
 
-def finding_of(ref: SourceRef) -> SourceAnswer:
-    async def run() -> SourceAnswer:
-        release = await OfflineSource(ref).open(ADDRESS, VERSION, platforms=[LINUX], report=ignore)
+def finding_of(ref: SourceRef) -> SourceResult:
+    async def run() -> SourceResult:
+        release = await OfflineSource(ref).open(ADDRESS, VERSION, platforms=[LINUX], report=ignore_event)
         await release.check(LINUX)
-        return release.source_answer()
+        return release.build_result()
 
     return asyncio.run(run())
 
@@ -46,28 +46,28 @@ def test_nor_is_anything_asked_where_the_network_was_opened_all_the_same() -> No
     def answer(request: httpx.Request) -> httpx.Response:
         raise AssertionError(f"{request.url} was asked")
 
-    options = AuditOptions(sources=(), platforms=PlatformChoice(wanted=frozenset({LINUX})), offline=True)
+    options = AuditOptions(sources=(), platforms=PlatformChoice(requested=frozenset({LINUX})), offline=True)
     runtime = Runtime(
         environ=dict(os.environ),
-        cache_folder=None,
+        cache_dir=None,
         transport=httpx.MockTransport(answer),
         now=lambda: datetime.now(UTC),
     )
 
-    async def run() -> SourceAnswer:
+    async def run() -> SourceResult:
         async with (
             PackageStore(None, now=time.time) as store,
-            opened_network(options, runtime, store, ignore) as network,
+            open_network(options, runtime, store, ignore_event) as network,
         ):
-            mirror = network.network_mirror(MIRROR, None, ClientSettings())
-            return (await mirror.open(ADDRESS, VERSION, platforms=[LINUX], report=ignore)).source_answer()
+            mirror = network.create_network_mirror(MIRROR, None, ClientSettings())
+            return (await mirror.open(ADDRESS, VERSION, platforms=[LINUX], report=ignore_event)).build_result()
 
     found = asyncio.run(run())
     assert (found.outcome, "--offline" in found.detail) == (Outcome.NO_ANSWER, True)
 
 
 def test_what_the_origin_could_settle_stays_unchecked() -> None:
-    judgement = judge_locked(zh("a"), Evidence(audit(finding_of(ORIGIN))))
+    judgement = evaluate_locked_hash(zh("a"), Evidence(audit(finding_of(ORIGIN))))
     assert judgement.verdict is Verdict.UNCHECKED
 
 

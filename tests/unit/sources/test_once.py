@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from lockwarden.core.sources.single_flight import Once
+from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
 
@@ -35,7 +35,7 @@ async def settle() -> None:
 
 def test_many_who_ask_at_once_share_one_answer() -> None:
     async def scenario() -> tuple[list[int], int]:
-        once, maker = Once[str, int](), Maker()
+        once, maker = SingleFlight[str, int](), Maker()
         tasks = [asyncio.ensure_future(once.get("a", maker)) for _ in range(5)]
         await settle()
         maker.may_end.set()
@@ -47,7 +47,7 @@ def test_many_who_ask_at_once_share_one_answer() -> None:
 
 def test_each_key_has_its_own_answer() -> None:
     async def scenario() -> tuple[int, int]:
-        once, maker = Once[str, int](), Maker()
+        once, maker = SingleFlight[str, int](), Maker()
         maker.may_end.set()
         return await once.get("a", maker), await once.get("b", maker)
 
@@ -56,7 +56,7 @@ def test_each_key_has_its_own_answer() -> None:
 
 def test_a_failure_is_shared_by_those_who_waited_and_then_forgotten() -> None:
     async def scenario() -> tuple[list[str], int, int]:
-        once, maker = Once[str, int](), Maker()
+        once, maker = SingleFlight[str, int](), Maker()
         maker.error = NoAnswerError("down", stage=Stage.DISCOVERY)
         tasks = [asyncio.ensure_future(once.get("a", maker)) for _ in range(3)]
         await settle()
@@ -71,7 +71,7 @@ def test_a_failure_is_shared_by_those_who_waited_and_then_forgotten() -> None:
 
 def test_another_takes_over_when_the_one_that_asks_is_cancelled() -> None:
     async def scenario() -> tuple[int, int]:
-        once, maker = Once[str, int](), Maker()
+        once, maker = SingleFlight[str, int](), Maker()
         first = asyncio.ensure_future(once.get("a", maker))
         second = asyncio.ensure_future(once.get("a", maker))
         await settle()
@@ -87,7 +87,7 @@ def test_another_takes_over_when_the_one_that_asks_is_cancelled() -> None:
 
 def test_one_who_waits_can_be_cancelled_alone() -> None:
     async def scenario() -> tuple[int, int]:
-        once, maker = Once[str, int](), Maker()
+        once, maker = SingleFlight[str, int](), Maker()
         first = asyncio.ensure_future(once.get("a", maker))
         second = asyncio.ensure_future(once.get("a", maker))
         await settle()

@@ -7,8 +7,8 @@ from builders.tables import table
 
 from lockwarden.core.sources.registry.package_names import (
     FileKind,
-    Spelling,
-    label_of,
+    NameStyle,
+    classify_file_name,
 )
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
@@ -45,7 +45,7 @@ LINUX = Platform("linux", "amd64")
     ],
 )
 def test_a_file_name_says_what_the_file_is_to_the_release(name: str, kind: FileKind, platform: Platform | None) -> None:
-    label = label_of(name, type_name="widget", version=Version.parse("1.2.3"))
+    label = classify_file_name(name, type_name="widget", version=Version.parse("1.2.3"))
     assert (label.kind, label.platform, label.release) == (kind, platform, "")
 
 
@@ -71,7 +71,7 @@ def test_a_file_name_says_what_the_file_is_to_the_release(name: str, kind: FileK
     ],
 )
 def test_a_package_name_of_another_type_or_version_says_which(name: str, release: str) -> None:
-    label = label_of(name, type_name="widget", version=Version.parse("1.2.3"))
+    label = classify_file_name(name, type_name="widget", version=Version.parse("1.2.3"))
     assert (label.kind, label.platform, label.release) == (FileKind.FOREIGN_PACKAGE, None, release)
 
 
@@ -80,7 +80,7 @@ def test_a_package_name_of_another_type_or_version_says_which(name: str, release
     ["terraform-provider-other_1.2.3_manifest.json", "terraform-provider-widget_1.2.4_linux_amd64.zip.sbom.json"],
 )
 def test_a_file_of_another_release_that_is_no_package_is_told_apart(name: str) -> None:
-    label = label_of(name, type_name="widget", version=Version.parse("1.2.3"))
+    label = classify_file_name(name, type_name="widget", version=Version.parse("1.2.3"))
     assert label.kind is FileKind.FOREIGN
     assert label.release
 
@@ -88,26 +88,28 @@ def test_a_file_of_another_release_that_is_no_package_is_told_apart(name: str) -
 @table(
     ("version", "name", "spelling"),
     [
-        ("1.2.3", "terraform-provider-widget_1.2.3_linux_amd64.zip", Spelling.USUAL),
-        ("1.2.3", "terraform-provider-widget_v1.2.3_linux_amd64.zip", Spelling.USUAL),
-        ("1.2.3", "terraform-provider-Widget_1.2.3_linux_amd64.zip", Spelling.OTHER),
-        ("1.2.0", "terraform-provider-widget_1.2_linux_amd64.zip", Spelling.OTHER),
-        ("1.2.3+build.5", "terraform-provider-widget_1.2.3+build.5_linux_amd64.zip", Spelling.USUAL),
-        ("1.2.3+build.5", "terraform-provider-widget_1.2.3.build.5_linux_amd64.zip", Spelling.OTHER),
-        ("1.2.3+build.5", "terraform-provider-widget_v1.2.3%2Bbuild.5_linux_amd64.zip", Spelling.OTHER),
-        ("1.2.3-rc.1+5", "terraform-provider-widget_1.2.3-rc.1.5_linux_amd64.zip", Spelling.AMBIGUOUS),
+        ("1.2.3", "terraform-provider-widget_1.2.3_linux_amd64.zip", NameStyle.USUAL),
+        ("1.2.3", "terraform-provider-widget_v1.2.3_linux_amd64.zip", NameStyle.USUAL),
+        ("1.2.3", "terraform-provider-Widget_1.2.3_linux_amd64.zip", NameStyle.OTHER),
+        ("1.2.0", "terraform-provider-widget_1.2_linux_amd64.zip", NameStyle.OTHER),
+        ("1.2.3+build.5", "terraform-provider-widget_1.2.3+build.5_linux_amd64.zip", NameStyle.USUAL),
+        ("1.2.3+build.5", "terraform-provider-widget_1.2.3.build.5_linux_amd64.zip", NameStyle.OTHER),
+        ("1.2.3+build.5", "terraform-provider-widget_v1.2.3%2Bbuild.5_linux_amd64.zip", NameStyle.OTHER),
+        ("1.2.3-rc.1+5", "terraform-provider-widget_1.2.3-rc.1.5_linux_amd64.zip", NameStyle.AMBIGUOUS),
     ],
 )
-def test_an_honest_name_may_write_the_release_in_another_way(version: str, name: str, spelling: Spelling) -> None:
-    label = label_of(name, type_name="widget", version=Version.parse(version))
-    assert (label.kind, label.platform, label.spelling) == (FileKind.PACKAGE, LINUX, spelling)
+def test_an_honest_name_may_write_the_release_in_another_way(version: str, name: str, spelling: NameStyle) -> None:
+    label = classify_file_name(name, type_name="widget", version=Version.parse(version))
+    assert (label.kind, label.platform, label.style) == (FileKind.PACKAGE, LINUX, spelling)
 
 
 def test_a_type_with_dashes_is_found_in_the_name() -> None:
-    label = label_of("terraform-provider-x-beta_0.1.0_darwin_arm64.zip", type_name="x-beta", version=Version(0, 1, 0))
+    label = classify_file_name(
+        "terraform-provider-x-beta_0.1.0_darwin_arm64.zip", type_name="x-beta", version=Version(0, 1, 0)
+    )
     assert label.platform == Platform("darwin", "arm64")
 
 
 def test_the_usual_name_of_a_package_has_type_version_and_platform() -> None:
     name = "terraform-provider-widget_1.2.3-rc.1_linux_amd64.zip"
-    assert label_of(name, type_name="widget", version=Version.parse("1.2.3-rc.1")).platform == LINUX
+    assert classify_file_name(name, type_name="widget", version=Version.parse("1.2.3-rc.1")).platform == LINUX

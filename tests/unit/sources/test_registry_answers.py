@@ -11,7 +11,7 @@ from builders.tables import table
 from lockwarden.core.sources.protocols.registry_documents import (
     MAX_KEYS,
     MAX_PLATFORMS,
-    MAX_TEXT,
+    MAX_STRING_LENGTH,
     read_package_metadata,
     read_services,
     read_versions,
@@ -124,8 +124,8 @@ def test_metadata_is_read_as_written() -> None:
     assert (answer.shasums_url, answer.shasums_signature_url) == ("SHA256SUMS", "SHA256SUMS.sig")
     assert answer.keys == ("ARMOR",)
     assert answer.packages.claims == ()
-    assert not answer.packages.flaw
-    assert not answer.extra.flaw
+    assert not answer.packages.parse_error
+    assert not answer.extra.parse_error
 
 
 def test_property_names_match_in_any_case_and_only_the_first_value_counts() -> None:
@@ -169,7 +169,7 @@ def test_metadata_with_a_property_of_the_wrong_type_is_refused_with_its_place(ch
 
 
 def test_a_text_of_any_length_is_not_accepted() -> None:
-    assert read_package_metadata(metadata(download_url="x" * MAX_TEXT)).download_url == "x" * MAX_TEXT
+    assert read_package_metadata(metadata(download_url="x" * MAX_STRING_LENGTH)).download_url == "x" * MAX_STRING_LENGTH
     with pytest.raises(BodyError, match="8193 characters in one text; the limit is 8192"):
         read_package_metadata(metadata(download_url="../" * 2731))
 
@@ -186,9 +186,9 @@ def test_packages_give_hashes_and_size_of_each_platform() -> None:
     linux, darwin = answer.packages.claims
     assert (linux.platform, linux.hashes, linux.size) == (LINUX, (Hash(ZH), Hash(H1)), 17)
     assert (darwin.platform, darwin.hashes, darwin.size) == (DARWIN, (Hash("h9:new"),), 0)
-    assert answer.packages.claim(DARWIN) == darwin
-    assert answer.packages.claim(Platform("plan9", "386")) is None
-    assert not answer.packages.flaw
+    assert answer.packages.get_claim(DARWIN) == darwin
+    assert answer.packages.get_claim(Platform("plan9", "386")) is None
+    assert not answer.packages.parse_error
 
 
 @table(
@@ -201,7 +201,7 @@ def test_packages_give_hashes_and_size_of_each_platform() -> None:
         ),
         ({"linux_amd64": {"hashes": [ZH], "package_size": "17"}}, "Expected `int`, got `str`"),
         ({"linux_amd64": {"hashes": [ZH], "package_size": 1.5}}, "Expected `int`, got `float`"),
-        ({"linux_amd64": {"hashes": ["zh:" + "0" * MAX_TEXT]}}, "has a hash without a scheme"),
+        ({"linux_amd64": {"hashes": ["zh:" + "0" * MAX_STRING_LENGTH]}}, "has a hash without a scheme"),
         ([], "Expected `object`, got `array`"),
         (
             {f"linux_a{number}": {} for number in range(MAX_PLATFORMS + 1)},
@@ -211,7 +211,7 @@ def test_packages_give_hashes_and_size_of_each_platform() -> None:
 )
 def test_packages_that_the_client_stumbles_over_leave_the_rest_of_the_answer_readable(packages: Any, flaw: str) -> None:
     answer = read_package_metadata(metadata(packages=packages))
-    assert flaw in answer.packages.flaw
+    assert flaw in answer.packages.parse_error
     assert answer.shasum == "ab" * 32
 
 
@@ -220,14 +220,14 @@ def test_what_can_be_read_of_packages_is_kept_beside_the_flaw() -> None:
         metadata(packages={"weird": {}, "linux_amd64": {"hashes": [ZH, "x"], "package_size": 3}})
     )
     assert [(claim.platform, claim.hashes) for claim in answer.packages.claims] == [(LINUX, (Hash(ZH),))]
-    assert answer.packages.flaw
+    assert answer.packages.parse_error
 
 
 def test_the_first_proposed_shape_pairs_an_archive_with_its_contents() -> None:
     answer = read_package_metadata(metadata(hashes={ZH: [H1, "h9:new"]}))
     assert answer.extra.by_zh == ((Hash(ZH), (Hash(H1), Hash("h9:new"))),)
     assert answer.extra.flat == ()
-    assert not answer.extra.flaw
+    assert not answer.extra.parse_error
 
 
 def test_the_second_proposed_shape_is_a_flat_list() -> None:
@@ -251,9 +251,9 @@ def test_the_second_proposed_shape_is_a_flat_list() -> None:
 )
 def test_hashes_of_another_form_are_a_flaw_and_no_error(hashes: Any, flaw: str) -> None:
     answer = read_package_metadata(metadata(hashes=hashes))
-    assert flaw in answer.extra.flaw
+    assert flaw in answer.extra.parse_error
     assert answer.shasum == "ab" * 32
 
 
 def test_a_long_text_is_cut_in_a_flaw() -> None:
-    assert read_package_metadata(metadata(hashes=["x" * 500])).extra.flaw.endswith(f"“{'x' * 80}…”")
+    assert read_package_metadata(metadata(hashes=["x" * 500])).extra.parse_error.endswith(f"“{'x' * 80}…”")

@@ -27,11 +27,11 @@ from lockwarden.core.archives.inspection import Oddity, OddityCode
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim, UnsignedPackages
-from lockwarden.core.sources.registry.checks import answer_refusal
-from lockwarden.core.sources.registry.package_response import PlatformAnswer
-from lockwarden.core.sources.registry.packages import ReceivedPackage, answer_problems
+from lockwarden.core.sources.registry.checks import find_metadata_rejection
+from lockwarden.core.sources.registry.package_response import PackageResponse
+from lockwarden.core.sources.registry.packages import ReceivedPackage, find_response_problems
 from lockwarden.core.sources.registry.signed_sums import SignedSums
-from lockwarden.core.sources.registry.sums_observations import conflicting_files
+from lockwarden.core.sources.registry.sums_observations import find_conflicting_files
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -44,7 +44,7 @@ SIZE = 100
 
 
 def received(
-    asked: PlatformAnswer | None = None,
+    asked: PackageResponse | None = None,
     listed: SignedSums | None = None,
     *,
     settings: ClientSettings = OPENTOFU,
@@ -54,9 +54,9 @@ def received(
     document = listed or signed_sums(settings=settings)
     values: dict[str, Any] = {"facts": archive_facts(), "size": SIZE} | changes
     return ReceivedPackage(
-        answer=asked or answer(),
-        listed=document,
-        conflicts=conflicting_files([document]),
+        response=asked or answer(),
+        checksums=document,
+        conflicts=find_conflicting_files([document]),
         settings=settings,
         source="direct",
         location="https://example.test/package.zip",
@@ -67,16 +67,16 @@ def received(
 
 def packages(*hashes: str, size: int = SIZE, platform: Platform = LINUX, flaw: str = "") -> UnsignedPackages:
     claim = PackageClaim(platform=platform, hashes=tuple(Hash(text) for text in hashes), size=size)
-    return UnsignedPackages(claims=(claim,), flaw=flaw)
+    return UnsignedPackages(claims=(claim,), parse_error=flaw)
 
 
 def codes(package: ReceivedPackage) -> dict[str, Severity]:
-    return {problem.code: problem.severity for problem in package.problems()}
+    return {problem.code: problem.severity for problem in package.iter_problems()}
 
 
 def computed(package: ReceivedPackage) -> dict[Hash, ComputedLocally]:
     found = {}
-    for hash_, seen in package.observations():
+    for hash_, seen in package.iter_observations():
         assert isinstance(seen, ComputedLocally)
         found[hash_] = seen
     return found
@@ -120,20 +120,20 @@ def test_other_bytes_than_promised_do_not_count_and_are_refused() -> None:
 
 def test_an_answer_that_contradicts_the_list_is_told_with_all_three_digests() -> None:
     package = received(answer(shasum=OTHER_ZH.value))
-    (problem,) = package.problems()
+    (problem,) = package.iter_problems()
     assert problem.code == "shasum-contradicts-sums"
     assert OTHER_ZH.value in problem.message
     assert f"{LINUX_ZH.value}; the package has {LINUX_ZH.value}" in problem.message
     assert "line 1 has sha256" in package.package_facts.client_refusal
-    assert package.refused
+    assert package.rejection
     stale_list = received(answer(shasum=OTHER_ZH.value), zh=OTHER_ZH)
-    assert stale_list.refused == "its bytes are not what SHA256SUMS lists"
+    assert stale_list.rejection == "its bytes are not what SHA256SUMS lists"
     assert stale_list.package_facts.promised == frozenset()
 
 
 def test_a_package_that_the_list_does_not_name_does_not_count() -> None:
     package = received(listed=signed_sums(f"{DARWIN_ZH.value}  {LINUX_FILE}x\n"))
-    assert package.refused == "SHA256SUMS does not list it"
+    assert package.rejection == "SHA256SUMS does not list it"
     assert package.package_facts.client_refusal == f"SHA256SUMS has no hash for “{LINUX_FILE}”"
     assert codes(package) == {"package-not-listed": Severity.ERROR}
     both = received(listed=signed_sums(f"{DARWIN_ZH.value}  {LINUX_FILE}x\n"), zh=OTHER_ZH)
@@ -143,14 +143,14 @@ def test_a_package_that_the_list_does_not_name_does_not_count() -> None:
 def test_a_file_name_that_is_a_url_is_refused_by_the_client_and_found_by_its_usual_name() -> None:
     package = received(answer(filename=f"https://dl.example.test/{LINUX_FILE}"))
     assert package.package_facts.client_refusal == f"SHA256SUMS has no hash for “https://dl.example.test/{LINUX_FILE}”"
-    assert not package.refused
+    assert not package.rejection
     assert package.package_facts.promised == {LINUX_ZH}
     assert codes(package) == {"package-listed-otherwise": Severity.WARNING}
 
 
 def test_an_unusual_file_name_counts_when_the_list_has_the_same() -> None:
     package = received(answer(filename="widget-linux.zip"), signed_sums(f"{LINUX_ZH.value}  widget-linux.zip\n"))
-    assert not package.refused
+    assert not package.rejection
     assert not package.package_facts.client_refusal
 
 
@@ -159,10 +159,10 @@ def test_a_file_that_the_list_has_beside_the_package_is_accepted_by_the_client_a
     package = received(
         other, signed_sums(f"{SUMS}{OTHER_ZH.value}  terraform-provider-widget_1.0.0_debug.zip\n"), zh=OTHER_ZH
     )
-    assert package.refused == "SHA256SUMS has it beside the linux_amd64 package, not as that"
+    assert package.rejection == "SHA256SUMS has it beside the linux_amd64 package, not as that"
     assert not package.package_facts.client_refusal
     assert package.package_facts.promised == {OTHER_ZH}
-    (problem,) = package.problems()
+    (problem,) = package.iter_problems()
     assert problem.code == "shasum-contradicts-sums"
     assert "as “terraform-provider-widget_1.0.0_debug.zip”, a file beside that package" in problem.message
     assert problem.hint.startswith("the clients take it")
@@ -175,27 +175,27 @@ def test_a_file_that_the_list_has_beside_the_package_is_accepted_by_the_client_a
 def test_a_file_name_says_another_platform_only_where_it_names_a_usual_one(place: str, other: str) -> None:
     asked = answer(filename=f"terraform-provider-widget_1.0.0_{place}.zip")
     assert asked.other_file == other
-    assert asked.astray is bool(other)
-    codes = [problem.code for problem in answer_problems(asked, OPENTOFU, source="direct")]
+    assert asked.is_mismatched is bool(other)
+    codes = [problem.code for problem in find_response_problems(asked, OPENTOFU, source="direct")]
     assert codes == (["answer-for-other-platform"] if other else [])
 
 
 def test_a_binary_marker_makes_the_client_refuse_what_the_list_promises() -> None:
     package = received(listed=signed_sums(f"{LINUX_ZH.value} *{LINUX_FILE}\n"))
     assert package.package_facts.client_refusal == f"SHA256SUMS has no hash for “{LINUX_FILE}”"
-    assert not package.refused
+    assert not package.rejection
 
 
 def test_a_digest_that_the_client_cannot_read_is_refused() -> None:
     package = received(listed=signed_sums(f"{'1' * 66}  {LINUX_FILE}\n{SUMS}"))
     assert "line 1 has 66 hexadecimal digits" in package.package_facts.client_refusal
-    assert not package.refused
+    assert not package.rejection
 
 
 def test_a_file_with_two_hashes_is_accepted_by_the_client_and_does_not_count() -> None:
     package = received(listed=signed_sums(f"{SUMS}{OTHER_ZH.value}  {LINUX_FILE}\n"))
     assert not package.package_facts.client_refusal
-    assert package.refused == f"the registry lists several hashes for {LINUX_FILE}"
+    assert package.rejection == f"the registry lists several hashes for {LINUX_FILE}"
     assert not any(seen.vouches for seen in computed(package).values())
     wrong_first = received(listed=signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n{SUMS}"))
     assert "line 1 has sha256" in wrong_first.package_facts.client_refusal
@@ -203,21 +203,21 @@ def test_a_file_with_two_hashes_is_accepted_by_the_client_and_does_not_count() -
 
 def test_nothing_counts_when_the_signature_is_bad() -> None:
     package = received(listed=signed_sums(SUMS, judgement(SignatureState.BAD)))
-    assert package.refused.startswith("SHA256SUMS cannot be used: its signature is bad")
+    assert package.rejection.startswith("SHA256SUMS cannot be used: its signature is bad")
     assert package.package_facts.client_refusal.startswith("it is not signed with a valid signing key: key 1")
     assert package.package_facts.promised == {LINUX_ZH}
 
 
 def test_a_release_whose_check_is_skipped_counts() -> None:
     package = received(listed=unsigned_sums())
-    assert not package.refused
+    assert not package.rejection
     assert not package.package_facts.client_refusal
 
 
 def test_an_empty_line_crashes_the_client_after_all_other_checks() -> None:
     package = received(listed=signed_sums(f"{SUMS}\n"))
     assert package.package_facts.client_refusal == "the client crashes on the empty line 3 of SHA256SUMS"
-    assert not package.refused
+    assert not package.rejection
 
 
 @table(
@@ -244,7 +244,7 @@ def test_the_checks_of_packages_are_made_by_opentofu_alone(
     assert refusal in told
     assert bool(told) == bool(refusal)
     assert set(codes(package)) == ({code} if code else set())
-    assert not package.refused
+    assert not package.rejection
     assert not received(asked, settings=TERRAFORM).package_facts.client_refusal
 
 
@@ -260,22 +260,22 @@ def test_the_checks_of_packages_are_made_by_opentofu_alone(
 )
 def test_an_answer_that_the_clients_refuse_is_told(changes: dict[str, Any], refusal: str, code: str) -> None:
     asked = answer(**changes)
-    assert refusal in answer_refusal(asked, OPENTOFU)
+    assert refusal in find_metadata_rejection(asked, OPENTOFU)
     assert refusal in received(asked).package_facts.client_refusal
-    assert [problem.code for problem in answer_problems(asked, TERRAFORM, source="direct")] == [code]
+    assert [problem.code for problem in find_response_problems(asked, TERRAFORM, source="direct")] == [code]
 
 
 @table("protocols", [(), ("5.0",), ("6.3",), ("4.0", "5.2"), ("6",)])
 def test_a_protocol_that_the_clients_speak_is_no_problem(protocols: tuple[str, ...]) -> None:
     asked = answer(protocols=protocols)
-    assert not answer_refusal(asked, OPENTOFU)
-    assert not list(answer_problems(asked, OPENTOFU, source="direct"))
+    assert not find_metadata_rejection(asked, OPENTOFU)
+    assert not list(find_response_problems(asked, OPENTOFU, source="direct"))
 
 
 def test_a_digest_in_upper_case_is_the_same_digest() -> None:
     zh = Hash(f"zh:{'ab' * 32}")
     package = received(answer(shasum="AB" * 32), signed_sums(f"{'aB' * 32}  {LINUX_FILE}\n"), zh=zh)
-    assert not package.refused
+    assert not package.rejection
     assert not package.package_facts.client_refusal
 
 
@@ -288,7 +288,7 @@ def test_a_digest_in_upper_case_is_the_same_digest() -> None:
     ],
 )
 def test_what_is_wrong_with_an_answer_is_a_warning(changes: dict[str, Any], code: str) -> None:
-    (problem,) = answer_problems(answer(**changes), OPENTOFU, source="direct")
+    (problem,) = find_response_problems(answer(**changes), OPENTOFU, source="direct")
     assert (problem.code, problem.severity) == (code, Severity.WARNING)
 
 

@@ -22,7 +22,7 @@ from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Response, World
 
 PUBLIC, PRIVATE = "registry.opentofu.org", "registry.example.test"
-DISCOVERY = {"/.well-known/terraform.json": Response.of_json({"providers.v1": "/v1/"})}
+DISCOVERY = {"/.well-known/terraform.json": Response.from_json({"providers.v1": "/v1/"})}
 TOKEN = "sesame-8f2e61"
 NO_CREDENTIALS = "this registry needs no credentials"
 GIVE = "add a credentials block for registry.example.test"
@@ -38,7 +38,7 @@ def refusal(
 ) -> SourceError:
     """How the list of versions, or the metadata of a package, fails that is answered so."""
     path = "/v1/acme/widget/1.2.3/download/linux/amd64" if package else "/v1/acme/widget/versions"
-    transport = WorldTransport(world or World.of([(host, {**DISCOVERY, path: given})]))
+    transport = WorldTransport(world or World.from_sites([(host, {**DISCOVERY, path: given})]))
 
     async def ask() -> None:
         async with (
@@ -50,9 +50,9 @@ def refusal(
             client = RegistryClient(http, store, client=Client.OPENTOFU, services={})
             address = ProviderAddress.parse(f"{host}/acme/widget")
             if package:
-                await client.metadata(address, Version(1, 2, 3), Platform("linux", "amd64"))
+                await client.fetch_metadata(address, Version(1, 2, 3), Platform("linux", "amd64"))
             else:
-                await client.versions(address)
+                await client.fetch_versions(address)
 
     with pytest.raises(SourceError) as caught:
         asyncio.run(ask())
@@ -132,9 +132,9 @@ def test_of_a_single_package_the_address_is_known_to_be_right() -> None:
 
 
 def test_a_public_registry_is_never_said_to_want_credentials() -> None:
-    world = World.of([(PUBLIC, {})])
+    world = World.from_sites([(PUBLIC, {})])
     ours = refusal(PUBLIC, Response(), world=world)
     assert ours.message == "registry.opentofu.org does not offer a provider registry"
     assert "may answer in its place" in ours.hint
     assert "credentials" not in ours.hint
-    assert "whether it wants credentials" in refusal(PRIVATE, Response(), world=World.of([(PRIVATE, {})])).hint
+    assert "whether it wants credentials" in refusal(PRIVATE, Response(), world=World.from_sites([(PRIVATE, {})])).hint

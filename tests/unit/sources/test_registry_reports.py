@@ -23,8 +23,8 @@ from builders.tables import table
 
 from lockwarden.core.evidence.observations import ListShape, ReportedByRegistry
 from lockwarden.core.sources.protocols.registry_documents import ExtraHashes, PackageClaim, UnsignedPackages
-from lockwarden.core.sources.registry.package_response import PlatformAnswer
-from lockwarden.core.sources.registry.reported_hashes import RegistryReports
+from lockwarden.core.sources.registry.package_response import PackageResponse
+from lockwarden.core.sources.registry.reported_hashes import ReportedHashes
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
@@ -41,20 +41,20 @@ TRUE_CLAIMS = (claim(LINUX, LINUX_ZH, LINUX_H1), claim(DARWIN, DARWIN_ZH, DARWIN
 
 
 def reports(
-    *answers: PlatformAnswer, text: str = SUMS, complete: bool = True, refused: Mapping[Platform, str] | None = None
-) -> RegistryReports:
-    return RegistryReports(
-        answers=answers, lists=[signed_sums(text)], complete=complete, refused=refused or {}, source="direct"
+    *answers: PackageResponse, text: str = SUMS, complete: bool = True, refused: Mapping[Platform, str] | None = None
+) -> ReportedHashes:
+    return ReportedHashes(
+        responses=answers, lists=[signed_sums(text)], complete=complete, refused=refused or {}, source="direct"
     )
 
 
-def of_packages(*claims: PackageClaim, **changes: Any) -> PlatformAnswer:
+def of_packages(*claims: PackageClaim, **changes: Any) -> PackageResponse:
     return answer(packages=UnsignedPackages(claims=claims), **changes)
 
 
-def seen(known: RegistryReports) -> list[Seen]:
+def seen(known: ReportedHashes) -> list[Seen]:
     found: list[Seen] = []
-    for hash_, observation in known.observations():
+    for hash_, observation in known.iter_observations():
         assert isinstance(observation, ReportedByRegistry)
         platform = None if observation.platform is None else str(observation.platform)
         found.append((hash_, platform, observation.vouches))
@@ -69,8 +69,8 @@ def test_packages_report_each_hash_with_its_platform() -> None:
         (DARWIN_ZH, "darwin_arm64", True),
         (DARWIN_H1, "darwin_arm64", True),
     ]
-    assert {observation.shape for _, observation in known.observations()} == {ListShape.PACKAGES}  # type: ignore[union-attr]
-    assert not list(known.problems())
+    assert {observation.shape for _, observation in known.iter_observations()} == {ListShape.PACKAGES}  # type: ignore[union-attr]
+    assert not list(known.iter_problems())
     assert known.claimed == {LINUX: {LINUX_ZH, LINUX_H1}, DARWIN: {DARWIN_ZH, DARWIN_H1}}
 
 
@@ -83,7 +83,7 @@ def test_an_archive_that_the_list_gives_another_hash_for_is_a_contradiction() ->
     known = reports(of_packages(claim(LINUX, OTHER_ZH, LINUX_H1), TRUE_CLAIMS[1]), complete=False)
     assert seen(known)[:2] == [(OTHER_ZH, "linux_amd64", False), (LINUX_H1, "linux_amd64", False)]
     assert all(vouches for _, _, vouches in seen(known)[2:])
-    (problem,) = known.problems()
+    (problem,) = known.iter_problems()
     assert (problem.code, problem.severity) == ("reported-hashes-contradict-sums", Severity.ERROR)
     assert str(OTHER_ZH) in problem.message
     assert "lists another archive for linux_amd64" in problem.message
@@ -96,7 +96,7 @@ def test_an_archive_that_the_list_does_not_name_never_counts_and_is_a_contradict
     only_linux = f"{LINUX_ZH.value}  {LINUX_FILE}\n"
     known = reports(of_packages(*TRUE_CLAIMS), text=only_linux, complete=complete)
     assert seen(known)[2:] == [(DARWIN_ZH, "darwin_arm64", False), (DARWIN_H1, "darwin_arm64", False)]
-    assert len(list(known.problems())) == complete
+    assert len(list(known.iter_problems())) == complete
 
 
 @table("complete", [True, False])
@@ -107,7 +107,7 @@ def test_nothing_counts_of_a_platform_that_the_list_does_not_name(hashes: tuple[
     known = reports(of_packages(*TRUE_CLAIMS, claim(plan9, *hashes)), complete=complete)
     assert [vouches for _, platform, vouches in seen(known) if platform == "plan9_amd64"] == [False] * len(hashes)
     assert all(vouches for _, platform, vouches in seen(known) if platform != "plan9_amd64")
-    told = [problem.message for problem in known.problems()]
+    told = [problem.message for problem in known.iter_problems()]
     assert told == (
         [f"the registry reports {LINUX_ZH} in “packages”, but SHA256SUMS names no package for plan9_amd64"]
         if complete and LINUX_ZH in hashes
@@ -137,7 +137,7 @@ def test_a_line_for_another_release_lists_nothing() -> None:
     known = reports(
         of_packages(*TRUE_CLAIMS), answer(filename="x", extra=ExtraHashes(flat=(OTHER_ZH,))), text=SUMS + foreign
     )
-    assert known.listed == {LINUX_ZH, DARWIN_ZH}
+    assert known.listed_hashes == {LINUX_ZH, DARWIN_ZH}
     assert seen(known)[-1] == (OTHER_ZH, None, False)
 
 
@@ -146,7 +146,7 @@ def test_one_archive_may_stand_for_two_platforms() -> None:
     text = f"{LINUX_ZH.value}  {LINUX_FILE}\n{LINUX_ZH.value}  {darwin_file}\n"
     known = reports(of_packages(claim(LINUX, LINUX_ZH), claim(DARWIN, LINUX_ZH)), text=text)
     assert seen(known) == [(LINUX_ZH, "linux_amd64", True), (LINUX_ZH, "darwin_arm64", True)]
-    assert not list(known.problems())
+    assert not list(known.iter_problems())
 
 
 def test_an_unusual_file_name_has_the_platform_of_the_answer_that_gives_it() -> None:
@@ -166,14 +166,14 @@ def test_hashes_by_zh_have_the_platform_of_the_archive() -> None:
         (LINUX_H1, None, False),
     ]
     assert known.claimed[DARWIN] == {DARWIN_ZH, DARWIN_H1}
-    (problem,) = known.problems()
+    (problem,) = known.iter_problems()
     assert "does not list such an archive" in problem.message
 
 
 def test_a_flat_list_names_no_platform() -> None:
     known = reports(answer(extra=ExtraHashes(flat=(LINUX_ZH, LINUX_H1, OTHER_ZH))))
     assert seen(known) == [(LINUX_ZH, None, True), (LINUX_H1, None, True), (OTHER_ZH, None, False)]
-    assert len(list(known.problems())) == 1
+    assert len(list(known.iter_problems())) == 1
 
 
 def test_nothing_counts_in_an_answer_whose_list_is_not_used() -> None:
@@ -188,9 +188,9 @@ def test_nothing_counts_in_an_answer_whose_list_is_not_used() -> None:
 
 
 def test_what_cannot_be_read_is_told_once() -> None:
-    flawed = answer(packages=UnsignedPackages(flaw="is odd"), extra=ExtraHashes(flaw="is odder"))
+    flawed = answer(packages=UnsignedPackages(parse_error="is odd"), extra=ExtraHashes(parse_error="is odder"))
     known = reports(flawed, flawed)
-    assert [(problem.code, problem.message) for problem in known.problems()] == [
+    assert [(problem.code, problem.message) for problem in known.iter_problems()] == [
         ("reported-hashes-unreadable", "the registry's answer is odd"),
         ("reported-hashes-unreadable", "the registry's answer is odder"),
     ]

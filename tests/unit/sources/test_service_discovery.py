@@ -7,7 +7,11 @@ from typing import Any
 import pytest
 from builders.tables import table
 
-from lockwarden.core.sources.protocols.discovery import configured_service, discovery_url, providers_service
+from lockwarden.core.sources.protocols.discovery import (
+    build_discovery_url,
+    find_providers_service,
+    resolve_configured_service,
+)
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
 
@@ -16,7 +20,7 @@ BASE = "https://registry.example.test/.well-known/terraform.json"
 
 
 def test_the_document_is_asked_for_by_the_punycode_name() -> None:
-    assert discovery_url(Hostname.parse("bücher.example.test:8443")) == (
+    assert build_discovery_url(Hostname.parse("bücher.example.test:8443")) == (
         "https://xn--bcher-kva.example.test:8443/.well-known/terraform.json"
     )
 
@@ -31,14 +35,14 @@ def test_the_document_is_asked_for_by_the_punycode_name() -> None:
     ],
 )
 def test_the_url_of_a_service_is_relative_to_the_document(value: str, expected: str) -> None:
-    assert providers_service({"providers.v1": value, "modules.v1": 7}, base=BASE, host=HOST) == expected
+    assert find_providers_service({"providers.v1": value, "modules.v1": 7}, base=BASE, host=HOST) == expected
 
 
 def test_only_a_registry_on_this_machine_may_lead_to_this_machine() -> None:
     service = "http://localhost:8080/p/"
     with pytest.raises(BadAnswerError, match="inside this machine"):
-        providers_service({"providers.v1": service}, base=BASE, host=HOST)
-    assert providers_service({"providers.v1": service}, base="https://localhost/", host=HOST) == service
+        find_providers_service({"providers.v1": service}, base=BASE, host=HOST)
+    assert find_providers_service({"providers.v1": service}, base="https://localhost/", host=HOST) == service
 
 
 @table(
@@ -59,7 +63,7 @@ def test_a_host_without_a_usable_registry_is_told(
     services: dict[str, Any], error: type[SourceError], message: str
 ) -> None:
     with pytest.raises(error, match=message) as caught:
-        providers_service(services, base=BASE, host=HOST)
+        find_providers_service(services, base=BASE, host=HOST)
     assert caught.value.stage is Stage.DISCOVERY
 
 
@@ -74,7 +78,7 @@ def test_a_host_without_a_usable_registry_is_told(
     ],
 )
 def test_what_the_operators_own_block_names_is_the_operators_word(value: str, expected: str) -> None:
-    assert configured_service({"providers.v1": value}, HOST) == expected
+    assert resolve_configured_service({"providers.v1": value}, HOST) == expected
 
 
 @table(
@@ -85,6 +89,6 @@ def test_a_block_without_a_usable_registry_is_told_as_the_operators_and_shows_no
     services: dict[str, str | None],
 ) -> None:
     with pytest.raises(BadAnswerError, match=r"the host block for registry\.example\.test") as caught:
-        configured_service(services, HOST)
+        resolve_configured_service(services, HOST)
     assert caught.value.code == "host-block-unusable"
     assert "host itself is asked" in caught.value.hint

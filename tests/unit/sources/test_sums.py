@@ -61,14 +61,14 @@ def test_a_binary_marker_is_no_part_of_the_name_but_hides_the_file_from_the_clie
     sums = read_sums(f"{ONE} *{LINUX}\n{TWO} * {DARWIN}\n".encode())
     assert hashes_by_name(sums) == {LINUX: f"zh:{ONE}", DARWIN: f"zh:{TWO}"}
     assert [line.starred for line in sums.lines] == [True, True]
-    assert sums.client_finds(LINUX) is None
-    assert sums.client_finds(f"*{LINUX}") == sums.lines[0]
+    assert sums.find_client_line(LINUX) is None
+    assert sums.find_client_line(f"*{LINUX}") == sums.lines[0]
     assert sums.bad_lines == ()
 
 
 def test_an_asterisk_alone_is_a_file_name() -> None:
     sums = read_sums(f"{ONE}  *\n".encode())
-    assert [(line.file_name, line.written_name) for line in sums.lines] == [("*", "*")]
+    assert [(line.file_name, line.raw_name) for line in sums.lines] == [("*", "*")]
 
 
 @table(
@@ -95,8 +95,8 @@ def test_a_byte_order_mark_is_passed_over_here_and_spoils_the_list_for_the_clien
     sums = read_sums(b"\xef\xbb\xbf" + f"{ONE}  {LINUX}\n{TWO}  {DARWIN}\n".encode())
     assert hashes_by_name(sums) == {LINUX: f"zh:{ONE}", DARWIN: f"zh:{TWO}"}
     assert sums.byte_order_mark
-    assert sums.client_finds(LINUX) == BadLine(number=1, reason="starts with a byte order mark", written_name=LINUX)
-    assert sums.client_finds(DARWIN) == sums.lines[1]
+    assert sums.find_client_line(LINUX) == BadLine(number=1, reason="starts with a byte order mark", raw_name=LINUX)
+    assert sums.find_client_line(DARWIN) == sums.lines[1]
 
 
 @table(
@@ -123,7 +123,7 @@ def test_empty_lines_are_skipped_and_the_one_that_crashes_the_clients_is_known(
 def test_one_file_with_two_hashes_has_both_and_the_clients_take_the_first() -> None:
     sums = read_sums(f"{ONE}  {LINUX}\n{TWO}  {LINUX}\n{ONE}  {DARWIN}\n".encode())
     assert sums.by_name[LINUX] == {Hash(f"zh:{ONE}"), Hash(f"zh:{TWO}")}
-    assert sums.client_finds(LINUX) == sums.lines[0]
+    assert sums.find_client_line(LINUX) == sums.lines[0]
 
 
 def test_one_file_twice_with_the_same_hash_has_one() -> None:
@@ -139,29 +139,29 @@ def test_a_marked_name_and_a_bare_one_are_the_same_file() -> None:
 
 def test_the_clients_stop_at_the_first_line_with_the_name_even_if_its_digest_is_bad() -> None:
     sums = read_sums(f"{'1' * 66}  {LINUX}\n{TWO}  {LINUX}\n".encode())
-    found = sums.client_finds(LINUX)
+    found = sums.find_client_line(LINUX)
     assert isinstance(found, BadLine)
     assert found.number == 1
-    assert sums.client_finds("another.zip") is None
+    assert sums.find_client_line("another.zip") is None
 
 
 def test_words_after_the_name_are_ignored_and_noted() -> None:
     sums = read_sums(f"{ONE}  {LINUX} and more\n".encode())
     assert hashes_by_name(sums) == {LINUX: f"zh:{ONE}"}
-    assert sums.extra_words == (1,)
+    assert sums.lines_with_extra_fields == (1,)
 
 
 def test_a_name_that_is_not_utf8_is_spelled_out() -> None:
     sums = read_sums(ONE.encode() + b"  \xff\xfe.zip\n")
     assert sums.lines == (
-        SumsLine(number=1, hash=Hash(f"zh:{ONE}"), file_name="\\xff\\xfe.zip", written_name="\\xff\\xfe.zip"),
+        SumsLine(number=1, hash=Hash(f"zh:{ONE}"), file_name="\\xff\\xfe.zip", raw_name="\\xff\\xfe.zip"),
     )
 
 
 def test_an_empty_document_lists_nothing() -> None:
     sums = read_sums(b"")
     assert sums == Sums(lines=())
-    assert sums.client_finds(LINUX) is None
+    assert sums.find_client_line(LINUX) is None
 
 
 def test_a_document_at_the_limit_of_lines_is_read_and_one_line_more_is_refused() -> None:

@@ -20,18 +20,18 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.sources.registry.sums_observations import (
-    zh_list,
+    build_zh_list,
 )
-from lockwarden.core.sources.registry.sums_problems import unsigned_problems
+from lockwarden.core.sources.registry.sums_problems import find_unsigned_sums_problems
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
 
 def test_a_list_of_another_release_only_is_refused_though_it_is_signed() -> None:
     listed = signed_sums(f"{LINUX_ZH.value}  {FOREIGN}\n")
-    assert listed.refused == "it seems to be the list of other 1.0.0, and names no package of widget 1.0.0"
+    assert listed.rejection == "it seems to be the list of other 1.0.0, and names no package of widget 1.0.0"
     assert vouching(listed) == []
-    assert zh_list([listed], complete=True) is None
+    assert build_zh_list([listed], complete=True) is None
     (problem,) = lines_problems(listed)
     assert (problem.code, problem.severity) == ("sums-of-another-release", Severity.ERROR)
     assert FOREIGN in problem.message
@@ -41,32 +41,32 @@ def test_a_list_of_another_release_only_is_refused_though_it_is_signed() -> None
 @table("neutral", ["README.md", "sbom.json", MANIFEST, f"{LINUX_FILE}.sbom.json", "widget.zip"])
 def test_a_line_that_says_no_release_does_not_make_another_releases_list_this_ones(neutral: str) -> None:
     listed = signed_sums(f"{LINUX_ZH.value}  {FOREIGN}\n{OTHER_ZH.value}  {neutral}\n")
-    assert listed.misplaced
+    assert listed.release_mismatch
     assert vouching(listed) == []
     assert [problem.code for problem in lines_problems(listed)] == ["sums-of-another-release"]
 
 
 def test_a_list_of_several_other_releases_names_the_first() -> None:
     text = "".join(f"{n:064}  terraform-provider-widget_1.2.{n}_linux_amd64.zip\n" for n in range(5))
-    assert "the list of widget 1.2.0, widget 1.2.1, widget 1.2.2 and 2 more, and" in signed_sums(text).refused
+    assert "the list of widget 1.2.0, widget 1.2.1, widget 1.2.2 and 2 more, and" in signed_sums(text).rejection
 
 
 def test_companions_of_another_release_alone_are_not_this_releases_list_either() -> None:
     foreign = "terraform-provider-other_1.0.0_manifest.json"
     listed = signed_sums(f"{OTHER_ZH.value}  {foreign}\n")
-    assert "the list of other 1.0.0" in listed.refused
+    assert "the list of other 1.0.0" in listed.rejection
     (problem,) = lines_problems(listed)
     assert foreign in problem.message
 
 
 def test_of_packages_of_two_releases_in_one_list_those_of_the_other_one_do_not_count() -> None:
     listed = signed_sums(f"{SUMS}{OTHER_ZH.value}  {FOREIGN}\n")
-    assert not listed.refused
+    assert not listed.rejection
     seen = {digit: observation for digit, observation in observations(listed) if isinstance(observation, SignedBy)}
     assert seen["f"].refused == "the line is for a package of other 1.0.0"
     assert seen["f"].platform is None
     assert {digit for digit, _ in vouching(listed)} == {"1", "2"}
-    known = zh_list([listed], complete=True)
+    known = build_zh_list([listed], complete=True)
     assert known is not None
     assert known.hashes == {LINUX_ZH, DARWIN_ZH}
     (problem,) = lines_problems(listed)
@@ -123,24 +123,24 @@ class TestUnsignedBesideSigned:
             ("1", "reported by registry"),
             ("1", "reported by registry"),
         ]
-        known = zh_list([signed, unsigned], complete=True)
+        known = build_zh_list([signed, unsigned], complete=True)
         assert known is not None
         assert known.authenticated
         assert known.hashes == {LINUX_ZH}
         assert known.documents == (signed.document,)
-        (problem,) = unsigned_problems([signed, unsigned], source="direct")
+        (problem,) = find_unsigned_sums_problems([signed, unsigned], source="direct")
         assert (problem.code, problem.severity) == ("sums-unsigned-beside-signed", Severity.ERROR)
         assert "with 2 hashes that the signed one of widget 1.0.0 does not have" in problem.message
 
     def test_it_contradicts_nothing(self) -> None:
         unsigned = unsigned_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n")
         assert ("1", "signed by") in vouching(signed_sums(), unsigned)
-        (problem,) = unsigned_problems([signed_sums(), unsigned], source="direct")
+        (problem,) = find_unsigned_sums_problems([signed_sums(), unsigned], source="direct")
         assert "with 1 hash that" in problem.message
 
     def test_the_same_list_without_its_keys_is_no_problem(self) -> None:
-        assert not list(unsigned_problems([signed_sums(), unsigned_sums()], source="direct"))
-        assert not list(unsigned_problems([unsigned_sums()], source="direct"))
+        assert not list(find_unsigned_sums_problems([signed_sums(), unsigned_sums()], source="direct"))
+        assert not list(find_unsigned_sums_problems([unsigned_sums()], source="direct"))
 
 
 @table(

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.system.atomic_writing import written_beside
+from lockwarden.core.system.atomic_writing import stage_file
 
 
 @pytest.mark.parametrize("planted", ["a file", "a link", "a link to nowhere"])
@@ -25,7 +25,7 @@ def test_what_somebody_has_put_in_its_place_is_neither_written_to_nor_removed(
         place.symlink_to(elsewhere)
     if planted == "a link":
         elsewhere.write_bytes(b"theirs")
-    with pytest.raises(FileExistsError), written_beside(tmp_path / "file", b"ours"):
+    with pytest.raises(FileExistsError), stage_file(tmp_path / "file", b"ours"):
         pass
     assert os.path.lexists(place)
     assert elsewhere.exists() is (planted == "a link")
@@ -33,7 +33,7 @@ def test_what_somebody_has_put_in_its_place_is_neither_written_to_nor_removed(
 
 
 def test_each_has_a_name_of_its_own_that_nobody_knows_before(tmp_path: Path) -> None:
-    with written_beside(tmp_path / "file", b"1") as path, written_beside(tmp_path / "file", b"2") as other:
+    with stage_file(tmp_path / "file", b"1") as path, stage_file(tmp_path / "file", b"2") as other:
         assert path != other
         assert len(path.name) == len("file.") + 16 + len(".tmp")
 
@@ -52,6 +52,6 @@ def test_nobody_else_can_open_it_before_it_has_the_mode_of_the_file_that_it_repl
         chmod(file, mode)
 
     monkeypatch.setattr(os, "fchmod", noted)
-    with written_beside(tmp_path / "file", b"", like=before.stat()) as temporary:
+    with stage_file(tmp_path / "file", b"", like=before.stat()) as temporary:
         assert stat.S_IMODE(temporary.stat().st_mode) == 0o640
     assert modes == [0o600]

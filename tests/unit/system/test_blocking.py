@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from lockwarden.core.system.blocking import in_thread, stoppable
+from lockwarden.core.system.blocking import run_in_thread, run_stoppable
 
 
 class _StoppedError(Exception):
@@ -21,9 +21,9 @@ def test_the_result_and_the_error_of_the_function_come_back() -> None:
     def fail() -> None:
         raise KeyError("why")
 
-    assert asyncio.run(in_thread(lambda text: f"{text}!", "done")) == "done!"
+    assert asyncio.run(run_in_thread(lambda text: f"{text}!", "done")) == "done!"
     with pytest.raises(KeyError, match="why"):
-        asyncio.run(in_thread(fail))
+        asyncio.run(run_in_thread(fail))
 
 
 @pytest.mark.parametrize("times", [1, 2, 5])
@@ -41,7 +41,7 @@ def test_a_cancellation_waits_until_the_work_has_let_go_however_often_it_is_repe
     async def run() -> None:
         asyncio.get_running_loop().set_exception_handler(lambda _, context: complaints.append(context))
         stopped = threading.Event()
-        task = asyncio.ensure_future(in_thread(work, stopped, stop=stopped.set))
+        task = asyncio.ensure_future(run_in_thread(work, stopped, stop=stopped.set))
         await asyncio.to_thread(begun.wait)
         for _ in range(times):
             task.cancel()
@@ -69,7 +69,7 @@ def test_what_asks_whether_to_stop_is_told_so() -> None:
         told.set()
 
     async def run() -> None:
-        task = asyncio.ensure_future(stoppable(work))
+        task = asyncio.ensure_future(run_stoppable(work))
         await asyncio.to_thread(begun.wait)
         task.cancel()
         with contextlib.suppress(asyncio.CancelledError):

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.system.output_files import write_named_file
-from lockwarden.core.system.symlinks import leads_out, link_on_the_way, working_tree
+from lockwarden.core.system.output_files import write_output_file
+from lockwarden.core.system.symlinks import escapes_working_tree, find_symlinked_parent, find_working_tree
 from lockwarden.core.values.errors import SaveError
 
 THEIRS, OURS = b"somebody else's\n", b"a report\n"
@@ -36,7 +36,7 @@ def tree(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.Mon
 
 
 def write(path: str | Path) -> None:
-    write_named_file(Path(path), OURS, what="the text report")
+    write_output_file(Path(path), OURS, description="the text report")
 
 
 def is_plain(path: Path) -> bool:
@@ -114,17 +114,21 @@ def test_a_repository_within_the_repository_hides_no_link(tmp_path: Path, victim
     (outside / ".git").mkdir(parents=True)
     (tmp_path / "tree" / ".git").mkdir(parents=True)
     (tmp_path / "tree" / "a").symlink_to(outside)
-    assert working_tree(tmp_path / "tree" / "a" / "x") == tmp_path / "tree"
-    assert link_on_the_way(tmp_path / "tree" / "a" / "x") == tmp_path / "tree" / "a"
-    assert leads_out(tmp_path / "tree" / "a" / "x")
+    assert find_working_tree(tmp_path / "tree" / "a" / "x") == tmp_path / "tree"
+    assert find_symlinked_parent(tmp_path / "tree" / "a" / "x") == tmp_path / "tree" / "a"
+    assert escapes_working_tree(tmp_path / "tree" / "a" / "x")
 
 
 def test_a_working_tree_that_is_reached_by_a_link_is_one(tmp_path: Path) -> None:
     (tmp_path / "tree" / ".git").mkdir(parents=True)
     (tmp_path / "way").symlink_to(tmp_path / "tree")
     path = tmp_path / "way" / "x"
-    assert (working_tree(path), link_on_the_way(path), leads_out(path)) == (tmp_path / "way", None, False)
-    assert not leads_out(tmp_path / "x")
+    assert (find_working_tree(path), find_symlinked_parent(path), escapes_working_tree(path)) == (
+        tmp_path / "way",
+        None,
+        False,
+    )
+    assert not escapes_working_tree(tmp_path / "x")
 
 
 def test_a_link_of_the_operators_that_leads_into_a_working_tree_leads_no_further(tmp_path: Path, victim: Path) -> None:
@@ -141,13 +145,13 @@ def test_a_link_of_the_operators_that_leads_into_a_working_tree_leads_no_further
     (tmp_path / "tree" / "reports" / "latest").symlink_to(victim)
     with pytest.raises(SaveError, match="reports/latest is a symbolic link"):
         write(tmp_path / "latest")
-    assert leads_out(tmp_path / "latest")
-    assert not leads_out(tmp_path / "own" / "report")
+    assert escapes_working_tree(tmp_path / "latest")
+    assert not escapes_working_tree(tmp_path / "own" / "report")
     (tmp_path / "tree" / "reports").rename(tmp_path / "tree" / "before")
     (tmp_path / "tree" / "reports").symlink_to("..")
     with pytest.raises(SaveError, match="tree/reports is a symbolic link"):
         write(tmp_path / "own" / "victim")
-    assert link_on_the_way(tmp_path / "own" / "victim") == tmp_path / "tree" / "reports"
+    assert find_symlinked_parent(tmp_path / "own" / "victim") == tmp_path / "tree" / "reports"
     assert victim.read_bytes() == THEIRS
 
 

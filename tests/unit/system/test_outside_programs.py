@@ -6,7 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.system.launchers import browser_command, editor_command, run_beside, run_in_foreground
+from lockwarden.core.system.launchers import (
+    build_browser_command,
+    build_editor_command,
+    run_in_background,
+    run_in_foreground,
+)
 from lockwarden.core.values.errors import ToolError
 
 URL = "https://releases.example.test/widget/SHA256SUMS"
@@ -38,16 +43,16 @@ def programs(tmp_path: Path) -> Path:
 )
 def test_each_editor_is_told_the_line_in_its_own_way(programs: Path, editor: str, arguments: list[str]) -> None:
     file = programs / ".terraform.lock.hcl"
-    command = editor_command({"PATH": str(programs), "EDITOR": editor}, file, 41)
+    command = build_editor_command({"PATH": str(programs), "EDITOR": editor}, file, 41)
     program = programs / editor.split(maxsplit=1)[0]
     assert command == [str(program), *(argument.replace("FILE", str(file)) for argument in arguments)]
 
 
 def test_what_is_set_counts_before_the_environment_and_its_own_order(programs: Path) -> None:
     environ = {"PATH": str(programs), "VISUAL": "nano", "EDITOR": "vi"}
-    assert Path(editor_command(environ, programs, 1)[0]).name == "nano"
-    assert Path(editor_command(environ, programs, 1, setting="hx")[0]).name == "hx"
-    assert Path(editor_command({"PATH": str(programs)}, programs, 1)[0]).name == "vi"
+    assert Path(build_editor_command(environ, programs, 1)[0]).name == "nano"
+    assert Path(build_editor_command(environ, programs, 1, setting="hx")[0]).name == "hx"
+    assert Path(build_editor_command({"PATH": str(programs)}, programs, 1)[0]).name == "vi"
 
 
 @pytest.mark.parametrize("name", ["-R", "--cmd=quit", "+!sh", "a\nb", "x:3"])
@@ -55,7 +60,7 @@ def test_no_name_of_a_file_is_an_option(
     programs: Path, tmp_path: Path, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    *_, told = editor_command({"PATH": str(programs), "EDITOR": "vi"}, Path(name), 0)
+    *_, told = build_editor_command({"PATH": str(programs), "EDITOR": "vi"}, Path(name), 0)
     assert told == f"{tmp_path}/{name}"
 
 
@@ -65,19 +70,19 @@ def test_what_lies_in_the_current_folder_or_nowhere_is_refused_with_a_hint(
 ) -> None:
     monkeypatch.chdir(programs.parent)
     with pytest.raises(ToolError) as refused:
-        editor_command({"PATH": f".:bin:{programs}", "EDITOR": editor}, Path("x"), 1)
+        build_editor_command({"PATH": f".:bin:{programs}", "EDITOR": editor}, Path("x"), 1)
     assert refused.value.hint
 
 
 def test_a_relative_folder_of_path_holds_no_editor(programs: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(programs)
     with pytest.raises(ToolError, match="no editor is known"):
-        editor_command({"PATH": ".:"}, Path("x"), 1)
+        build_editor_command({"PATH": ".:"}, Path("x"), 1)
 
 
 def test_a_program_has_the_terminal_and_its_exit_code_is_told(programs: Path, tmp_path: Path) -> None:
     environ = {"PATH": f".:{programs}"}
-    command = editor_command({**environ, "EDITOR": "weird"}, tmp_path / "x", 7)
+    command = build_editor_command({**environ, "EDITOR": "weird"}, tmp_path / "x", 7)
     assert run_in_foreground(command, environ) == 0
     assert (tmp_path / "told").read_text().splitlines() == command
     with pytest.raises(ToolError, match="cannot be started"):
@@ -86,18 +91,26 @@ def test_a_program_has_the_terminal_and_its_exit_code_is_told(programs: Path, tm
 
 def test_the_browser_is_the_one_of_the_environment_or_of_the_desktop(programs: Path, tmp_path: Path) -> None:
     path = str(programs)
-    assert browser_command({"PATH": path}, URL) == [str(programs / "xdg-open"), URL]
-    assert browser_command({"PATH": path, "BROWSER": "firefox -P x:w3m"}, URL) == [f"{path}/firefox", "-P", "x", URL]
-    assert browser_command({"PATH": path, "BROWSER": "firefox --new=%s"}, URL) == [f"{path}/firefox", f"--new={URL}"]
-    run_beside(browser_command({"PATH": path}, URL), {"PATH": path})
+    assert build_browser_command({"PATH": path}, URL) == [str(programs / "xdg-open"), URL]
+    assert build_browser_command({"PATH": path, "BROWSER": "firefox -P x:w3m"}, URL) == [
+        f"{path}/firefox",
+        "-P",
+        "x",
+        URL,
+    ]
+    assert build_browser_command({"PATH": path, "BROWSER": "firefox --new=%s"}, URL) == [
+        f"{path}/firefox",
+        f"--new={URL}",
+    ]
+    run_in_background(build_browser_command({"PATH": path}, URL), {"PATH": path})
     assert (tmp_path / "told").read_text().splitlines() == [str(programs / "xdg-open"), URL]
     with pytest.raises(ToolError, match="no program opens a browser"):
-        browser_command({"PATH": "."}, URL)
+        build_browser_command({"PATH": "."}, URL)
     with pytest.raises(ToolError, match="ended with 1"):
-        run_beside(["/bin/false"], {})
+        run_in_background(["/bin/false"], {})
 
 
 @pytest.mark.parametrize("address", ["file:///etc/passwd", "javascript:alert(1)", "https://x.test/a b", "--help"])
 def test_only_addresses_of_the_web_are_opened(programs: Path, address: str) -> None:
     with pytest.raises(ToolError, match="no address that may be opened"):
-        browser_command({"PATH": str(programs)}, address)
+        build_browser_command({"PATH": str(programs)}, address)

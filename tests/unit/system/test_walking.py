@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.system.walking import walked
+from lockwarden.core.system.walking import walk_directory
 
 DEPTH = 200
 
@@ -28,15 +28,19 @@ def test_it_goes_as_pythons_own_and_follows_no_link(tmp_path: Path) -> None:
             folders.remove("x")
         return place, list(folders), sorted(names)
 
-    assert [told(*each) for each in walked(tmp_path)] == [told(*each) for each in os.walk(tmp_path)]
-    assert [told(*each)[0] for each in walked(tmp_path)][:3] == [str(tmp_path), str(tmp_path / "a"), f"{tmp_path}/a/y"]
+    assert [told(*each) for each in walk_directory(tmp_path)] == [told(*each) for each in os.walk(tmp_path)]
+    assert [told(*each)[0] for each in walk_directory(tmp_path)][:3] == [
+        str(tmp_path),
+        str(tmp_path / "a"),
+        f"{tmp_path}/a/y",
+    ]
 
 
 def test_what_cannot_be_looked_into_is_heard_of(tmp_path: Path) -> None:
     heard: list[OSError] = []
-    assert list(walked(tmp_path / "absent", unread=heard.append)) == []
+    assert list(walk_directory(tmp_path / "absent", on_error=heard.append)) == []
     assert [each.filename for each in heard] == [str(tmp_path / "absent")]
-    assert list(walked(tmp_path / "absent")) == []
+    assert list(walk_directory(tmp_path / "absent")) == []
 
 
 def test_no_depth_ends_it(tmp_path: Path) -> None:
@@ -46,7 +50,7 @@ def test_no_depth_ends_it(tmp_path: Path) -> None:
     usual = sys.getrecursionlimit()
     sys.setrecursionlimit(len(inspect.stack(0)) + DEPTH // 2)
     try:
-        places = [place for place, _, _ in walked(tmp_path)]
+        places = [place for place, _, _ in walk_directory(tmp_path)]
         if sys.version_info < (3, 12):  # later ones' own walk calls itself no more
             with pytest.raises(RecursionError):
                 list(os.walk(tmp_path))

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.system.configuration_files import required_on_disk
-from lockwarden.core.tfconfig.files import Limits
-from lockwarden.core.tfconfig.names import chosen_names, is_configuration
-from lockwarden.core.tfconfig.requirements import Required
+from lockwarden.core.system.configuration_files import read_requirements_from_disk
+from lockwarden.core.tfconfig.files import ConfigurationLimits
+from lockwarden.core.tfconfig.names import is_configuration, select_configuration_files
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.clients import Client
 
 
@@ -20,11 +20,11 @@ def put(top: Path, files: dict[str, str]) -> None:
         (top / name).write_text(text)
 
 
-def read(top: Path, folder: str = "root", limits: Limits | None = None) -> Required:
-    return required_on_disk(top / folder, within=top, client=Client.OPENTOFU, limits=limits)
+def read(top: Path, folder: str = "root", limits: ConfigurationLimits | None = None) -> ConfigurationRequirements:
+    return read_requirements_from_disk(top / folder, within=top, client=Client.OPENTOFU, limits=limits)
 
 
-def types(found: Required) -> set[str]:
+def types(found: ConfigurationRequirements) -> set[str]:
     return {address.type for requirement in found.requirements for address in requirement.addresses}
 
 
@@ -45,8 +45,13 @@ def top(tmp_path: Path) -> Path:
 def test_names_are_chosen_as_each_client_does() -> None:
     names = ["a.tf", "a.tofu", "b.tf", "c.tofu", "d.tf.json", "d.tofu.json", "t.tftest.hcl", "t.tofutest.hcl"]
     others = [".h.tf", "x.tf~", "#y.tf#", "z.tfvars", ".tf", "u.hcl", "v.tftest"]
-    assert chosen_names([*names, *others], Client.TERRAFORM) == ["a.tf", "b.tf", "d.tf.json", "t.tftest.hcl"]
-    assert chosen_names([*names, *others], Client.OPENTOFU) == [
+    assert select_configuration_files([*names, *others], Client.TERRAFORM) == [
+        "a.tf",
+        "b.tf",
+        "d.tf.json",
+        "t.tftest.hcl",
+    ]
+    assert select_configuration_files([*names, *others], Client.OPENTOFU) == [
         "a.tofu",
         "b.tf",
         "c.tofu",
@@ -71,14 +76,14 @@ def test_files_overrides_tests_and_modules_of_modules_add_up(top: Path) -> None:
         },
     )
     found = read(top)
-    assert (types(found), found.open, found.found) == ({"b", "c", "d", "e", "f"}, (), True)
+    assert (types(found), found.gaps, found.has_configuration) == ({"b", "c", "d", "e", "f"}, (), True)
 
 
 def test_a_folder_without_configuration_has_none(top: Path) -> None:
     put(top, {"root/README": "x", "file": "x"})
     (top / "root" / "folder.tf").mkdir()
     for folder in ("root", "gone", "file"):
-        assert read(top, folder) == Required()
+        assert read(top, folder) == ConfigurationRequirements()
 
 
 @pytest.mark.parametrize(
@@ -103,7 +108,7 @@ def test_what_is_missing_or_cannot_be_read_leaves_it_open(top: Path, files: dict
     put(top.parent, {"beside/main.tf": uses("nothing")})
     put(top, files)
     found = read(top)
-    assert any(each.startswith(why) for each in found.open), found.open
+    assert any(each.startswith(why) for each in found.gaps), found.gaps
     assert "nothing" not in types(found)
 
 
@@ -119,7 +124,7 @@ def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
     (top / "root" / "bytes.tf").write_bytes(b"\xff")
     found = read(top)
     assert types(found) == {"a"}
-    assert found.open == (
+    assert found.gaps == (
         "root: bytes.tf cannot be read: it is not UTF-8",
         "root: gone.tf cannot be read: No such file or directory",
         "root: out.tf cannot be read: it is a link that leads out of the repository",
@@ -139,10 +144,10 @@ def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
 )
 def test_more_than_a_limit_leaves_it_open(top: Path, limits: dict[str, int], why: str) -> None:
     put(top, {"root/a.tf": calls("./x"), "root/b.tf": uses("b"), "root/x/x.tf": uses("x")})
-    found = read(top, limits=Limits(**limits))
-    assert any(why in each for each in found.open), found.open
+    found = read(top, limits=ConfigurationLimits(**limits))
+    assert any(why in each for each in found.gaps), found.gaps
 
 
 def test_a_folder_that_cannot_be_looked_into_leaves_it_open(top: Path) -> None:
     put(top, {"root/main.tf": calls("./a\\u0000b")})
-    assert any("cannot be looked into" in each for each in read(top).open)
+    assert any("cannot be looked into" in each for each in read(top).gaps)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from lockwarden.core.tfconfig.editing import read_body, with_texts
+from lockwarden.core.tfconfig.editing import parse_body, replace_strings
 from lockwarden.core.tfconfig.syntax import Attribute, Body, Span, UnreadableProblem
 from lockwarden.core.values.errors import OwnFileEditError
 
@@ -32,41 +32,43 @@ def spans(body: Body) -> list[Span]:
     def of(attributes: tuple[Attribute, ...]) -> list[Span]:
         return [attribute.span for attribute in attributes if attribute.name == "source" and attribute.span is not None]
 
-    return [span for block in body.of_type("module") for span in of(block.body.attributes)]
+    return [span for block in body.get_blocks("module") for span in of(block.body.attributes)]
 
 
 @pytest.mark.parametrize("text", [NATIVE, NATIVE.replace("\n", "\r\n")], ids=["lf", "crlf"])
 def test_only_the_text_that_is_meant_is_replaced(text: str) -> None:
-    first, second = spans(read_body(text, in_json=False))
+    first, second = spans(parse_body(text, in_json=False))
     assert (text[slice(*first)], text[slice(*second)]) == ('"a"', '"\\u0061"')
-    after = with_texts(text, {second: 'b"${'}, in_json=False)
+    after = replace_strings(text, {second: 'b"${'}, in_json=False)
     assert after == text.replace('"\\u0061"', '"b\\"\\u0024{"')
-    assert with_texts(text, {first: "b"}, in_json=False) == text.replace('{ source = "a" } #', '{ source = "b" } #')
+    assert replace_strings(text, {first: "b"}, in_json=False) == text.replace(
+        '{ source = "a" } #', '{ source = "b" } #'
+    )
 
 
 def test_in_json_too() -> None:
-    first, second = spans(read_body(JSON, in_json=True))
+    first, second = spans(parse_body(JSON, in_json=True))
     assert (JSON[slice(*first)], JSON[slice(*second)]) == ('"a"', '"\\u0061"')
-    assert with_texts(JSON, {second: "bö"}, in_json=True) == JSON.replace('"\\u0061"', '"bö"')
-    assert with_texts(JSON, {first: "b\u202e"}, in_json=True) == JSON.replace('e" : "a"', 'e" : "b\\u202e"')
+    assert replace_strings(JSON, {second: "bö"}, in_json=True) == JSON.replace('"\\u0061"', '"bö"')
+    assert replace_strings(JSON, {first: "b\u202e"}, in_json=True) == JSON.replace('e" : "a"', 'e" : "b\\u202e"')
 
 
 @pytest.mark.parametrize("value", ["${var.a}", "%{ if true }"])
 def test_a_text_that_would_be_an_expression_in_json_is_refused(value: str) -> None:
-    first, _ = spans(read_body(JSON, in_json=True))
+    first, _ = spans(parse_body(JSON, in_json=True))
     with pytest.raises(OwnFileEditError, match="exactly"):
-        with_texts(JSON, {first: value}, in_json=True)
+        replace_strings(JSON, {first: value}, in_json=True)
 
 
 def test_what_could_not_be_read_any_more_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("lockwarden.core.tfconfig.editing.quoted", lambda value: f'"{value}')
-    first, _ = spans(read_body(NATIVE, in_json=False))
+    monkeypatch.setattr("lockwarden.core.tfconfig.editing.quote_hcl_string", lambda value: f'"{value}')
+    first, _ = spans(parse_body(NATIVE, in_json=False))
     with pytest.raises(OwnFileEditError, match="could not be read any more: line 8"):
-        with_texts(NATIVE, {first: "b"}, in_json=False)
+        replace_strings(NATIVE, {first: "b"}, in_json=False)
 
 
 def test_a_place_without_a_text_is_refused() -> None:
     with pytest.raises(OwnFileEditError, match="no text stands"):
-        with_texts(NATIVE, {(1, 2): "b"}, in_json=False)
+        replace_strings(NATIVE, {(1, 2): "b"}, in_json=False)
     with pytest.raises(UnreadableProblem):
-        with_texts("{", {}, in_json=False)
+        replace_strings("{", {}, in_json=False)

@@ -6,7 +6,7 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.tfconfig import lexer as words
-from lockwarden.core.tfconfig.native_parser import read_native
+from lockwarden.core.tfconfig.native_parser import parse_native_body
 from lockwarden.core.tfconfig.syntax import (
     COMPUTED,
     Attribute,
@@ -47,7 +47,7 @@ A = Attribute("a", Text("x"))
     ],
 )  # fmt: skip
 def test_structure_and_constants_are_read(text: str, expected: Body) -> None:
-    assert read_native(text) == expected
+    assert parse_native_body(text) == expected
 
 
 @table(
@@ -66,7 +66,7 @@ def test_structure_and_constants_are_read(text: str, expected: Body) -> None:
     ],
 )
 def test_nothing_in_a_text_is_taken_for_structure(value: str) -> None:
-    assert read_native(f'a = {value}\nb = "x"\n') == Body((Attribute("a", COMPUTED), Attribute("b", Text("x"))))
+    assert parse_native_body(f'a = {value}\nb = "x"\n') == Body((Attribute("a", COMPUTED), Attribute("b", Text("x"))))
 
 
 @table(
@@ -96,11 +96,11 @@ def test_nothing_in_a_text_is_taken_for_structure(value: str) -> None:
 )
 def test_what_is_no_configuration_is_an_error_with_its_line(text: str, why: str) -> None:
     with pytest.raises(UnreadableProblem, match=r"^line \d+: ") as caught:
-        read_native(text)
+        parse_native_body(text)
     assert why in str(caught.value)
 
 
 def test_a_file_has_only_so_many_words(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(words, "MAX_WORDS", 3)
+    monkeypatch.setattr(words, "MAX_TOKENS", 3)
     with pytest.raises(UnreadableProblem, match="more than 3 words"):
-        read_native("a = 1 + 1")
+        parse_native_body("a = 1 + 1")

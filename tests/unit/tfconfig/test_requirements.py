@@ -5,18 +5,18 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.tfconfig.json_parser import read_json
-from lockwarden.core.tfconfig.native_parser import read_native
-from lockwarden.core.tfconfig.requirements import Module, Required, SourceFile, module_of
+from lockwarden.core.tfconfig.json_parser import parse_json_body
+from lockwarden.core.tfconfig.native_parser import parse_native_body
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Module, SourceFile, build_module
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values.addresses import ProviderAddress
 
 
 def module(*texts: str, test: str = "", override: str = "") -> Module:
-    files = [SourceFile(body=read_native(text)) for text in texts]
-    files += [SourceFile(body=read_native(test), test=True)] if test else []
-    files += [SourceFile(body=read_native(override), override=True)] if override else []
-    return module_of(files)
+    files = [SourceFile(body=parse_native_body(text)) for text in texts]
+    files += [SourceFile(body=parse_native_body(test), test=True)] if test else []
+    files += [SourceFile(body=parse_native_body(override), override=True)] if override else []
+    return build_module(files)
 
 
 def names(found: Module) -> set[str]:
@@ -59,7 +59,7 @@ def required(entry: str) -> str:
 def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected: set[str]) -> None:
     found = module(text)
     assert names(found) == expected
-    assert (found.calls, found.open) == ((), ())
+    assert (found.calls, found.gaps) == ((), ())
 
 
 @table(
@@ -72,7 +72,7 @@ def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected
     ],
 )
 def test_what_cannot_be_read_leaves_it_open(entry: str, why: str) -> None:
-    assert module(required(entry)).open == (why,)
+    assert module(required(entry)).gaps == (why,)
 
 
 def test_an_override_replaces_what_others_declare_of_a_name_and_files_add_up() -> None:
@@ -94,7 +94,7 @@ def test_modules_are_local_or_leave_it_open() -> None:
     text = "".join(f'module "m{number}" {{\n  source = {each}\n}}\n' for number, each in enumerate(calls))
     found = module(text + 'module "none" {}\n')
     assert found.calls == ("./a", "../b", ".\\c")
-    assert found.open == (
+    assert found.gaps == (
         "it calls a module whose source is computed or missing",
         "it calls the module acme/x/cloud and 1 more from elsewhere",
     )
@@ -102,19 +102,21 @@ def test_modules_are_local_or_leave_it_open() -> None:
 
 def test_a_secret_in_the_source_of_a_module_is_not_told() -> None:
     found = module('module "m" {\n  source = "git::https://ada:s3cret@host.test/x?token=s3cret"\n}\n')
-    assert found.open == ("it calls the module git::https://(secret)@host.test/x?token=(secret) from elsewhere",)
+    assert found.gaps == ("it calls the module git::https://(secret)@host.test/x?token=(secret) from elsewhere",)
 
 
 def test_a_host_that_is_left_out_is_that_of_either_client() -> None:
-    both = Required(requirements=module(required('a = { source = "acme/a" }')).requirements)
+    both = ConfigurationRequirements(requirements=module(required('a = { source = "acme/a" }')).requirements)
     ours, theirs = (ProviderAddress.parse(f"registry.{each}/acme/a") for each in ("opentofu.org", "terraform.io"))
     assert both.requires(ours)
     assert both.requires(theirs)
-    assert both.leaves_host_open(ours)
-    one = Required(requirements=module(required('a = { source = "registry.terraform.io/acme/a" }')).requirements)
+    assert both.has_implicit_host(ours)
+    one = ConfigurationRequirements(
+        requirements=module(required('a = { source = "registry.terraform.io/acme/a" }')).requirements
+    )
     assert not one.requires(ours)
     assert one.requires(theirs)
-    assert not one.leaves_host_open(theirs)
+    assert not one.has_implicit_host(theirs)
 
 
 def test_json_says_the_same_and_a_name_that_is_repeated_counts_each_time() -> None:
@@ -128,10 +130,10 @@ def test_json_says_the_same_and_a_name_that_is_repeated_counts_each_time() -> No
       "provider": null,
       "import": null
     }"""
-    found = module_of([SourceFile(body=read_json(text))])
+    found = build_module([SourceFile(body=parse_json_body(text))])
     assert names(found) == {"acme/a", "hashicorp/b", "hashicorp/beta", "hashicorp/c", "hashicorp/d"}
     assert found.calls == ("./m",)
-    assert found.open == ("it calls a module whose source is computed or missing",)
+    assert found.gaps == ("it calls a module whose source is computed or missing",)
 
 
 @table(
@@ -145,7 +147,7 @@ def test_json_says_the_same_and_a_name_that_is_repeated_counts_each_time() -> No
 )
 def test_what_is_no_configuration_in_json_is_an_error(text: str, why: str) -> None:
     with pytest.raises(UnreadableProblem, match=why):
-        read_json(text)
+        parse_json_body(text)
 
 
 AWS = ProviderAddress.parse("acme/aws")
@@ -172,9 +174,9 @@ def test_what_is_asked_of_a_version_is_all_that_is_written_or_not_known(
     texts: tuple[str, ...], override: str, constraints: str | None
 ) -> None:
     found = module(*texts, override=override)
-    needed = Required(requirements=found.requirements, open=found.open, found=True)
-    assert needed.constraints_on(AWS) == constraints
-    assert Required(requirements=found.requirements).constraints_on(AWS) is None
+    needed = ConfigurationRequirements(requirements=found.requirements, gaps=found.gaps, has_configuration=True)
+    assert needed.get_constraints(AWS) == constraints
+    assert ConfigurationRequirements(requirements=found.requirements).get_constraints(AWS) is None
 
 
 def test_a_provider_that_a_block_or_a_bare_version_implies_has_its_constraints() -> None:
@@ -182,4 +184,7 @@ def test_a_provider_that_a_block_or_a_bare_version_implies_has_its_constraints()
     declared = module(required('aws = "~> 4.0"'))
     aws = ProviderAddress.parse("hashicorp/aws")
     for found, constraints in ((implied, "~> 3.0"), (declared, "~> 4.0")):
-        assert Required(requirements=found.requirements, found=True).constraints_on(aws) == constraints
+        assert (
+            ConfigurationRequirements(requirements=found.requirements, has_configuration=True).get_constraints(aws)
+            == constraints
+        )

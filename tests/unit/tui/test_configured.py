@@ -6,23 +6,23 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.audit.client_configuration import Configured, ConfiguredOciCredentials
+from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import parse_source_spec
-from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.system.environment import clock
+from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.platforms import Platform
 
 
-def configured(folder: Path, text: str, **environ: str) -> Configured:
+def configured(folder: Path, text: str, **environ: str) -> ClientConfiguration:
     (folder / ".tofurc").write_text(text, encoding="utf-8")
-    return Configured.of(
-        Surroundings(
+    return ClientConfiguration.load(
+        ClientEnvironment(
             environ={"HOME": str(folder), "XDG_DATA_DIRS": str(folder / "share"), **environ},
             account_home="",
             platform=Platform("linux", "amd64"),
@@ -31,9 +31,9 @@ def configured(folder: Path, text: str, **environ: str) -> Configured:
     )
 
 
-def services_to_each(made: Configured) -> list[dict[str, dict[str, str | None]]]:
+def services_to_each(made: ClientConfiguration) -> list[dict[str, dict[str, str | None]]]:
     """What hosts offer to OpenTofu, and to Terraform."""
-    return [{host: dict(offered) for host, offered in made.services(client).items()} for client in Client]
+    return [{host: dict(offered) for host, offered in made.get_service_overrides(client).items()} for client in Client]
 
 
 @pytest.mark.parametrize(
@@ -44,19 +44,21 @@ def test_retries_and_timeouts_are_taken_as_far_as_they_make_sense(
     tmp_path: Path, count: str, seconds: str, expected: tuple[int, float]
 ) -> None:
     text = f"registry_protocols {{\n  retry_count = {count}\n  request_timeout_seconds = {seconds}\n}}\n"
-    made = configured(tmp_path, text).http(HttpSettings())
+    made = configured(tmp_path, text).apply_http_settings(HttpSettings())
     assert (made.metadata_retries, made.metadata_timeout) == expected
 
 
 def test_a_variable_wins_over_the_file(tmp_path: Path) -> None:
     environ = {"TF_REGISTRY_DISCOVERY_RETRY": "9"}
     text = "registry_protocols {\n  retry_count = 3\n  request_timeout_seconds = 4\n}\n"
-    made = configured(tmp_path, text, **environ).http(HttpSettings.from_environment(environ))
+    made = configured(tmp_path, text, **environ).apply_http_settings(HttpSettings.from_environment(environ))
     assert (made.metadata_retries, made.metadata_timeout) == (9, 4.0)
 
 
 def test_nothing_configured_changes_nothing(tmp_path: Path) -> None:
-    assert configured(tmp_path, "").http(HttpSettings(metadata_retries=5)) == HttpSettings(metadata_retries=5)
+    assert configured(tmp_path, "").apply_http_settings(HttpSettings(metadata_retries=5)) == HttpSettings(
+        metadata_retries=5
+    )
     assert services_to_each(configured(tmp_path, "")) == [{}, {}]
 
 
@@ -91,12 +93,12 @@ def test_oci_credentials_keep_their_place_and_hide_their_secret(tmp_path: Path) 
 
 def test_sources_that_are_named_replace_all_that_are_configured(tmp_path: Path) -> None:
     made = configured(tmp_path, 'provider_installation {\n  network_mirror {\n    url = "https://m.test/"\n  }\n}\n')
-    runtime = Runtime(environ={}, now=clock, cache_folder=None, configured=made)
+    runtime = Runtime(environ={}, now=get_utc_now, cache_dir=None, configured=made)
     named = parse_source_spec("direct", directory=tmp_path)
-    platforms = PlatformChoice(wanted=frozenset())
-    assert runtime.sources_for(AuditOptions(sources=(named,), platforms=platforms)) == (ORIGINS,)
-    (mirror,) = runtime.sources_for(AuditOptions(sources=(), platforms=platforms))
+    platforms = PlatformChoice(requested=frozenset())
+    assert runtime.resolve_sources(AuditOptions(sources=(named,), platforms=platforms)) == (ORIGINS,)
+    (mirror,) = runtime.resolve_sources(AuditOptions(sources=(), platforms=platforms))
     assert mirror.location == "https://m.test/"
-    assert Runtime(environ={}, now=clock, cache_folder=tmp_path).sources_for(
+    assert Runtime(environ={}, now=get_utc_now, cache_dir=tmp_path).resolve_sources(
         AuditOptions(sources=(), platforms=platforms)
     ) == (ORIGINS,)

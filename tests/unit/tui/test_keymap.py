@@ -6,25 +6,25 @@ import re
 
 import pytest
 
-from lockwarden.core.audit.user_settings import nearest
-from lockwarden.tui.keymap import BY_NAME, KeymapError, checked_keymap
+from lockwarden.core.audit.user_settings import suggest_choice
+from lockwarden.tui.keymap import BINDINGS_BY_ID, KeymapError, validate_keymap
 
 
 def test_keys_are_chosen_by_the_name_of_what_they_do() -> None:
-    assert checked_keymap({}) == {}
-    assert checked_keymap({"review.write": "ctrl+s", "review.decide": "d , space", "review.diff": "w"}) == {
+    assert validate_keymap({}) == {}
+    assert validate_keymap({"review.write": "ctrl+s", "review.decide": "d , space", "review.diff": "w"}) == {
         "review.write": "ctrl+s",
         "review.decide": "d,space",
         "review.diff": "w",
     }
-    assert checked_keymap({"review.filter": "?", "review.help": "f1,alt+h"})
-    assert checked_keymap({"review.filter": ","}) == {"review.filter": "comma"}
+    assert validate_keymap({"review.filter": "?", "review.help": "f1,alt+h"})
+    assert validate_keymap({"review.filter": ","}) == {"review.filter": "comma"}
 
 
 def test_the_usual_keys_do_not_clash() -> None:
-    assert checked_keymap({name: binding.key for name, binding in BY_NAME.items()})
-    assert [name for name in BY_NAME if not re.fullmatch(r"[a-z]+\.[a-z_]+", name)] == []
-    assert "resolving.take" in BY_NAME
+    assert validate_keymap({name: binding.key for name, binding in BINDINGS_BY_ID.items()})
+    assert [name for name in BINDINGS_BY_ID if not re.fullmatch(r"[a-z]+\.[a-z_]+", name)] == []
+    assert "resolving.take" in BINDINGS_BY_ID
 
 
 @pytest.mark.parametrize(
@@ -41,7 +41,7 @@ def test_the_usual_keys_do_not_clash() -> None:
 )
 def test_what_is_wrong_with_a_choice(chosen: dict[str, str], entry: str, message: str) -> None:
     with pytest.raises(KeymapError) as caught:
-        checked_keymap(chosen)
+        validate_keymap(chosen)
     assert caught.value.entry == entry
     assert caught.value.message.startswith(message)
 
@@ -51,5 +51,5 @@ def test_what_is_wrong_with_a_choice(chosen: dict[str, str], entry: str, message
 )
 def test_what_was_probably_meant_by_a_name_or_a_key_is_named(chosen: dict[str, str], meant: str) -> None:
     with pytest.raises(KeymapError) as caught:
-        checked_keymap(chosen)
-    assert nearest(caught.value.word, caught.value.known) == f"did you mean {meant}?"
+        validate_keymap(chosen)
+    assert suggest_choice(caught.value.token, caught.value.candidates) == f"did you mean {meant}?"

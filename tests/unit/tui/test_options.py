@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.audit.options import AuditOptions, given_options, platform_choice, read_options
+from lockwarden.core.audit.options import AuditOptions, build_raw_options, parse_audit_options, parse_platform_choice
 from lockwarden.core.audit.scheduler import DEFAULT_JOBS, PlatformChoice
 from lockwarden.core.values.errors import InputError, InvalidPlatformError
 from lockwarden.core.values.platforms import Platform
@@ -17,7 +17,7 @@ DARWIN = Platform("darwin", "arm64")
 
 
 def options(tmp_path: Path, **said: object) -> AuditOptions:
-    return read_options(given_options(said), directory=tmp_path, current=HERE)
+    return parse_audit_options(build_raw_options(said), directory=tmp_path, current=HERE)
 
 
 def test_without_options_the_configuration_names_the_sources_and_the_platforms_choose_themselves(
@@ -25,24 +25,24 @@ def test_without_options_the_configuration_names_the_sources_and_the_platforms_c
 ) -> None:
     chosen = options(tmp_path)
     assert chosen.sources == ()
-    assert chosen.platforms == PlatformChoice(wanted=frozenset({HERE}), explain=True)
+    assert chosen.platforms == PlatformChoice(requested=frozenset({HERE}), explain=True)
     assert chosen.jobs == DEFAULT_JOBS
-    assert (chosen.offline, chosen.keep_cache, chosen.fresh) == (False, True, False)
+    assert (chosen.offline, chosen.use_cache, chosen.fresh) == (False, True, False)
 
 
 @pytest.mark.parametrize(
     ("words", "expected"),
     [
-        (("auto",), PlatformChoice(wanted=frozenset({HERE}), explain=True)),
-        (("linux_amd64",), PlatformChoice(wanted=frozenset({LINUX}))),
-        (("linux_amd64", "darwin_arm64"), PlatformChoice(wanted=frozenset({LINUX, DARWIN}))),
-        (("all",), PlatformChoice(wanted=frozenset({HERE}), every=True)),
-        (("all", "linux_amd64"), PlatformChoice(wanted=frozenset({LINUX}), every=True)),
-        (("auto", "linux_amd64"), PlatformChoice(wanted=frozenset({HERE, LINUX}), explain=True)),
+        (("auto",), PlatformChoice(requested=frozenset({HERE}), explain=True)),
+        (("linux_amd64",), PlatformChoice(requested=frozenset({LINUX}))),
+        (("linux_amd64", "darwin_arm64"), PlatformChoice(requested=frozenset({LINUX, DARWIN}))),
+        (("all",), PlatformChoice(requested=frozenset({HERE}), all_platforms=True)),
+        (("all", "linux_amd64"), PlatformChoice(requested=frozenset({LINUX}), all_platforms=True)),
+        (("auto", "linux_amd64"), PlatformChoice(requested=frozenset({HERE, LINUX}), explain=True)),
     ],
 )
 def test_platforms_that_are_named_are_exactly_those(words: tuple[str, ...], expected: PlatformChoice) -> None:
-    assert platform_choice(words, current=HERE) == expected
+    assert parse_platform_choice(words, current=HERE) == expected
 
 
 @pytest.mark.parametrize("word", ["linux", "linux_amd64_v8", "linux_amd64,darwin_arm64", "linux amd64", ""])
@@ -101,7 +101,7 @@ def test_a_number_of_jobs_out_of_range_is_refused(tmp_path: Path, jobs: int) -> 
 
 def test_the_cache_can_be_left_alone_and_its_knowledge_ignored(tmp_path: Path) -> None:
     chosen = options(tmp_path, no_cache=True, fresh=True, offline=True, jobs=3)
-    assert (chosen.keep_cache, chosen.fresh, chosen.offline, chosen.jobs) == (False, True, True, 3)
+    assert (chosen.use_cache, chosen.fresh, chosen.offline, chosen.jobs) == (False, True, True, 3)
 
 
 @pytest.mark.parametrize("seconds", [0, -1, 86_401])

@@ -48,9 +48,9 @@ def test_what_may_be_the_begin_of_a_report_is_kept_back_until_it_is_clear() -> N
     filtered = InputFilter()
 
     assert filtered.feed(b"j\x1b[M ") == b"j"
-    assert filtered.holds
+    assert filtered.has_pending
     assert filtered.feed(b"\xe9\xe9k") == b"k"
-    assert not filtered.holds
+    assert not filtered.has_pending
     assert filtered.feed(b"\x1b[1114") == b""
     assert filtered.feed(b"112uk") == b"k"
     assert filtered.feed(b"\x1b") == b""
@@ -75,7 +75,7 @@ def test_what_is_pasted_with_escapes_is_no_keys_wherever_it_is_cut(one: int, two
 
     assert [each.key for each in heard if isinstance(each, Key)] == ["j", "k"]
     assert [each.text for each in heard if isinstance(each, Paste)] == ["[1;31mA log in colours A[0m"]
-    assert not filtered.holds
+    assert not filtered.has_pending
 
 
 @given(st.integers(0, 30), st.integers(0, 30))

@@ -7,7 +7,7 @@ from typing import Any, cast
 
 import pytest
 
-from lockwarden.tui.audit_controller import AuditControl
+from lockwarden.tui.audit_controller import AuditController
 
 
 class Host:
@@ -28,7 +28,7 @@ class Host:
     def stop(self) -> None:
         self.timer = None
 
-    def show(self, _: object) -> None:
+    def apply_filter(self, _: object) -> None:
         self.shown += 1
 
     def after(self, seconds: float) -> None:
@@ -45,16 +45,16 @@ def host(monkeypatch: pytest.MonkeyPatch) -> Host:
     return host
 
 
-def control(host: Host) -> AuditControl:
-    return AuditControl(cast("Any", host), cast("Any", host))
+def control(host: Host) -> AuditController:
+    return AuditController(cast("Any", host), cast("Any", host))
 
 
 def test_the_first_result_is_taken_in_at_once_and_the_next_a_little_later(host: Host) -> None:
     audits = control(host)
-    audits.take_soon()
+    audits.schedule_flush()
     assert (host.shown, host.waits) == (1, [])
     host.now += 0.03
-    audits.take_soon()
+    audits.schedule_flush()
     assert (host.shown, host.waits) == (1, [0.07])
     host.after(0.07)
     assert host.shown == 2
@@ -62,13 +62,13 @@ def test_the_first_result_is_taken_in_at_once_and_the_next_a_little_later(host: 
 
 def test_what_a_person_does_is_drawn_before_more_results(host: Host) -> None:
     audits = control(host)
-    audits.take_soon()
+    audits.schedule_flush()
     host.now += 0.2
-    audits.give_way()
-    audits.take_soon()
+    audits.prioritize_input()
+    audits.schedule_flush()
     assert (host.shown, host.waits) == (1, [0.1])
     host.now += 0.05
-    audits.give_way()
+    audits.prioritize_input()
     host.after(0.05)
     assert (host.shown, host.waits) == (1, [0.1, 0.05]), "somebody pressed another key meanwhile"
     host.after(0.05)
@@ -77,11 +77,11 @@ def test_what_a_person_does_is_drawn_before_more_results(host: Host) -> None:
 
 def test_however_fast_keys_come_results_wait_half_a_second_at_most(host: Host) -> None:
     audits = control(host)
-    audits.take_soon()
-    audits.give_way()
-    audits.take_soon()
+    audits.schedule_flush()
+    audits.prioritize_input()
+    audits.schedule_flush()
     while host.shown < 2:
         host.now += 0.01
-        audits.give_way()
+        audits.prioritize_input()
         host.after(host.waits[-1] - 0.01)
     assert host.now == pytest.approx(100.5)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.values.amounts import counted, in_bytes
+from lockwarden.core.values.amounts import format_count, format_size
 
 
 @table(
@@ -17,7 +17,7 @@ from lockwarden.core.values.amounts import counted, in_bytes
     ],
 )
 def test_numbers_agree_with_their_nouns(number: int, one: str, many: str, told: str) -> None:
-    assert counted(number, one, many) == told
+    assert format_count(number, one, many) == told
 
 
 @table(
@@ -32,4 +32,4 @@ def test_numbers_agree_with_their_nouns(number: int, one: str, many: str, told: 
     ],
 )
 def test_sizes_are_told_in_decimal_units(size: int, told: str) -> None:
-    assert in_bytes(size) == told
+    assert format_size(size) == told

@@ -14,8 +14,8 @@ from lockwarden.core.sources.protocols.registry_documents import read_services, 
 from lockwarden.core.values.errors import BadAnswerError, InputError, Stage
 from lockwarden.core.values.go_addresses import read_url
 from lockwarden.core.values.go_json import BodyError, read_json
-from lockwarden.core.values.mirror_locations import network_mirror_location, why_no_client_asks
-from lockwarden.core.values.urls import first_url, readable, resolved
+from lockwarden.core.values.mirror_locations import check_mirror_hostname, network_mirror_location
+from lockwarden.core.values.urls import parse_http_url, resolve_url, validate_request_url
 
 READ = (
     "https://m.test/a%20b/",
@@ -65,8 +65,8 @@ def test_what_go_reads_as_a_url_is_one(text: str) -> None:
 def test_what_go_does_not_read_is_refused_wherever_it_comes_from(text: str) -> None:
     assert read_url(text) is None
     for ask in (
-        lambda: first_url(text, stage=Stage.INDEX, insecure_hosts=frozenset()),
-        lambda: resolved("https://m.test/v1/", text, stage=Stage.ARCHIVES),
+        lambda: validate_request_url(text, stage=Stage.INDEX, insecure_hosts=frozenset()),
+        lambda: resolve_url("https://m.test/v1/", text, stage=Stage.ARCHIVES),
     ):
         with pytest.raises(BadAnswerError) as caught:
             ask()
@@ -82,7 +82,7 @@ def test_a_mirror_that_somebody_names_is_at_a_url_that_the_clients_read(text: st
 
 def test_a_port_that_no_host_has_can_be_written_and_not_asked() -> None:
     with pytest.raises(BadAnswerError, match="its port is above 65535"):
-        first_url("https://m.test:99999/", stage=Stage.INDEX, insecure_hosts=frozenset())
+        validate_request_url("https://m.test:99999/", stage=Stage.INDEX, insecure_hosts=frozenset())
 
 
 @table(
@@ -96,7 +96,7 @@ def test_a_port_that_no_host_has_can_be_written_and_not_asked() -> None:
     ],
 )
 def test_a_path_is_escaped_as_go_escapes_it_and_a_query_stays(text: str, sent: bytes) -> None:
-    assert readable(httpx.URL(text)).raw_path == sent
+    assert parse_http_url(httpx.URL(text)).raw_path == sent
 
 
 @table(
@@ -218,7 +218,7 @@ def test_members_that_come_again_and_again_take_no_hours() -> None:
 )
 def test_at_which_hosts_the_clients_fail_before_they_ask_a_mirror(host: str, flaw: str) -> None:
     """Both were run with each of them: “failed to determine request credentials”, or an answer of the network."""
-    told = why_no_client_asks(f"https://user:hidden@{host}/providers/")
+    told = check_mirror_hostname(f"https://user:hidden@{host}/providers/")
     assert flaw in told
     assert bool(flaw) is bool(told)
     assert "hidden" not in told

@@ -9,7 +9,7 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.values.errors import InvalidHashError
-from lockwarden.core.values.hashes import Hash, h1_of_members, zh_of_digest
+from lockwarden.core.values.hashes import Hash, compute_h1, zh_of_digest
 
 LICENSE = ("LICENSE.txt", b"example licence\n")
 PROGRAM = ("terraform-provider-demo_v1.2.3", b"not a real binary\n")
@@ -21,33 +21,33 @@ def members(*files: tuple[str, bytes]) -> list[tuple[bytes, bytes]]:
 
 def test_the_h1_of_an_empty_package_is_the_digest_of_nothing() -> None:
     # printf '' | openssl sha256 -binary | base64
-    assert h1_of_members([]).text == "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
+    assert compute_h1([]).text == "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
 
 
 def test_the_h1_of_two_files_is_the_digest_of_their_listing() -> None:
     # sha256sum LICENSE.txt terraform-provider-demo_v1.2.3 | openssl sha256 -binary | base64
     expected = "h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE="
-    assert h1_of_members(members(LICENSE, PROGRAM)).text == expected
-    assert h1_of_members(members(PROGRAM, LICENSE)).text == expected
+    assert compute_h1(members(LICENSE, PROGRAM)).text == expected
+    assert compute_h1(members(PROGRAM, LICENSE)).text == expected
 
 
 def test_an_explicit_directory_entry_changes_the_h1_of_an_archive() -> None:
     expected = "h1:O8d2ciR7AMTVRiBzDLdW0AwdgPbDtuXBL2sOg7HKqvQ="
-    assert h1_of_members(members(LICENSE, PROGRAM, ("docs/", b""))).text == expected
+    assert compute_h1(members(LICENSE, PROGRAM, ("docs/", b""))).text == expected
 
 
 def test_names_are_listed_in_the_order_of_their_bytes() -> None:
     upper, lower, accented = members(("Z", b"1"), ("a", b"2"), ("é", b"3"))
     listing = b"".join(digest.hex().encode() + b"  " + name + b"\n" for name, digest in (upper, lower, accented))
-    again = h1_of_members([accented, lower, upper])
-    assert again == h1_of_members([upper, lower, accented])
+    again = compute_h1([accented, lower, upper])
+    assert again == compute_h1([upper, lower, accented])
     assert again.value.endswith("=")
     assert hashlib.sha256(listing).digest() == base64.b64decode(again.value)
 
 
 def test_a_name_with_a_line_feed_cannot_be_listed() -> None:
     with pytest.raises(ValueError, match="line feed"):
-        h1_of_members([(b"a\nb", hashlib.sha256(b"").digest())])
+        compute_h1([(b"a\nb", hashlib.sha256(b"").digest())])
 
 
 def test_the_zh_is_the_digest_in_lower_case_digits() -> None:

@@ -7,10 +7,10 @@ from lockwarden.core.values.clients import OPENTOFU_REGISTRY, Client, ClientSett
 from lockwarden.core.values.signing_keys import (
     Conclusion,
     ConclusionKind,
-    KeyJudgement,
+    KeyEvaluation,
     SignatureReport,
     SignatureState,
-    conclude,
+    predict_client_result,
 )
 
 FIRST = "A" * 24 + "1111222233334444"
@@ -25,9 +25,9 @@ ENDING = (
 )
 
 
-def judgement(state: SignatureState, fingerprint: str = FIRST, *, position: int = 0, detail: str = "") -> KeyJudgement:
+def judgement(state: SignatureState, fingerprint: str = FIRST, *, position: int = 0, detail: str = "") -> KeyEvaluation:
     named = fingerprint if state is not SignatureState.UNKNOWN_ISSUER else ""
-    return KeyJudgement(position=position, state=state, fingerprint=named, valid_when_signed=True, detail=detail)
+    return KeyEvaluation(position=position, state=state, fingerprint=named, valid_when_signed=True, detail=detail)
 
 
 def concluded(
@@ -36,7 +36,7 @@ def concluded(
     judgements = tuple(
         judgement(state, (FIRST, SECOND)[position], position=position) for position, state in enumerate(states)
     )
-    return conclude(SignatureReport(judgements=judgements), host=host, settings=settings)
+    return predict_client_result(SignatureReport(judgements=judgements), host=host, settings=settings)
 
 
 @pytest.mark.parametrize("settings", [TOFU, TERRAFORM])
@@ -74,7 +74,7 @@ def test_a_fault_after_a_good_key_is_never_reached(state: SignatureState, settin
 
 def test_a_refusal_gives_the_detail() -> None:
     report = SignatureReport(judgements=(judgement(SignatureState.REVOKED, detail="compromised"),))
-    conclusion = conclude(report, host="registry.example.test", settings=TOFU)
+    conclusion = predict_client_result(report, host="registry.example.test", settings=TOFU)
     assert conclusion.reason == "key 1 of those offered ends the search: revoked key (compromised)"
 
 
@@ -141,15 +141,15 @@ def test_the_key_id_is_the_end_of_the_fingerprint() -> None:
 @table("state", list(SignatureState))
 def test_only_right_signatures_of_unrevoked_keys_vouch(state: SignatureState) -> None:
     vouching = {SignatureState.GOOD, SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE}
-    assert judgement(state).vouches is (state in vouching)
+    assert judgement(state).is_accepted is (state in vouching)
 
 
 @pytest.mark.parametrize("state", [SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE])
 def test_an_expired_key_does_not_vouch_for_what_it_signed_while_invalid(state: SignatureState) -> None:
-    assert not KeyJudgement(position=0, state=state, fingerprint=FIRST, valid_when_signed=False).vouches
+    assert not KeyEvaluation(position=0, state=state, fingerprint=FIRST, valid_when_signed=False).is_accepted
 
 
 def test_a_report_names_all_that_vouch_even_after_the_key_that_ends_the_clients_search() -> None:
     bad = judgement(SignatureState.BAD)
     good = judgement(SignatureState.GOOD, SECOND, position=1)
-    assert SignatureReport(judgements=(bad, good)).vouching == (good,)
+    assert SignatureReport(judgements=(bad, good)).accepted_evaluations == (good,)

@@ -6,11 +6,11 @@ import re
 
 import pytest
 
-from lockwarden.core.values.late_patterns import LatePattern
+from lockwarden.core.values.late_patterns import LazyPattern
 
 
 def test_they_answer_as_others_do() -> None:
-    late, text = LatePattern(r"([a-z])(\d+)"), "a1 b22"
+    late, text = LazyPattern(r"([a-z])(\d+)"), "a1 b22"
     found = late.match(text, 3)
     assert found is not None
     assert found.groups() == ("b", "22")
@@ -20,11 +20,11 @@ def test_they_answer_as_others_do() -> None:
     assert searched[0] == "c3"
     assert [match[0] for match in late.finditer(text)] == ["a1", "b22"]
     assert late.sub(lambda match: match[2], text) == "1 22"
-    assert LatePattern(rb"(?i)x").sub(b"y", b"aX") == b"ay"
-    assert LatePattern("X", re.IGNORECASE).match("x") is not None
+    assert LazyPattern(rb"(?i)x").sub(b"y", b"aX") == b"ay"
+    assert LazyPattern("X", re.IGNORECASE).match("x") is not None
 
 
 def test_they_are_compiled_when_they_are_used() -> None:
-    broken = LatePattern("(")
+    broken = LazyPattern("(")
     with pytest.raises(re.error):
         broken.match("")

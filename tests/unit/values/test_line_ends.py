@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from lockwarden.core.values.line_ends import with_line_feeds
+from lockwarden.core.values.line_ends import convert_crlf_to_lf
 
 
 @pytest.mark.parametrize(
@@ -18,4 +18,4 @@ from lockwarden.core.values.line_ends import with_line_feeds
     ],
 )
 def test_only_what_a_checkout_converts_is_converted(data: bytes, kept: bytes) -> None:
-    assert with_line_feeds(data) == kept
+    assert convert_crlf_to_lf(data) == kept

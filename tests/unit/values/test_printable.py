@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.values.printable import inert, printed, reveal
+from lockwarden.core.values.printable import escape_ci_commands, escape_controls, escape_log_line
 
 
 @table(
@@ -25,18 +25,18 @@ from lockwarden.core.values.printable import inert, printed, reveal
     ],
 )
 def test_what_the_log_of_a_job_would_act_on_is_spelled_out(text: str, shown: str) -> None:
-    assert printed(text) == shown
-    assert printed(shown) == shown
+    assert escape_log_line(text) == shown
+    assert escape_log_line(shown) == shown
 
 
 @table(
     "text", ["# one", "a#b", "## heading", "#### What", "a::b", "a ::b", ": x", "-----BEGIN", "a --- b", "#", "##", ""]
 )
 def test_what_only_looks_like_it_stays(text: str) -> None:
-    assert printed(text) == text == reveal(text)
+    assert escape_log_line(text) == text == escape_controls(text)
 
 
 def test_each_line_of_a_text_begins_anew_and_a_document_spells_in_its_own_way() -> None:
-    assert inert("::a::b\n  ::c::d\n x ##[e]", spell=lambda char: f"&#{ord(char)};") == (
+    assert escape_ci_commands("::a::b\n  ::c::d\n x ##[e]", spell=lambda char: f"&#{ord(char)};") == (
         "&#58;:a::b\n  &#58;:c::d\n x #&#35;[e]"
     )

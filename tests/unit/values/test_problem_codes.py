@@ -13,7 +13,7 @@ import pytest
 
 from lockwarden.core.archives.oddities import OddityCode
 from lockwarden.core.lockfile.summaries import LockFileSummary
-from lockwarden.core.reports.catalog.lookup import meaning_of
+from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.values.archive_faults import ArchiveFault, image_code, package_code
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -122,9 +122,9 @@ def test_the_usual_severity_is_one_that_the_code_has_and_others_are_told() -> No
     written = severities()
     assert len(written) > 80
     for code, has in written.items():
-        meaning = meaning_of(code)
-        assert meaning.severity in has or meaning.otherwise, code
-        assert has == {meaning.severity} or meaning.otherwise, code
+        meaning = describe_problem_code(code)
+        assert meaning.severity in has or meaning.severity_note, code
+        assert has == {meaning.severity} or meaning.severity_note, code
 
 
 def test_no_code_is_written_as_a_string() -> None:

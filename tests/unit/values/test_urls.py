@@ -9,9 +9,17 @@ import httpx
 import pytest
 from builders.tables import table
 
-from lockwarden.core.http.redirect_policy import redirect_url
+from lockwarden.core.http.redirect_policy import resolve_redirect
 from lockwarden.core.values.errors import BadAnswerError, InvalidAddressError, Stage
-from lockwarden.core.values.urls import first_url, host_from, host_of, is_named, joined, redacted, resolved
+from lockwarden.core.values.urls import (
+    get_url_host,
+    is_host_listed,
+    join_url,
+    normalise_host,
+    redact_url,
+    resolve_url,
+    validate_request_url,
+)
 
 
 @table(
@@ -28,7 +36,7 @@ from lockwarden.core.values.urls import first_url, host_from, host_of, is_named,
     ],
 )
 def test_a_host_in_comparison_form(url: str, host: str) -> None:
-    assert host_of(httpx.URL(url)) == host
+    assert get_url_host(httpx.URL(url)) == host
 
 
 @table(
@@ -48,7 +56,7 @@ def test_a_host_in_comparison_form(url: str, host: str) -> None:
     ],
 )
 def test_a_host_that_a_person_wrote_is_read_into_the_same_form(text: str, host: str) -> None:
-    assert host_from(text) == host
+    assert normalise_host(text) == host
 
 
 @table(
@@ -76,7 +84,7 @@ def test_a_host_that_a_person_wrote_is_read_into_the_same_form(text: str, host: 
 )
 def test_what_is_no_host_is_refused(text: str) -> None:
     with pytest.raises(InvalidAddressError):
-        host_from(text)
+        normalise_host(text)
 
 
 @table(
@@ -95,7 +103,7 @@ def test_what_is_no_host_is_refused(text: str) -> None:
     ],
 )
 def test_a_host_that_is_named_without_a_port_is_meant_at_every_port(host: str, named: bool) -> None:
-    assert is_named(host, frozenset({"a.test", "b.test:8080", "[::1]", "[::2]:8080"})) is named
+    assert is_host_listed(host, frozenset({"a.test", "b.test:8080", "[::1]", "[::2]:8080"})) is named
 
 
 @pytest.mark.parametrize(
@@ -107,7 +115,7 @@ def test_a_host_that_is_named_without_a_port_is_meant_at_every_port(host: str, n
     ],
 )
 def test_a_url_is_shown_without_its_secrets(url: str, shown: str) -> None:
-    assert redacted(url) == shown
+    assert redact_url(url) == shown
 
 
 @table(
@@ -122,33 +130,33 @@ def test_a_url_is_shown_without_its_secrets(url: str, shown: str) -> None:
     ],
 )
 def test_a_reference_is_resolved_against_where_the_document_came_from(reference: str, url: str) -> None:
-    assert resolved("https://example.test/v1/doc", reference, stage=Stage.METADATA) == url
+    assert resolve_url("https://example.test/v1/doc", reference, stage=Stage.METADATA) == url
 
 
 @pytest.mark.parametrize("reference", ["../" * 400_000, "https://example.test:port/", "a\x00b"])
 def test_a_reference_that_is_too_long_or_no_url_is_a_bad_answer(reference: str) -> None:
     with pytest.raises(BadAnswerError) as caught:
-        resolved("https://example.test/v1/doc", reference, stage=Stage.METADATA)
+        resolve_url("https://example.test/v1/doc", reference, stage=Stage.METADATA)
     assert (caught.value.code, caught.value.stage) == ("url-refused", Stage.METADATA)
     assert len(caught.value.message) < 200
 
 
 @table("url", ["http://localhost:80/", "http://127.0.0.1/", "http://[::1]/", "https://[::2]/"])
 def test_loopback_and_addresses_are_asked(url: str) -> None:
-    assert first_url(url, stage=Stage.INDEX, insecure_hosts=frozenset()).host
+    assert validate_request_url(url, stage=Stage.INDEX, insecure_hosts=frozenset()).host
 
 
 def test_an_odd_spelling_of_the_loopback_address_is_no_excuse_for_plain_http() -> None:
     with pytest.raises(BadAnswerError, match="plain http"):
-        first_url("http://127.1/", stage=Stage.INDEX, insecure_hosts=frozenset())
+        validate_request_url("http://127.1/", stage=Stage.INDEX, insecure_hosts=frozenset())
 
 
 @pytest.mark.parametrize("named", ["[2001:db8::1]", "[2001:db8::1]:8080"])
 def test_plain_http_to_an_ipv6_address_is_for_the_one_that_was_named(named: str) -> None:
     hosts = frozenset({named})
-    assert first_url("http://[2001:db8:0::1]:8080/", stage=Stage.INDEX, insecure_hosts=hosts).port == 8080
+    assert validate_request_url("http://[2001:db8:0::1]:8080/", stage=Stage.INDEX, insecure_hosts=hosts).port == 8080
     with pytest.raises(BadAnswerError, match="plain http"):
-        first_url("http://[2001:db8::2]:8080/", stage=Stage.INDEX, insecure_hosts=hosts)
+        validate_request_url("http://[2001:db8::2]:8080/", stage=Stage.INDEX, insecure_hosts=hosts)
 
 
 @table(
@@ -164,9 +172,9 @@ def test_plain_http_to_an_ipv6_address_is_for_the_one_that_was_named(named: str)
     ],
 )
 def test_empty_parts_of_a_path_stay_as_they_are_written(base: str, reference: str, url: str) -> None:
-    assert resolved(base, reference, stage=Stage.ARCHIVES) == url
+    assert resolve_url(base, reference, stage=Stage.ARCHIVES) == url
     if reference:
-        target = redirect_url(httpx.URL(base), reference, stage=Stage.ARCHIVES, insecure_hosts=frozenset())
+        target = resolve_redirect(httpx.URL(base), reference, stage=Stage.ARCHIVES, insecure_hosts=frozenset())
         assert str(target) == url
 
 
@@ -180,7 +188,7 @@ def test_empty_parts_of_a_path_stay_as_they_are_written(base: str, reference: st
 )
 def test_the_hint_fits_the_reason_for_which_a_url_is_refused(url: str, hint: str) -> None:
     with pytest.raises(BadAnswerError) as caught:
-        first_url(url, stage=Stage.INDEX, insecure_hosts=frozenset())
+        validate_request_url(url, stage=Stage.INDEX, insecure_hosts=frozenset())
     assert hint in caught.value.hint
     assert "geheim" not in f"{caught.value} {caught.value.hint}"
 
@@ -229,7 +237,7 @@ def test_what_is_joined_the_short_way_is_what_httpx_makes_of_it(base: str) -> No
     """What begins anew at a root, or is whole; httpx resolves it as RFC 3986 has it."""
     start = httpx.URL(base)
     for reference in REFERENCES:
-        assert outcome(partial(joined, start), reference) == outcome(start.join, reference)
+        assert outcome(partial(join_url, start), reference) == outcome(start.join, reference)
 
 
 def outcome(join: Callable[[str], httpx.URL], reference: str) -> str:
@@ -242,4 +250,4 @@ def outcome(join: Callable[[str], httpx.URL], reference: str) -> str:
 @table("url", [*BASES, *REFERENCES])
 def test_what_is_shown_is_the_url_without_what_may_be_secret(url: str) -> None:
     hidden = httpx.URL(url).copy_with(username=None, password=None, query=None, fragment=None)
-    assert redacted(url) == redacted(httpx.URL(url)) == str(hidden)
+    assert redact_url(url) == redact_url(httpx.URL(url)) == str(hidden)

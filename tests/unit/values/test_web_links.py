@@ -7,7 +7,7 @@ from textual.content import Content
 from textual.style import Style
 
 from lockwarden.core.values.web_links import web_link
-from lockwarden.tui.render.links import linked
+from lockwarden.tui.render.links import render_link
 
 URLS = (
     "https://releases.example.test/widget_1.0.0_SHA256SUMS",
@@ -39,7 +39,7 @@ HOSTILE = (
 
 @table("url", URLS)
 def test_the_text_of_a_link_is_where_it_leads(url: str) -> None:
-    told = linked(url)
+    told = render_link(url)
     assert web_link(url) == url
     assert told.plain == url
     assert [span.style.link for span in told.spans if isinstance(span.style, Style)] == [url]
@@ -47,14 +47,14 @@ def test_the_text_of_a_link_is_where_it_leads(url: str) -> None:
 
 @table("url", HOSTILE)
 def test_what_could_mean_something_else_is_text_that_can_be_printed(url: str) -> None:
-    told = linked(url)
+    told = render_link(url)
     assert web_link(url) == ""
     assert not any(isinstance(span.style, Style) and span.style.link for span in told.spans)
     assert told.plain.isprintable()
 
 
 def test_a_wrapped_link_leads_to_all_of_it() -> None:
-    lines = linked(URLS[0]).fold(20)
+    lines = render_link(URLS[0]).fold(20)
     assert len(lines) > 1
     assert all(_links(line) == {URLS[0]} for line in lines)
 

@@ -15,8 +15,8 @@ from servers.https import HttpsServer, of_world
 from servers.proxy import Proxy
 
 from lockwarden.demo.keys import KeyMaker, SigningKey
-from lockwarden.demo.packages import DemoPackage, archive_name, provider_package
-from lockwarden.demo.releases import Release, registry_sites, sums_of
+from lockwarden.demo.packages import DemoPackage, build_provider_package, format_archive_name
+from lockwarden.demo.releases import Release, build_registry_sites, render_sha256sums
 from lockwarden.demo.world import Response, World
 
 KEY_MADE = datetime(2025, 1, 1, tzinfo=UTC)
@@ -52,7 +52,7 @@ def other_key(key_maker: KeyMaker) -> SigningKey:
 def packages() -> Mapping[str, DemoPackage]:
     """The packages of three platforms."""
     return {
-        platform: provider_package("widget", VERSION, platform, size=3000, modified=SIGNED)
+        platform: build_provider_package("widget", VERSION, platform, size=3000, modified=SIGNED)
         for platform in ("linux_amd64", "darwin_arm64", "windows_amd64")
     }
 
@@ -90,29 +90,29 @@ class Publisher:
 
     def world(self, *releases: Release, **answers: Response) -> World:
         """The world of these releases; keywords are not used."""
-        return World.of(registry_sites(releases or (self.release(),)))
+        return World.from_sites(build_registry_sites(releases or (self.release(),)))
 
     def publish(self, *releases: Release, answers: Mapping[str, Response] | None = None, host: str = "") -> World:
         """Serve the releases, with other answers under some paths of a host; returns the world that is served."""
         world = self.world(*releases)
         if answers:
-            world = world.with_answers(host or ADDRESS.split("/", maxsplit=1)[0], answers)
+            world = world.with_responses(host or ADDRESS.split("/", maxsplit=1)[0], answers)
         self.registry.serve(of_world(world))
         return world
 
     def publish_sums(self, sums: bytes, *, signed: bytes | None = None, **changes: Any) -> Release:
         """Serve a release with this list of checksums, signed as it is unless another document was signed."""
         release = self.release(signature=self.sign(sums if signed is None else signed), **changes)
-        self.publish(release, answers={release.sums_path: Response.of_bytes(sums)})
+        self.publish(release, answers={release.sums_path: Response.from_bytes(sums)})
         return release
 
     def line(self, platform: str) -> bytes:
         """The line of a platform's package in a list of checksums."""
-        return sums_of("widget", VERSION, {platform: self.packages[platform]}, {})
+        return render_sha256sums("widget", VERSION, {platform: self.packages[platform]}, {})
 
     def file_name(self, platform: str) -> str:
         """The name of a platform's package."""
-        return archive_name("widget", VERSION, platform)
+        return format_archive_name("widget", VERSION, platform)
 
 
 @pytest.fixture(scope="session")

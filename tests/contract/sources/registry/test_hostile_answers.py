@@ -8,11 +8,11 @@ from contract.sources.registry.conftest import ADDRESS, Publisher
 from servers.golden import GoldenWorld
 from servers.played import Played
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.demo.world import Response
 
 
-def codes(source_answer: SourceAnswer) -> set[str]:
+def codes(source_answer: SourceResult) -> set[str]:
     return {problem.code for problem in source_answer.problems}
 
 
@@ -45,7 +45,7 @@ class TestHostileAnswers:
         for platform in release.packages:
             document = release.metadata(platform)
             document[name] = url
-            answers[release.metadata_path(platform)] = Response.of_json(document)
+            answers[release.metadata_path(platform)] = Response.from_json(document)
         publisher.publish(release, answers=answers)
         source_answer = registry.ask(ADDRESS)
         if name == "download_url" and len(url) < 1000:
@@ -70,7 +70,7 @@ class TestHostileAnswers:
 
     def test_a_package_that_is_missing_is_no_answer(self, registry: Registry, publisher: Publisher) -> None:
         release = publisher.release()
-        publisher.publish(release, answers={release.package_path("linux_amd64"): Response.of_status(404)})
+        publisher.publish(release, answers={release.package_path("linux_amd64"): Response.from_status(404)})
         source_answer = registry.ask(ADDRESS)
         assert source_answer.packages[0].outcome is Outcome.NO_ANSWER
         assert "404" in source_answer.packages[0].detail

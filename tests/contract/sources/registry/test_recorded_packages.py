@@ -12,13 +12,13 @@ from builders.tables import table
 from servers.golden import WORLD, GoldenWorld
 from servers.played import Played
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 
 CASES: dict[str, Any] = json.loads((WORLD / "cases.json").read_bytes())["registry"]
 
 
 @pytest.fixture(scope="module")
-def all_platforms() -> Mapping[str, SourceAnswer]:
+def all_platforms() -> Mapping[str, SourceResult]:
     """Case → what is found of all its platforms."""
     found = Registry(server=Played(GoldenWorld().respond)).ask_all(
         [f"example.test/acme/{case}" for case in CASES], more=(DARWIN, WINDOWS)
@@ -28,7 +28,7 @@ def all_platforms() -> Mapping[str, SourceAnswer]:
 
 @table("case", CASES)
 def test_packages_have_the_hashes_they_were_made_with_and_all_offered_keys_are_seen(
-    all_platforms: Mapping[str, SourceAnswer], case: str
+    all_platforms: Mapping[str, SourceResult], case: str
 ) -> None:
     answer = all_platforms[case]
     offered = set(CASES[case]["offered"]) - {"(not a key)"}

@@ -12,9 +12,9 @@ from servers.golden import GoldenWorld
 from servers.https import of_world
 from servers.played import Played
 
-from lockwarden.core.evidence.events import LookupStarted, PackageChecked, PackageProgress, ignore
+from lockwarden.core.evidence.events import LookupStarted, PackageChecked, PackageProgress, ignore_event
 from lockwarden.core.evidence.observations import SignedBy
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
@@ -73,7 +73,7 @@ class TestHowOftenThingsAreAsked:
         for number, platform in enumerate(release.packages):
             document = release.metadata(platform)
             document["shasums_url"] += f"?token=secret{number}"
-            answers[release.metadata_path(platform)] = Response.of_json(document)
+            answers[release.metadata_path(platform)] = Response.from_json(document)
         publisher.publish(release, answers=answers)
         answer = registry.ask(ADDRESS, platforms=EVERY)
         assert registry.verifications == 1
@@ -88,15 +88,15 @@ class TestHowOftenThingsAreAsked:
         mirrored = "mirrored.example.test/acme/widget"
         registry.serve(of_world(publisher.world(publisher.release(), publisher.release(address=mirrored))))
 
-        async def scenario() -> list[SourceAnswer]:
+        async def scenario() -> list[SourceResult]:
             source_answers = []
             async with registry.opened() as source:
                 for address in (ADDRESS, ADDRESS, mirrored):
                     release = await source.open(
-                        ProviderAddress.parse(address), Version.parse(VERSION), platforms=(LINUX,), report=ignore
+                        ProviderAddress.parse(address), Version.parse(VERSION), platforms=(LINUX,), report=ignore_event
                     )
                     await release.check(LINUX)
-                    source_answers.append(release.source_answer())
+                    source_answers.append(release.build_result())
                     assert release.platforms == frozenset(EVERY)
                     assert release.claimed[LINUX] == {zh_of(publisher.packages["linux_amd64"])}
             return source_answers
@@ -128,9 +128,9 @@ class TestOneListForEachPlatform:
             document["shasums_signature_url"] = release.file_path(f"{platform}_SHA256SUMS.sig")
             sums = publisher.line(platform)
             signature = publisher.sign(b"another document" if platform == bad else sums)
-            answers[release.metadata_path(platform)] = Response.of_json(document)
-            answers[document["shasums_url"]] = Response.of_bytes(sums)
-            answers[document["shasums_signature_url"]] = Response.of_bytes(signature)
+            answers[release.metadata_path(platform)] = Response.from_json(document)
+            answers[document["shasums_url"]] = Response.from_bytes(sums)
+            answers[document["shasums_signature_url"]] = Response.from_bytes(signature)
         publisher.publish(release, answers=answers)
 
     def test_all_lists_are_read_without_the_packages_so_that_together_they_are_complete(
@@ -196,7 +196,7 @@ class TestPlatforms:
         self, registry: Registry, publisher: Publisher, asked: tuple[Platform, ...]
     ) -> None:
         release = publisher.release()
-        bare = Response.of_json({"versions": [{"version": VERSION}]})
+        bare = Response.from_json({"versions": [{"version": VERSION}]})
         publisher.publish(release, answers={release.versions_path: bare})
         answer = registry.ask(ADDRESS, platforms=asked)
         assert answer.platforms == frozenset(EVERY)
@@ -207,12 +207,12 @@ class TestPlatforms:
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release()
-        bare = Response.of_json({"versions": [{"version": VERSION}]})
+        bare = Response.from_json({"versions": [{"version": VERSION}]})
         sums = publisher.line("linux_amd64")
         documents = {
             release.versions_path: bare,
-            release.sums_path: Response.of_bytes(sums),
-            release.signature_path: Response.of_bytes(publisher.sign(sums)),
+            release.sums_path: Response.from_bytes(sums),
+            release.signature_path: Response.from_bytes(publisher.sign(sums)),
         }
         publisher.publish(release, answers=documents)
         assert registry.ask(ADDRESS).platforms is None
@@ -222,7 +222,7 @@ class TestPlatforms:
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release(extra_hashes=HashesShape.PACKAGES)
-        bare = Response.of_json({"versions": [{"version": VERSION}]})
+        bare = Response.from_json({"versions": [{"version": VERSION}]})
         publisher.publish(release, answers={release.versions_path: bare})
         answer = registry.ask(ADDRESS)
         assert answer.platforms == frozenset(EVERY)
@@ -232,7 +232,7 @@ class TestPlatforms:
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release()
-        publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.of_status(500)})
+        publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.from_status(500)})
         answer = registry.ask(ADDRESS, platforms=(LINUX, DARWIN))
         assert answer.outcome is Outcome.ANSWERED
         assert [package.outcome for package in answer.packages] == [Outcome.NO_ANSWER, Outcome.ANSWERED]
@@ -243,7 +243,7 @@ class TestPlatforms:
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release()
-        publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.of_status(500)})
+        publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.from_status(500)})
         answer = registry.ask(ADDRESS)
         assert answer.outcome is Outcome.ANSWERED
         assert [package.outcome for package in answer.packages] == [Outcome.NO_ANSWER]

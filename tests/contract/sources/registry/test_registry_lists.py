@@ -23,7 +23,7 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
 from lockwarden.demo.keys import SigningKey
-from lockwarden.demo.packages import DemoPackage, provider_package
+from lockwarden.demo.packages import DemoPackage, build_provider_package
 from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.world import Response
 
@@ -105,7 +105,7 @@ class TestListsOfChecksums:
         self, registry: Registry, publisher: Publisher, document: str
     ) -> None:
         release = publisher.release()
-        publisher.publish(release, answers={getattr(release, document): Response.of_status(404)})
+        publisher.publish(release, answers={getattr(release, document): Response.from_status(404)})
         answer = registry.ask(ADDRESS)
         assert answer.outcome is Outcome.NO_ANSWER
         assert "404" in answer.detail
@@ -205,12 +205,12 @@ class TestReportedHashes:
             for observation in audit.observations[Hash(lie)]
             if isinstance(observation, ReportedByRegistry) and observation.platform == LINUX
         )
-        assert evidence.contradiction(Hash(lie), report)
+        assert evidence.find_contradiction(Hash(lie), report)
 
     def test_an_archive_of_another_version_in_packages_is_a_contradiction(
         self, registry: Registry, publisher: Publisher
     ) -> None:
-        old = provider_package("widget", "1.2.2", "darwin_arm64", size=2000, modified=SIGNED)
+        old = build_provider_package("widget", "1.2.2", "darwin_arm64", size=2000, modified=SIGNED)
         publisher.publish(publisher.release(extra_hashes=HashesShape.PACKAGES, reported={"darwin_arm64": old.hashes}))
         answer = registry.ask(ADDRESS)
         told = problems(answer)["reported-hashes-contradict-sums"]

@@ -12,8 +12,8 @@ from builders.registry_runs import LINUX, Registry
 from contract.sources.registry.conftest import ADDRESS, VERSION, Publisher
 from servers.https import Breakage, Broken, HttpsServer, of_world
 
-from lockwarden.core.evidence.events import ignore
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.events import ignore_event
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import ToolError
@@ -26,11 +26,11 @@ from lockwarden.demo.world import Response
 HOST = ADDRESS.split("/")[0]
 
 
-def codes(source_answer: SourceAnswer) -> set[str]:
+def codes(source_answer: SourceResult) -> set[str]:
     return {problem.code for problem in source_answer.problems}
 
 
-def hints(source_answer: SourceAnswer) -> list[str]:
+def hints(source_answer: SourceResult) -> list[str]:
     return [problem.hint for problem in source_answer.problems]
 
 
@@ -45,7 +45,7 @@ class TestDiscovery:
     def test_those_who_wait_for_a_host_that_fails_share_its_failure_and_later_ones_ask_anew(
         self, registry: Registry, publisher: Publisher
     ) -> None:
-        publisher.publish(answers={DISCOVERY: Response.of_status(503)})
+        publisher.publish(answers={DISCOVERY: Response.from_status(503)})
         broken = registry.ask_all([ADDRESS, f"{HOST}/acme/other", f"{HOST}/acme/third"])
         assert [source_answer.outcome for source_answer in broken] == [Outcome.NO_ANSWER] * 3
         assert len(registry.server.journal.to(HOST, DISCOVERY)) == 2  # asked again once, as other documents are
@@ -55,9 +55,9 @@ class TestDiscovery:
                 outcomes = []
                 for _ in range(2):
                     release = await source.open(
-                        ProviderAddress.parse(ADDRESS), Version(1, 2, 3), platforms=(LINUX,), report=ignore
+                        ProviderAddress.parse(ADDRESS), Version(1, 2, 3), platforms=(LINUX,), report=ignore_event
                     )
-                    outcomes.append(release.source_answer().outcome)
+                    outcomes.append(release.build_result().outcome)
                     publisher.publish()
                 return outcomes
 
@@ -67,23 +67,23 @@ class TestDiscovery:
     def test_a_discovery_document_is_asked_for_again_as_other_documents_are(
         self, registry: Registry, publisher: Publisher, status: int, asked: int
     ) -> None:
-        publisher.publish(answers={DISCOVERY: Response.of_status(status)})
+        publisher.publish(answers={DISCOVERY: Response.from_status(status)})
         assert registry.ask(ADDRESS).outcome is Outcome.NO_ANSWER
         assert len(registry.server.journal.requests) == asked
 
     @pytest.mark.parametrize(
         ("answer", "outcome", "told"),
         [
-            (Response.of_status(404), Outcome.NOT_THERE, "does not offer a provider registry"),
+            (Response.from_status(404), Outcome.NOT_THERE, "does not offer a provider registry"),
             (
                 Response(status=404, body=b'{"errors": ["log in first"]}'),
                 Outcome.NOT_THERE,
                 "a provider registry; the server says “log in first”",
             ),
-            (Response.of_json({"modules.v1": "/m/"}), Outcome.NOT_THERE, "does not offer a provider registry"),
-            (Response.of_json({"providers.v2": "/v2/"}), Outcome.NO_ANSWER, "only as providers.v2"),
-            (Response.of_status(410), Outcome.NO_ANSWER, "410 Gone"),
-            (Response.of_json([]), Outcome.NO_ANSWER, "is not the JSON that was expected"),
+            (Response.from_json({"modules.v1": "/m/"}), Outcome.NOT_THERE, "does not offer a provider registry"),
+            (Response.from_json({"providers.v2": "/v2/"}), Outcome.NO_ANSWER, "only as providers.v2"),
+            (Response.from_status(410), Outcome.NO_ANSWER, "410 Gone"),
+            (Response.from_json([]), Outcome.NO_ANSWER, "is not the JSON that was expected"),
             (Response(body=b"{}"), Outcome.NO_ANSWER, "without a content type"),
             (Response(headers=(("Content-Type", "text/html"),), body=b"<html>"), Outcome.NO_ANSWER, "text/html"),
             (
@@ -91,9 +91,9 @@ class TestDiscovery:
                 Outcome.NO_ANSWER,
                 "1048576 bytes, which is the limit",
             ),
-            (Response.of_json({"providers.v1": "http://registry.example.test/v1/"}), Outcome.NO_ANSWER, "plain http"),
-            (Response.of_json({"providers.v1": "file:///etc/"}), Outcome.NO_ANSWER, "not https"),
-            (Response.of_json({"providers.v1": "https://me:secret@example.test/"}), Outcome.NO_ANSWER, "user name"),
+            (Response.from_json({"providers.v1": "http://registry.example.test/v1/"}), Outcome.NO_ANSWER, "plain http"),
+            (Response.from_json({"providers.v1": "file:///etc/"}), Outcome.NO_ANSWER, "not https"),
+            (Response.from_json({"providers.v1": "https://me:secret@example.test/"}), Outcome.NO_ANSWER, "user name"),
         ],
     )
     def test_an_odd_discovery_document_is_told(
@@ -111,7 +111,7 @@ class TestDiscovery:
     ) -> None:
         services = json.dumps({"providers.v1": "https://api.example.test/v1/providers/"}).encode()
         document = Response(headers=(("Content-Type", "application/json; charset=utf-8"),), body=services)
-        world = publisher.world().with_answers(HOST, {DISCOVERY: document})
+        world = publisher.world().with_responses(HOST, {DISCOVERY: document})
         registry.serve(lambda host, path, headers: world.respond(HOST if host == "api.example.test" else host, path))
         registry.tokens = {HOST: "token-of-the-host"}
         assert registry.ask(ADDRESS).outcome is Outcome.ANSWERED
@@ -124,7 +124,7 @@ class TestDiscovery:
     def test_a_base_without_a_slash_loses_its_last_part_as_with_the_clients(
         self, registry: Registry, publisher: Publisher
     ) -> None:
-        publisher.publish(answers={DISCOVERY: Response.of_json({"providers.v1": "/v1/providers/lost"})})
+        publisher.publish(answers={DISCOVERY: Response.from_json({"providers.v1": "/v1/providers/lost"})})
         assert registry.ask(ADDRESS).outcome is Outcome.ANSWERED
 
     def test_services_that_the_operator_gives_replace_discovery(self, registry: Registry, publisher: Publisher) -> None:
@@ -150,7 +150,7 @@ class TestVersions:
         (problem,) = source_answer.problems
         assert (problem.code, problem.severity) == ("version-withdrawn", Severity.ERROR)
         assert "the newest that it lists are 1.2.3" in problem.message
-        empty = Response.of_json({"versions": []})
+        empty = Response.from_json({"versions": []})
         publisher.publish(answers={publisher.release().versions_path: empty})
         nothing = registry.ask(ADDRESS)
         assert "it lists no version at all" in nothing.detail
@@ -170,8 +170,11 @@ class TestVersions:
         self, registry: Registry, publisher: Publisher
     ) -> None:
         release = publisher.release()
-        odd = {"versions": [{"version": "v1.0.0"}, release.version_entry()], "warnings": ["moved to another name"]}
-        publisher.publish(release, answers={release.versions_path: Response.of_json(odd)})
+        odd = {
+            "versions": [{"version": "v1.0.0"}, release.build_version_entry()],
+            "warnings": ["moved to another name"],
+        }
+        publisher.publish(release, answers={release.versions_path: Response.from_json(odd)})
         source_answer = registry.ask(ADDRESS)
         assert source_answer.lists[0].complete
         assert "invalid version “v1.0.0”" in source_answer.packages[0].client_refusal
@@ -216,7 +219,7 @@ class TestCredentials:
             "versions": (release.versions_path,),
             "metadata": tuple(release.metadata_path(platform) for platform in release.packages),
         }[path]
-        publisher.publish(release, answers=dict.fromkeys(where, Response.of_status(status)))
+        publisher.publish(release, answers=dict.fromkeys(where, Response.from_status(status)))
         without = registry.ask(ADDRESS)
         assert without.outcome is Outcome.NO_ANSWER
         assert f"{HOST} requires authentication credentials" in without.detail
@@ -231,7 +234,7 @@ class TestCredentials:
         document = release.metadata("linux_amd64")
         for name in ("download_url", "shasums_url", "shasums_signature_url"):
             document[name] += "?signature=hidden"
-        publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.of_json(document)})
+        publisher.publish(release, answers={release.metadata_path("linux_amd64"): Response.from_json(document)})
         source_answer = registry.ask(ADDRESS)
         assert source_answer.packages[0].outcome is Outcome.ANSWERED
         assert "hidden" not in repr(source_answer)
@@ -260,7 +263,7 @@ def test_a_check_that_is_cancelled_leaves_the_release_usable(registry: Registry,
     stalled = asyncio.Event()
     state = {"stall": True}
 
-    async def scenario() -> tuple[int, SourceAnswer]:
+    async def scenario() -> tuple[int, SourceResult]:
         loop = asyncio.get_running_loop()
 
         def respond(host: str, path: str, headers: Any) -> Response:
@@ -273,17 +276,17 @@ def test_a_check_that_is_cancelled_leaves_the_release_usable(registry: Registry,
         registry.serve(respond)
         async with registry.opened() as source:
             opened = await source.open(
-                ProviderAddress.parse(ADDRESS), Version.parse(VERSION), platforms=(LINUX,), report=ignore
+                ProviderAddress.parse(ADDRESS), Version.parse(VERSION), platforms=(LINUX,), report=ignore_event
             )
             check = asyncio.ensure_future(opened.check(LINUX))
             await stalled.wait()
             check.cancel()
             await asyncio.wait([check])
             assert check.cancelled()
-            before = len(opened.source_answer().packages)
+            before = len(opened.build_result().packages)
             state["stall"] = False
             await opened.check(LINUX)
-            return before, opened.source_answer()
+            return before, opened.build_result()
 
     before, source_answer = asyncio.run(scenario())
     assert before == 0

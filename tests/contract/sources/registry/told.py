@@ -5,9 +5,9 @@ from __future__ import annotations
 from builders.registry_runs import DARWIN, LINUX, WINDOWS, Registry
 from contract.sources.registry.conftest import ADDRESS
 
-from lockwarden.core.evidence.source_answers import Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import Problem, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Verdict, judge_locked
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.demo.packages import DemoPackage
@@ -17,13 +17,13 @@ EVERY = (LINUX, DARWIN, WINDOWS)
 PLANTED = Hash(f"zh:{'de' * 32}")
 
 
-def problems(answer: SourceAnswer) -> dict[str, Problem]:
+def problems(answer: SourceResult) -> dict[str, Problem]:
     return {problem.code: problem for problem in answer.problems}
 
 
 def verdict(registry: Registry, hash_: Hash, *platforms: Platform) -> Verdict:
     audit = registry.audit(ADDRESS, platforms=platforms or (LINUX,))
-    return judge_locked(hash_, Evidence(audit, frozenset(platforms))).verdict
+    return evaluate_locked_hash(hash_, Evidence(audit, frozenset(platforms))).verdict
 
 
 def paths(registry: Registry) -> list[str]:

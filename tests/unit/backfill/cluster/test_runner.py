@@ -14,21 +14,21 @@ from fakes.dask import Client, KilledWorker, NeverError
 
 from lockwarden.core import __version__
 from lockwarden.core.backfill.cluster import worker_slots as seats_module
-from lockwarden.core.backfill.cluster.audit_tasks import AuditWork, _Answer
-from lockwarden.core.backfill.cluster.connection import _same_versions
+from lockwarden.core.backfill.cluster.audit_tasks import AuditWorkerSettings, _WorkerResponse
+from lockwarden.core.backfill.cluster.connection import _check_versions
 from lockwarden.core.backfill.cluster.remote_packages import ClusterPackages
 from lockwarden.core.backfill.cluster.runner import ClusterEngine, ClusterTasks
-from lockwarden.core.backfill.cluster.worker_slots import Seats
+from lockwarden.core.backfill.cluster.worker_slots import WorkerSlots
 from lockwarden.core.backfill.settings import WorkSettings
 from lockwarden.core.bundles.model import ErrorRecord
 from lockwarden.core.cache.fresh_packages import FreshPackageStore
-from lockwarden.core.cache.package_metadata import WrittenError, WrittenPackage
+from lockwarden.core.cache.package_metadata import ArchiveErrorRecord, PackageRecord
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import UserKey
-from lockwarden.core.http.remote_workers import AskedPackage
+from lockwarden.core.http.remote_workers import RemotePackageRequest
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
-from lockwarden.core.registry_metadata.model import package_key
+from lockwarden.core.registry_metadata.model import compute_package_key
 from lockwarden.core.registry_metadata.plan import PlannedPackage
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage, ToolError
@@ -44,14 +44,16 @@ TASKS = ClusterTasks(work=unused, package=unused, hold=unused, versions=unused, 
 MADE = [target(name) for name in ("one", "two", "three", "four")]
 PACKAGES = tuple(
     PlannedPackage(
-        key=package_key(made_target.download_url, made_target.digest),
+        key=compute_package_key(made_target.download_url, made_target.digest),
         url=made_target.download_url,
         shasum=made_target.digest,
         subjects=(),
     )
     for made_target in MADE
 )
-ASKED = AskedPackage(url="https://user:secret@dl.example.test/a.zip", zh=Hash("zh:" + "a" * 64), size=7, retries=2)
+ASKED = RemotePackageRequest(
+    url="https://user:secret@dl.example.test/a.zip", zh=Hash("zh:" + "a" * 64), size=7, retries=2
+)
 
 
 @pytest.fixture(autouse=True)
@@ -86,7 +88,7 @@ def backfilled(client: Client) -> list[str]:
     found: list[str] = []
 
     async def run() -> None:
-        engine = ClusterEngine(client, WorkSettings(run_id="r"), TASKS, Seats(client, client.workers))
+        engine = ClusterEngine(client, WorkSettings(run_id="r"), TASKS, WorkerSlots(client, client.workers))
         await engine.run(PACKAGES, lambda line: found.append(line.key))
 
     asyncio.run(run())
@@ -146,7 +148,7 @@ def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
         run(client)
     assert "go on with the same command" in told.value.hint
     client = Client(work=nothing, workers={"tcp://a"})
-    monkeypatch.setattr(seats_module, "_ALONE", 0.0)
+    monkeypatch.setattr(seats_module, "_NO_WORKER_TIMEOUT_SECONDS", 0.0)
 
     def leave(*_: bytes) -> bytes:
         client.workers = set()
@@ -160,33 +162,33 @@ def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
 
 def asked(client: Client, *, here: bool = True) -> Any:
     async def run() -> Any:
-        packages = ClusterPackages(client, HTTP, TASKS, Seats(client, client.workers), here=here)
-        return await packages.package(ASKED)
+        packages = ClusterPackages(client, HTTP, TASKS, WorkerSlots(client, client.workers), is_local=here)
+        return await packages.fetch_package(ASKED)
 
     return asyncio.run(run())
 
 
 HTTP = HttpSettings(packages_per_host=6, ca_file="/ca.pem", proxies={"https": "http://user:pass@proxy.example.test"})
-KNOWN = WrittenPackage(
+KNOWN = PackageRecord(
     zh="a" * 64,
     size=7,
     computed_on=5,
     facts=None,
-    error=WrittenError(ArchiveFault.HTML, "no archive", "look"),
+    error=ArchiveErrorRecord(ArchiveFault.HTML, "no archive", "look"),
     givers={"registry x": 5},
 )
 
 
 def said(**answer: Any) -> Callable[[bytes, bytes], bytes]:
-    return lambda settings, data: msgspec.json.encode(_Answer(**{"asked": ASKED, **answer}))
+    return lambda settings, data: msgspec.json.encode(_WorkerResponse(**{"asked": ASKED, **answer}))
 
 
 def test_a_worker_says_what_a_package_is_and_no_secret_of_this_machine_leaves_it() -> None:
-    seen: list[AuditWork] = []
+    seen: list[AuditWorkerSettings] = []
 
     def work(settings: bytes, data: bytes) -> bytes:
-        seen.append(msgspec.json.decode(settings, type=AuditWork))
-        assert msgspec.json.decode(data, type=AskedPackage) == ASKED
+        seen.append(msgspec.json.decode(settings, type=AuditWorkerSettings))
+        assert msgspec.json.decode(data, type=RemotePackageRequest) == ASKED
         return said(package=KNOWN)(settings, data)
 
     for here in (True, False):
@@ -292,8 +294,8 @@ def test_an_audit_that_is_ended_takes_its_question_back() -> None:
     client = Client(work=nothing, workers={"tcp://a"})
 
     async def ended() -> None:
-        packages = ClusterPackages(client, HTTP, TASKS, Seats(client, client.workers), here=True)
-        task = asyncio.ensure_future(packages.package(ASKED))
+        packages = ClusterPackages(client, HTTP, TASKS, WorkerSlots(client, client.workers), is_local=True)
+        task = asyncio.ensure_future(packages.fetch_package(ASKED))
         await asyncio.sleep(0)
         await asyncio.sleep(0)
         assert len(client.submitted) == 1
@@ -307,7 +309,7 @@ def test_an_audit_that_is_ended_takes_its_question_back() -> None:
 
 def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
     def told(client: Client) -> ToolError | None:
-        check: Coroutine[Any, Any, None] = _same_versions(client, TASKS, "2026.7.1")
+        check: Coroutine[Any, Any, None] = _check_versions(client, TASKS, "2026.7.1")
         try:
             asyncio.run(check)
         except ToolError as error:
@@ -341,26 +343,26 @@ def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
 
 @pytest.mark.parametrize("lasting", [True, False])
 def test_what_this_machine_computed_is_known_later_and_what_others_said_only_now(tmp_path: Path, lasting: bool) -> None:
-    key = UserKey.at(tmp_path / "key")
-    package = KNOWN.known()
+    key = UserKey.load_or_create(tmp_path / "key")
+    package = KNOWN.to_package()
     assert package is not None
     zh = package.zh
 
     async def found_later() -> list[bool]:
         found = []
         async with PackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
-            given = store.of_giver("registry x")
-            await given.learn(package, promised=True, lasting=lasting)
-            other = store.of_giver("registry y")
+            given = store.scope_to_source("registry x")
+            await given.add_remote_result(package, promised=True, persist=lasting)
+            other = store.scope_to_source("registry y")
             found += [await package_store.find(zh) is not None for package_store in (given, other)]
         async with PackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
             found.append(await store.find(zh) is not None)
         async with FreshPackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
             found.append(await store.find(zh) is not None)
-            await store.learn(package, promised=True, lasting=lasting)
+            await store.add_remote_result(package, promised=True, persist=lasting)
             found.append(await store.find(zh) is not None)
         async with PackageStore(None, now=lambda: 1e9) as store:
-            await store.learn(package, promised=False, lasting=lasting)
+            await store.add_remote_result(package, promised=False, persist=lasting)
             found.append(await store.find(zh) is not None)
         return found
 
@@ -370,6 +372,6 @@ def test_what_this_machine_computed_is_known_later_and_what_others_said_only_now
         client = Client(work=lines, workers={"tcp://a"})
 
         async def made(client: Client = client, here: bool = here) -> ClusterPackages:
-            return ClusterPackages(client, HTTP, TASKS, Seats(client, client.workers), here=here)
+            return ClusterPackages(client, HTTP, TASKS, WorkerSlots(client, client.workers), is_local=here)
 
         assert asyncio.run(made()).lasting is here

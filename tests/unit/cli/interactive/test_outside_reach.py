@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.cli.interactive.review_setup import ProgramsOfThisMachine
-from lockwarden.core.git.untrusted_paths import Reach
+from lockwarden.cli.interactive.review_setup import LocalPrograms
+from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.values.errors import ToolError
 
 
@@ -20,15 +20,15 @@ def test_a_program_that_the_change_could_have_written_is_not_run(
     for folder in (tree / "bin", own):
         (folder / "vi").write_text("#!/bin/sh\nexit 0\n")
         (folder / "vi").chmod(0o755)
-    programs = ProgramsOfThisMachine(Reach.of([str(tree)]))
+    programs = LocalPrograms(UntrustedPaths.from_paths([str(tree)]))
     lock_file = tree / ".terraform.lock.hcl"
     for editor in ("vi", f"{tree}/bin/vi", f"{own}/../tree/bin/vi"):
         monkeypatch.setenv("PATH", str(tree / "bin"))
         monkeypatch.setenv("EDITOR", editor)
         with pytest.raises(ToolError, match="the change could have written it"):
-            programs.editor(lock_file, 3)
+            programs.build_editor_command(lock_file, 3)
     monkeypatch.setenv("EDITOR", "vi")
     monkeypatch.setenv("PATH", str(own))
-    assert programs.editor(lock_file, 3) == [str(own / "vi"), "+3", str(lock_file)]
-    assert programs.run(programs.editor(lock_file, 3)) == 0
-    assert ProgramsOfThisMachine(editor=f"{own}/vi -n").editor(lock_file, 1)[1] == "-n", "a setting counts first"
+    assert programs.build_editor_command(lock_file, 3) == [str(own / "vi"), "+3", str(lock_file)]
+    assert programs.run(programs.build_editor_command(lock_file, 3)) == 0
+    assert LocalPrograms(editor=f"{own}/vi -n").build_editor_command(lock_file, 1)[1] == "-n", "a setting counts first"

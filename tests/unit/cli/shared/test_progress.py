@@ -5,7 +5,7 @@ from __future__ import annotations
 from fakes.lock_files import EDGE, every_verdict
 from fakes.running import LINUX
 
-from lockwarden.cli.shared.progress import Heard, log_line
+from lockwarden.cli.shared.progress import SharedProgress, format_log_line
 from lockwarden.core.evidence.events import (
     AuditEvent,
     AuditPlanned,
@@ -24,9 +24,9 @@ SENT = RequestSent(number=1, host="mirror.example.test", stage=Stage.PACKAGE)
 LOOKUP = LookupStarted(address=EDGE.address, version=EDGE.version, source="direct")
 
 
-def heard(*events: AuditEvent) -> tuple[Heard, list[float]]:
+def heard(*events: AuditEvent) -> tuple[SharedProgress, list[float]]:
     times = [0.0]
-    hearing = Heard(lambda: times[0])
+    hearing = SharedProgress(lambda: times[0])
     for event in events:
         hearing.report(event)
     return hearing, times
@@ -35,16 +35,16 @@ def heard(*events: AuditEvent) -> tuple[Heard, list[float]]:
 def test_the_line_tells_what_is_done_until_somebody_keeps_silent() -> None:
     hearing, times = heard(PLANNED, LOOKUP, SENT)
 
-    assert hearing.words() == "corp/edge 2.0.0: asking direct"
+    assert hearing.format_status() == "corp/edge 2.0.0: asking direct"
     times[0] = 4.5
-    assert hearing.words() == "4 s · 4 s without an answer from mirror.example.test (package)"
+    assert hearing.format_status() == "4 s · 4 s without an answer from mirror.example.test (package)"
     hearing.report(BytesArrived(number=1, received=2_000, total=None))
     hearing.report(RequestEnded(number=1))
     checked = PackageChecked(
         address=EDGE.address, version=EDGE.version, source="direct", platform=LINUX, outcome="hashed"
     )
     hearing.report(checked)
-    assert hearing.words() == "4 s · 2.0 kB, 444 B/s · corp/edge 2.0.0 linux_amd64: hashed"
+    assert hearing.format_status() == "4 s · 2.0 kB, 444 B/s · corp/edge 2.0.0 linux_amd64: hashed"
 
 
 def test_a_reason_from_outside_acts_on_no_terminal() -> None:
@@ -52,15 +52,17 @@ def test_a_reason_from_outside_acts_on_no_terminal() -> None:
     hearing, times = heard(retry)
     times[0] = 2.0
 
-    assert hearing.words() == "2 s · x is asked again in 7 s (attempt 2): 503 <U+001B>]0;x"
+    assert hearing.format_status() == "2 s · x is asked again in 7 s (attempt 2): 503 <U+001B>]0;x"
 
 
 def test_a_line_of_a_log_tells_how_far_it_is() -> None:
     hearing, times = heard(PLANNED, SENT)
     times[0] = 40.0
-    assert log_line(hearing) == "0 of 1 providers; 40 s; 40 s without an answer from mirror.example.test (package)"
+    assert (
+        format_log_line(hearing) == "0 of 1 providers; 40 s; 40 s without an answer from mirror.example.test (package)"
+    )
 
     audit = next(each for each in every_verdict().audits if each.address == EDGE.address)
     hearing.report(ProviderAudited(audit=audit))
     hearing.report(RequestEnded(number=1))
-    assert log_line(hearing) == "1 of 1 providers; 40 s"
+    assert format_log_line(hearing) == "1 of 1 providers; 40 s"

@@ -11,8 +11,8 @@ import httpcore
 import httpx
 from servers.authority import Authority
 
-from lockwarden.core.http.exchanges import HttpResponse, body_of
-from lockwarden.core.http.transport.streams import WideReads
+from lockwarden.core.http.exchanges import HttpResponse, iter_body
+from lockwarden.core.http.transport.streams import BufferedTlsBackend
 
 PIECES = 6_400
 RECORD = 16 * 1024
@@ -107,7 +107,7 @@ def test_others_get_their_turn_while_tiny_pieces_come_that_are_all_there() -> No
     async def reading() -> int:
         response = httpx.Response(200, stream=TinyPieces())
         reply = HttpResponse(response=response, url=httpx.URL("https://a.test/"), redirects=(), secrets_sent=False)
-        return sum([len(piece) async for piece in body_of(reply)])
+        return sum([len(piece) async for piece in iter_body(reply)])
 
     assert turns_during(reading, PIECES) >= PIECES // 100
 
@@ -115,7 +115,7 @@ def test_others_get_their_turn_while_tiny_pieces_come_that_are_all_there() -> No
 def test_others_get_their_turn_before_each_read_of_what_is_there(authority: Authority) -> None:
     async def reading() -> int:
         peer = Peer(authority.server_context)
-        plain = await WideReads(Network(peer)).connect_tcp("localhost", 443)
+        plain = await BufferedTlsBackend(Network(peer)).connect_tcp("localhost", 443)
         stream = await plain.start_tls(authority.client_context(), "localhost")
         peer.send(bytes(10 * RECORD))
         return sum([len(await stream.read(RECORD)) for _ in range(10)])

@@ -16,20 +16,20 @@ import trustme
 from builders.tables import table
 from httpcore._synchronization import AsyncEvent
 
-from lockwarden.cli.shared.process_tuning import do_without_absent_modules
-from lockwarden.core.http.busy_servers import phrase
-from lockwarden.core.http.package_streams import Pace
-from lockwarden.core.http.retries import RetryBudget, may_pass, seconds_asked
+from lockwarden.cli.shared.process_tuning import block_unneeded_imports
+from lockwarden.core.http.busy_servers import get_status_phrase
+from lockwarden.core.http.package_streams import TransferRateMonitor
+from lockwarden.core.http.retries import RetryBudget, is_retryable_status, parse_retry_after
 from lockwarden.core.http.transport.content_encoding import (
     RATIO_FLOOR,
-    EncodedEndError,
     EncodingError,
-    decoded,
+    TruncatedEncodingError,
+    decode_content,
     is_encoded,
 )
 from lockwarden.core.http.transport.errors import explain_transport_error
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.http.transport.tls import issuer_name, issuer_shown_by, tls_context
+from lockwarden.core.http.transport.tls import create_tls_context, fetch_certificate_issuer, parse_issuer_name
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
@@ -77,28 +77,28 @@ def test_the_defaults_are_the_clients() -> None:
 
 
 def test_a_status_has_its_usual_words() -> None:
-    assert (phrase(404), phrase(599)) == ("Not Found", "")
+    assert (get_status_phrase(404), get_status_phrase(599)) == ("Not Found", "")
 
 
 def test_waits_double_up_to_the_limit() -> None:
     budget = RetryBudget(40)
-    waits = [budget.next_delay(None) for _ in range(41)]
+    waits = [budget.take_delay(None) for _ in range(41)]
     assert waits == [1.0, 2.0, 4.0, 8.0, 16.0, *[30.0] * 35, None]
     assert budget.attempts == 41
 
 
 def test_a_wait_that_the_server_asks_for_replaces_ours_within_the_limit() -> None:
-    assert RetryBudget(1).next_delay(0.0) == 0.0
-    assert RetryBudget(1).next_delay(99.0) == 30.0
+    assert RetryBudget(1).take_delay(0.0) == 0.0
+    assert RetryBudget(1).take_delay(99.0) == 30.0
 
 
 def test_an_exhausted_budget_names_the_attempts_and_keeps_the_rest() -> None:
     error = BadAnswerError("it broke", stage=Stage.SUMS, hint="try", code=ProblemCode.SHORT_BODY)
     error.__cause__ = ValueError("why")
     budget = RetryBudget(1)
-    assert budget.exhausted(error) is error
-    budget.next_delay(None)
-    final = budget.exhausted(error)
+    assert budget.make_final_error(error) is error
+    budget.take_delay(None)
+    final = budget.make_final_error(error)
     assert isinstance(final, BadAnswerError)
     assert (final.message, final.stage, final.hint, final.code) == (
         "it broke (2 attempts)",
@@ -111,7 +111,7 @@ def test_an_exhausted_budget_names_the_attempts_and_keeps_the_rest() -> None:
 
 @table(("status", "passes"), [(429, True), (500, True), (599, True), (501, False), (404, False)])
 def test_only_overload_and_server_errors_may_pass(status: int, passes: bool) -> None:
-    assert may_pass(status) is passes
+    assert is_retryable_status(status) is passes
 
 
 @table(
@@ -132,28 +132,28 @@ def test_only_overload_and_server_errors_may_pass(status: int, passes: bool) -> 
     ],
 )
 def test_a_wait_is_seconds_or_a_date(header: str, seconds: float | None) -> None:
-    assert seconds_asked(header, 784_111_777.0) == seconds
+    assert parse_retry_after(header, 784_111_777.0) == seconds
 
 
 def test_the_issuer_of_a_certificate_is_read_from_its_bytes() -> None:
     authority = trustme.CA(organization_name="Corp, Inc.", organization_unit_name="Prüfstelle 7")
     certificate = ssl.PEM_cert_to_DER_cert(authority.issue_cert("example.test").cert_chain_pems[0].bytes().decode())
-    assert issuer_name(certificate) == "Prüfstelle 7, Corp, Inc."
+    assert parse_issuer_name(certificate) == "Prüfstelle 7, Corp, Inc."
     for length in range(0, len(certificate), 13):
-        assert issuer_name(certificate[:length]) == ""
+        assert parse_issuer_name(certificate[:length]) == ""
 
 
 @table("data", [b"", b"\x30", b"\x30\x00", b"\x30\x80", b"\x30\x84\xff\xff\xff\xff", bytes(50)])
 def test_bytes_that_are_no_certificate_have_no_issuer(data: bytes) -> None:
-    assert issuer_name(data) == ""
+    assert parse_issuer_name(data) == ""
 
 
 def test_an_issuer_that_cannot_be_asked_has_no_name() -> None:
-    assert asyncio.run(issuer_shown_by("registry.invalid", 443, seconds=5)) == ""
+    assert asyncio.run(fetch_certificate_issuer("registry.invalid", 443, seconds=5)) == ""
 
 
 def test_nothing_older_than_tls_1_2_is_spoken() -> None:
-    assert tls_context().minimum_version == ssl.TLSVersion.TLSv1_2
+    assert create_tls_context().minimum_version == ssl.TLSVersion.TLSv1_2
 
 
 async def inflate(chunks: list[bytes], encoding: str) -> list[bytes]:
@@ -161,7 +161,7 @@ async def inflate(chunks: list[bytes], encoding: str) -> list[bytes]:
         for chunk in chunks:
             yield chunk
 
-    return [piece async for piece in decoded(given(), encoding)]
+    return [piece async for piece in decode_content(given(), encoding)]
 
 
 def bytewise(data: bytes) -> list[bytes]:
@@ -203,7 +203,7 @@ def test_what_is_large_without_being_a_bomb_is_not_cut() -> None:
 
 def test_gzip_that_ends_too_early_or_is_damaged_is_an_error() -> None:
     packed = gzip.compress(b"content")
-    with pytest.raises(EncodedEndError):
+    with pytest.raises(TruncatedEncodingError):
         asyncio.run(inflate([packed[:-1]], "gzip"))
     for wrong in (packed[:-8] + b"12345678", packed + b"trailing bytes", b"plain text"):
         with pytest.raises(EncodingError, match="damaged"):
@@ -238,9 +238,9 @@ def caused(outer: Exception, cause: Exception) -> Exception:
 )
 def test_trouble_below_http_has_a_code_and_one_sentence(error: Exception, code: str, passing: bool) -> None:
     failure = explain_transport_error(error, host="example.test", in_body=False)
-    assert (failure.code, failure.passing) == (code, passing)
+    assert (failure.code, failure.retryable) == (code, passing)
     assert "example.test" in failure.message
-    kept = failure.error(Stage.SUMS, error)
+    kept = failure.to_error(Stage.SUMS, error)
     assert isinstance(kept, NoAnswerError)
     assert (kept.code, kept.__cause__) == (code, error)
 
@@ -263,7 +263,7 @@ def test_what_httpcore_looks_for_again_and_again_is_known_to_be_there_or_not() -
         patch.setattr(sys, "modules", dict(sys.modules))
         for absent in ("sniffio", "httpx._main"):
             sys.modules.pop(absent, None)
-        do_without_absent_modules()
+        block_unneeded_imports()
         patch.setattr(sys, "meta_path", [Searches(), *sys.meta_path])
         for _ in range(3):
             AsyncEvent().setup()
@@ -271,7 +271,7 @@ def test_what_httpcore_looks_for_again_and_again_is_known_to_be_there_or_not() -
 
 
 def test_each_stretch_of_time_has_to_bring_its_bytes() -> None:
-    pace = Pace(least=100, seconds=10.0, now=0.0)
+    pace = TransferRateMonitor(min_bytes=100, seconds=10.0, now=0.0)
     assert pace.deadline == 10.0
     assert pace.count(100, 9.0)
     assert pace.deadline == 20.0
@@ -282,7 +282,7 @@ def test_each_stretch_of_time_has_to_bring_its_bytes() -> None:
 
 
 def test_a_byte_now_and_then_is_too_slow_although_it_never_pauses_for_long() -> None:
-    pace = Pace(least=100, seconds=60.0, now=0.0)
+    pace = TransferRateMonitor(min_bytes=100, seconds=60.0, now=0.0)
     assert [pace.count(1, 5.0 * step) for step in range(1, 13)] == [True] * 11 + [False]
 
 

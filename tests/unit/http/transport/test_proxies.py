@@ -86,4 +86,4 @@ def test_invalid_http_proxy_is_an_error_only_if_plain_http_is_allowed() -> None:
 def test_upper_case_variable_wins_unless_empty(monkeypatch: pytest.MonkeyPatch, upper_case: str, expected: str) -> None:
     monkeypatch.setenv("HTTPS_PROXY", upper_case)
     monkeypatch.setenv("https_proxy", SOCKS)
-    assert surroundings.proxies()["https"] == expected
+    assert surroundings.get_proxies()["https"] == expected

@@ -10,25 +10,25 @@ from msgspec.structs import replace
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall
-from lockwarden.core.modules.model.module_lock import MAX_FILES, HeldAgainst, LockedModule
-from lockwarden.core.modules.model.pinning import Classified, Pinning
+from lockwarden.core.modules.model.module_lock import MAX_FILES, LockComparison, LockedModule
+from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.acceptance import accepted_in_bulk, why_not_accepted, why_not_locked
+from lockwarden.core.modules.rules.acceptance import can_accept_in_bulk, find_acceptance_blocker, find_lock_blocker
 
 OLD, NEW = "a" * 40, "b" * 40
 OPEN = Unresolved(reason="it hangs", hint="")
 CALL = ListedCall(
     key="m",
     call=ModuleCall(name="m", path="main.tf", line=2, source="x?ref=v1"),
-    classified=Classified(kind="git", pinning=Pinning.NAMED, reason="a name"),
-    resolution=Resolved(revision=NEW, how="its tag v1"),
+    classification=SourceClassification(kind="git", pinning=Pinning.NAMED, reason="a name"),
+    resolution=Resolved(revision=NEW, description="its tag v1"),
 )
 
 
-def held(revision: str, **more: object) -> HeldAgainst:
+def held(revision: str, **more: object) -> LockComparison:
     at = datetime(2026, 11, 28, tzinfo=UTC)
     return replace(
-        HeldAgainst(entry=LockedModule(source="x?ref=v1", revision=revision, by="Ada", at=at)),
+        LockComparison(entry=LockedModule(source="x?ref=v1", revision=revision, by="Ada", at=at)),
         **more,
     )
 
@@ -37,8 +37,8 @@ def held(revision: str, **more: object) -> HeldAgainst:
     ("change", "bulk"),
     [
         ({}, True),
-        ({"held_against": HeldAgainst(entry=None)}, True),
-        ({"held_against": HeldAgainst(entry=None), "resolution": OPEN, "installed": InstalledState.INSTALLED}, True),
+        ({"held_against": LockComparison(entry=None)}, True),
+        ({"held_against": LockComparison(entry=None), "resolution": OPEN, "installed": InstalledState.INSTALLED}, True),
         ({"held_against": held("")}, True),
         ({"held_against": held(NEW, open="nothing was installed")}, True),
         ({"held_against": held(OLD)}, False),
@@ -55,16 +55,16 @@ def held(revision: str, **more: object) -> HeldAgainst:
 )
 def test_what_is_not_accepted_as_it_is_can_be(change: dict[str, object], bulk: bool) -> None:
     call = replace(CALL, **change)
-    assert why_not_accepted(call) == ""
-    assert accepted_in_bulk(call) is bulk
+    assert find_acceptance_blocker(call) == ""
+    assert can_accept_in_bulk(call) is bulk
 
 
 @table(
     ("change", "why"),
     [
-        ({"classified": replace(CALL.classified, pinning=Pinning.LOCAL)}, "nothing to accept"),
-        ({"classified": replace(CALL.classified, pinning=Pinning.UNKNOWN)}, "nothing to accept"),
-        ({"classified": replace(CALL.classified, secrets=("“token”",))}, "may be a secret"),
+        ({"classified": replace(CALL.classification, pinning=Pinning.LOCAL)}, "nothing to accept"),
+        ({"classified": replace(CALL.classification, pinning=Pinning.UNKNOWN)}, "nothing to accept"),
+        ({"classified": replace(CALL.classification, secrets=("“token”",))}, "may be a secret"),
         ({"installed": InstalledState.MISSING}, "no acceptance changes that"),
         ({"installed": InstalledState.OTHER_SOURCE}, "no acceptance changes that"),
         ({"resolution": Unresolved(reason="no tag", hint="", absent=True)}, "no acceptance changes that"),
@@ -80,8 +80,8 @@ def test_what_is_not_accepted_as_it_is_can_be(change: dict[str, object], bulk: b
 )
 def test_everything_else_has_its_reason(change: dict[str, object], why: str) -> None:
     call = replace(CALL, **change)
-    assert why in why_not_accepted(call)
-    assert not accepted_in_bulk(call)
+    assert why in find_acceptance_blocker(call)
+    assert not can_accept_in_bulk(call)
 
 
 @table(
@@ -97,13 +97,13 @@ def test_everything_else_has_its_reason(change: dict[str, object], why: str) -> 
 def test_what_the_module_lock_cannot_say(
     change: dict[str, object], tree: dict[str, str] | str | None, revision: str, why: str
 ) -> None:
-    found = why_not_locked(replace(CALL, **change), tree, revision)
+    found = find_lock_blocker(replace(CALL, **change), tree, revision)
     assert why in found
     assert bool(found) is bool(why)
 
 
 def test_no_secret_and_no_invisible_character_gets_into_the_module_lock() -> None:
-    secret = replace(CALL, classified=replace(CALL.classified, secrets=("“token”",)))
-    assert "secret" in why_not_locked(secret, None, NEW)
+    secret = replace(CALL, classification=replace(CALL.classification, secrets=("“token”",)))
+    assert "secret" in find_lock_blocker(secret, None, NEW)
     hidden = replace(CALL, call=ModuleCall(name="m", path="main.tf", line=2, source="x\u202e"))
-    assert "nobody can see" in why_not_locked(hidden, None, NEW)
+    assert "nobody can see" in find_lock_blocker(hidden, None, NEW)

@@ -9,45 +9,45 @@ from msgspec.structs import replace
 
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.listing import ListedCall
-from lockwarden.core.modules.model.module_lock import HeldAgainst, LockedModule
-from lockwarden.core.modules.model.pinning import Classified, Pinning
+from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule
+from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.pin_plan import pinned_source, why_not_pinned
+from lockwarden.core.modules.rules.pin_plan import find_pin_blocker, get_pinned_source
 
-TODAY = Resolved(revision="b" * 40, how="its tag v1", pinned="x?ref=b")
+TODAY = Resolved(revision="b" * 40, description="its tag v1", pinned="x?ref=b")
 CALL = ListedCall(
     key="m",
     call=ModuleCall(name="m", path="main.tf", line=2, source="x?ref=v1", span=(20, 30)),
-    classified=Classified(kind="git", pinning=Pinning.NAMED, reason="a name"),
+    classification=SourceClassification(kind="git", pinning=Pinning.NAMED, reason="a name"),
     resolution=TODAY,
 )
 
 
-def accepted(revision: str) -> HeldAgainst:
+def accepted(revision: str) -> LockComparison:
     at = datetime(2026, 11, 28, tzinfo=UTC)
-    return HeldAgainst(entry=LockedModule(source="x?ref=v1", revision=revision, by="Ada", at=at))
+    return LockComparison(entry=LockedModule(source="x?ref=v1", revision=revision, by="Ada", at=at))
 
 
-@table("held", [None, HeldAgainst(entry=None), accepted(""), accepted("b" * 40)])
-def test_what_nobody_accepted_as_something_else_is_pinned(held: HeldAgainst | None) -> None:
-    call = replace(CALL, held_against=held)
-    assert (pinned_source(call), why_not_pinned(call)) == ("x?ref=b", "")
+@table("held", [None, LockComparison(entry=None), accepted(""), accepted("b" * 40)])
+def test_what_nobody_accepted_as_something_else_is_pinned(held: LockComparison | None) -> None:
+    call = replace(CALL, lock_comparison=held)
+    assert (get_pinned_source(call), find_pin_blocker(call)) == ("x?ref=b", "")
 
 
 @table(
     ("change", "why"),
     [
-        ({"classified": replace(CALL.classified, pinning=Pinning.LOCAL)}, "part of the package"),
-        ({"classified": replace(CALL.classified, pinning=Pinning.IMMUTABLE)}, "as it is"),
-        ({"classified": replace(CALL.classified, pinning=Pinning.UNKNOWN)}, "a name"),
-        ({"classified": replace(CALL.classified, pinning=Pinning.REFUSED)}, "a name"),
+        ({"classified": replace(CALL.classification, pinning=Pinning.LOCAL)}, "part of the package"),
+        ({"classified": replace(CALL.classification, pinning=Pinning.IMMUTABLE)}, "as it is"),
+        ({"classified": replace(CALL.classification, pinning=Pinning.UNKNOWN)}, "a name"),
+        ({"classified": replace(CALL.classification, pinning=Pinning.REFUSED)}, "a name"),
         ({"own": False}, "installed module"),
         ({"resolution": None}, "nobody asked"),
         ({"resolution": Unresolved(reason="it hangs", hint="")}, "not known: it hangs"),
         ({"held_against": accepted("a" * 40)}, "something else than what was accepted"),
         ({"resolution": replace(TODAY, pinned="")}, "cannot be written"),
         (
-            {"resolution": replace(TODAY, pinned=""), "classified": replace(CALL.classified, kind="registry")},
+            {"resolution": replace(TODAY, pinned=""), "classified": replace(CALL.classification, kind="registry")},
             "only a name",
         ),
         ({"call": ModuleCall(name="m", path="main.tf", line=2, source="x")}, "no plain text"),
@@ -55,5 +55,5 @@ def test_what_nobody_accepted_as_something_else_is_pinned(held: HeldAgainst | No
 )
 def test_everything_else_stays_with_its_reason(change: dict[str, object], why: str) -> None:
     call = replace(CALL, **change)
-    assert why in why_not_pinned(call)
-    assert pinned_source(call) == ""
+    assert why in find_pin_blocker(call)
+    assert get_pinned_source(call) == ""

@@ -9,10 +9,10 @@ from builders.run_results import locked, review_of
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.organisation.reports.html_page import html_organisation
-from lockwarden.core.organisation.reports.markdown import markdown_organisation
+from lockwarden.core.organisation.reports.html_page import render_organisation_html
+from lockwarden.core.organisation.reports.markdown import render_organisation_markdown
 from lockwarden.core.organisation.reports.rows import OrganisationTables
-from lockwarden.core.organisation.reports.text import text_organisation
+from lockwarden.core.organisation.reports.text import render_organisation_text
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
 
@@ -34,8 +34,8 @@ def test_shared_cause_is_listed_once() -> None:
     (group,) = tables.grouped_findings
     assert (len(group.releases), group.labels) == (3, ("r0", "r1", "r2"))
     assert len({finding.address for finding in tables.findings}) == 3
-    html = html_organisation(tables, style="", script="")
-    for report in (text_organisation(tables), markdown_organisation(tables), html):
+    html = render_organisation_html(tables, style="", script="")
+    for report in (render_organisation_text(tables), render_organisation_markdown(tables), html):
         assert report.count("maintenance") == 1
 
 

@@ -24,18 +24,20 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import Observation, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.organisation.reports.inventory import HeldFile, Reliance, reliance_of
-from lockwarden.core.review.context import Standards
+from lockwarden.core.organisation.reports.inventory import Inventory, RepositoryReview, build_inventory
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.signing import Signing, signing_of
+from lockwarden.core.review.signers.signing import Signing, get_signing_status
 
 
-def held(repository: str, found: Review, *, revision: str = "") -> HeldFile:
-    return HeldFile(repository=repository, label=f"{repository}@{revision}" if revision else repository, review=found)
+def held(repository: str, found: Review, *, revision: str = "") -> RepositoryReview:
+    return RepositoryReview(
+        repository=repository, label=f"{repository}@{revision}" if revision else repository, review=found
+    )
 
 
-def relied_on(*files: HeldFile) -> Reliance:
-    return reliance_of(files)
+def relied_on(*files: RepositoryReview) -> Inventory:
+    return build_inventory(files)
 
 
 @table(
@@ -50,7 +52,7 @@ def relied_on(*files: HeldFile) -> Reliance:
     ],
 )
 def test_what_is_not_known_is_never_called_unsigned(made: Audit, expected: Signing) -> None:
-    assert signing_of(made) is expected
+    assert get_signing_status(made) is expected
 
 
 def test_each_provider_is_told_with_its_versions_and_who_locks_them() -> None:
@@ -66,7 +68,7 @@ def test_each_provider_is_told_with_its_versions_and_who_locks_them() -> None:
     told = [(str(release.version), release.labels, release.files) for release in uses[ADDRESS].releases]
     assert told == [("1.2.3", ("a",), 2), ("1.0.0", ("a@old", "b"), 2)]
     assert (uses[ADDRESS].repositories, uses[ADDRESS].files) == (("a", "b"), 4)
-    assert {use.address for use in found.lone} == {LONE, BARE, SILENT}
+    assert {use.address for use in found.single_user_providers} == {LONE, BARE, SILENT}
     signing = [uses[address].signing for address in (ADDRESS, BARE, SILENT)]
     assert signing == [Signing.SIGNED, Signing.UNSIGNED, Signing.UNKNOWN]
 
@@ -105,7 +107,7 @@ def test_keys_that_most_repositories_rely_on_come_first() -> None:
 @pytest.mark.parametrize(("fingerprint", "trusted"), [(FINGERPRINT, True), ("A" * 40, False)], ids=["named", "another"])
 def test_what_the_policies_say_of_a_key_is_told(fingerprint: str, trusted: bool) -> None:
     rule = pinned(fingerprint)
-    standards = Standards(policy=policy(rule))
+    standards = ReviewContext(policy=policy(rule))
     found = relied_on(held("a", review("x", (ADDRESS, VERSION, [LINUX_ZH]), standards=standards)))
     (reliance,) = found.keys
     assert reliance.trusted == (str(rule.rule) if trusted else False)
@@ -113,7 +115,7 @@ def test_what_the_policies_say_of_a_key_is_told(fingerprint: str, trusted: bool)
 
 def test_entries_that_wait_for_their_audit_rely_on_nothing() -> None:
     entries = review("x", (ADDRESS, VERSION, [LINUX_ZH])).lock_file.providers
-    assert relied_on(held("a", review_of(entries))) == Reliance(providers=(), keys=())
+    assert relied_on(held("a", review_of(entries))) == Inventory(providers=(), keys=())
 
 
 def _signed_by(seen: Observation, fingerprint: str) -> Observation:

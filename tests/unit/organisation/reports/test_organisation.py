@@ -26,15 +26,15 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.organisation.reports.html_page import html_organisation
-from lockwarden.core.organisation.reports.html_tables import TableRoom
-from lockwarden.core.organisation.reports.json_report import json_organisation
-from lockwarden.core.organisation.reports.markdown import markdown_organisation
+from lockwarden.core.organisation.reports.html_page import render_organisation_html
+from lockwarden.core.organisation.reports.html_tables import TableBudget
+from lockwarden.core.organisation.reports.json_report import render_organisation_json
+from lockwarden.core.organisation.reports.markdown import render_organisation_markdown
 from lockwarden.core.organisation.reports.result import OrganisationResult
-from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryAnswer
-from lockwarden.core.organisation.reports.text import text_organisation
-from lockwarden.core.reports.html_text import element, foreign, verbatim, words
-from lockwarden.core.review.context import Standards
+from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryStatus
+from lockwarden.core.organisation.reports.text import render_organisation_text
+from lockwarden.core.reports.html_text import build_element, build_raw_element, escape_html, render_untrusted
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 
 ASSETS = Path(__file__).parents[4] / "cli"
@@ -46,11 +46,11 @@ def tables(result: OrganisationResult) -> OrganisationTables:
 
 
 def page(result: OrganisationResult) -> str:
-    return html_organisation(tables(result), style="a{}", script="let b;")
+    return render_organisation_html(tables(result), style="a{}", script="let b;")
 
 
 def test_every_form_tells_the_answer_the_numbers_and_who_holds_what() -> None:
-    text = text_organisation(tables(varied()))
+    text = render_organisation_text(tables(varied()))
     assert text.startswith(
         "Not every repository could be read: 7 repositories, 6 lock files, 4 providers, 5 versions, 1 signing key\n"
         "Cannot be read: 1; Findings: 1; Not everything was checked: 1; Nothing to object to: 3; No lock file: 1\n"
@@ -64,7 +64,7 @@ def test_every_form_tells_the_answer_the_numbers_and_who_holds_what() -> None:
     assert "1.0.0 with 1 hash, other versions: apps/planted" in told
     assert f"{KEY.key_id}  Example Releases <releases@example.test>" in told
     assert "apps/web" not in text.partition("Findings\n")[0], "those that are well are only counted"
-    markdown = markdown_organisation(tables(varied()))
+    markdown = render_organisation_markdown(tables(varied()))
     for each in ("apps/planted", "apps/gone", KEY.key_id, "registry.example.test/acme/lone"):
         assert each in markdown
 
@@ -74,7 +74,7 @@ def test_json_has_each_finding_once_with_all_its_places() -> None:
     both = organisation(
         repository("a", planted), repository("b", {"two": planted["one"]}), repository("c", {"x": well()})
     )
-    report = json.loads(json_organisation(tables(both)))
+    report = json.loads(render_organisation_json(tables(both)))
     (finding,) = report["findings"]
     assert (finding["code"], finding["hash"], finding["version"]) == ("disowned", str(zh("planted")), "1.2.3")
     assert finding["where"] == [
@@ -93,8 +93,8 @@ def test_hashes_that_were_not_checked_are_told_together_for_each_release() -> No
 def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() -> None:
     odd = zh("odd")
     made = Audit(address=ADDRESS, version=VERSION, source_answers=(origin_with(LINUX, authenticated=False),))
-    standards = Standards(approvals=Approvals(records=(approval(odd),)), today=TODAY)
-    for held, severity, counts in ((Standards(), "error", (1, 0)), (standards, "note", (0, 1))):
+    standards = ReviewContext(approvals=Approvals(records=(approval(odd),)), today=TODAY)
+    for held, severity, counts in ((ReviewContext(), "error", (1, 0)), (standards, "note", (0, 1))):
         review_made = review_of([locked(LINUX_ZH, odd)], made, standards=held)
         found = tables(organisation(repository("a", {"x": review_made})))
         (told,) = (finding.finding for finding in found.findings if finding.finding.subject == str(odd))
@@ -106,19 +106,19 @@ def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() ->
 @pytest.mark.parametrize(
     ("result", "answer", "code"),
     [
-        (organisation(repository("a", {"x": well()})), RepositoryAnswer.GOOD, ExitCode.NOTHING_TO_OBJECT),
-        (organisation(repository("a", {})), RepositoryAnswer.EMPTY, ExitCode.UNUSABLE_INPUT),
-        (organisation(repository("a", {}, commit="")), RepositoryAnswer.NOT_LOOKED_AT, ExitCode.UNUSABLE_INPUT),
-        (organisation(missing("a")), RepositoryAnswer.UNREADABLE, ExitCode.UNUSABLE_INPUT),
+        (organisation(repository("a", {"x": well()})), RepositoryStatus.GOOD, ExitCode.OK),
+        (organisation(repository("a", {})), RepositoryStatus.EMPTY, ExitCode.UNUSABLE_INPUT),
+        (organisation(repository("a", {}, commit="")), RepositoryStatus.NOT_LOOKED_AT, ExitCode.UNUSABLE_INPUT),
+        (organisation(missing("a")), RepositoryStatus.UNREADABLE, ExitCode.UNUSABLE_INPUT),
         (organisation(), None, ExitCode.UNUSABLE_INPUT),
     ],
     ids=["good", "no lock file", "not looked at", "missing", "nothing at all"],
 )
 def test_what_was_not_looked_at_is_never_good(
-    result: OrganisationResult, answer: RepositoryAnswer | None, code: ExitCode
+    result: OrganisationResult, answer: RepositoryStatus | None, code: ExitCode
 ) -> None:
     assert result.exit_code is code
-    assert [row.answer for row in tables(result).repositories] == ([] if answer is None else [answer])
+    assert [row.status for row in tables(result).repositories] == ([] if answer is None else [answer])
 
 
 def test_hostile_text_is_text_in_every_form() -> None:
@@ -134,8 +134,8 @@ def test_hostile_text_is_text_in_every_form() -> None:
     html = page(result)
     assert html.count("<script>") == html.count("</script>") == 1
     assert "&lt;script&gt;x&lt;/script&gt;&lt;U+202E&gt;" in html
-    json.loads(json_organisation(tables(result)))
-    for form in (html, text_organisation(tables(result)), markdown_organisation(tables(result))):
+    json.loads(render_organisation_json(tables(result)))
+    for form in (html, render_organisation_text(tables(result)), render_organisation_markdown(tables(result))):
         assert not re.search("[\x00-\x09\x0b-\x1f\x7f\u200b\u202e]|[\ud800-\udfff]", form)
         assert "##[" not in form
 
@@ -162,21 +162,24 @@ def test_every_table_has_heads_for_its_columns_and_rows_and_every_link_leads_to_
 
 
 def test_what_has_no_room_is_left_out_and_counted() -> None:
-    room = TableRoom(10)
-    assert room.take(words("12345"))
-    assert not room.take(words("123456"))
-    report = json.loads(json_organisation(tables(varied()), limit=3_000))
+    room = TableBudget(10)
+    assert room.take(escape_html("12345"))
+    assert not room.take(escape_html("123456"))
+    report = json.loads(render_organisation_json(tables(varied()), limit=3_000))
     assert report["omitted"] > 0
-    assert "more entries do not fit here" in markdown_organisation(tables(varied()), limit=3_000)
+    assert "more entries do not fit here" in render_organisation_markdown(tables(varied()), limit=3_000)
 
 
 def test_an_element_holds_text_and_a_script_of_ours_cannot_end_early() -> None:
-    assert element("a", words("<b>"), class_="x", data_y='"', id=None) == '<a class="x" data-y="&quot;">&lt;b&gt;</a>'
-    assert foreign("\u05d0\u202e") == "<bdi>\u05d0&lt;U+202E&gt;</bdi>"
+    assert (
+        build_element("a", escape_html("<b>"), class_="x", data_y='"', id=None)
+        == '<a class="x" data-y="&quot;">&lt;b&gt;</a>'
+    )
+    assert render_untrusted("\u05d0\u202e") == "<bdi>\u05d0&lt;U+202E&gt;</bdi>"
     with pytest.raises(ValueError, match="end its script"):
-        verbatim("script", "let a = '</SCRIPT>';")
+        build_raw_element("script", "let a = '</SCRIPT>';")
     for name, tag in (("organisation.css", "style"), ("organisation.js", "script")):
-        verbatim(tag, (ASSETS / name).read_text(encoding="utf-8"))
+        build_raw_element(tag, (ASSETS / name).read_text(encoding="utf-8"))
 
 
 def test_every_colour_of_the_page_can_be_read_on_its_ground_light_and_dark() -> None:
@@ -206,4 +209,4 @@ def test_other_h1_hashes_alone_are_no_drift_to_look_at() -> None:
     assert tables(organisation(repository("a", {"x": one}), repository("b", {"x": one}))).drift == ()
     old = review("x", (ADDRESS, OLD, [LINUX_ZH]))
     found = tables(organisation(repository("a", {"x": one}), repository("b", {"x": one}), repository("c", {"x": old})))
-    assert [(row.labels, row.form.stands_out) for row in found.drift] == [(("a", "b"), False), (("c",), True)]
+    assert [(row.labels, row.form.is_notable) for row in found.drift] == [(("a", "b"), False), (("c",), True)]

@@ -19,14 +19,14 @@ from lockwarden.core.approvals.model import ApprovalSignature
 from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.json.context import StandardsJson
-from lockwarden.core.reports.json.keys import json_keys
-from lockwarden.core.reports.json.report import json_report
-from lockwarden.core.reports.model.policy_lines import standards_line
+from lockwarden.core.reports.json.keys import render_keys_json
+from lockwarden.core.reports.json.report import render_json_report
+from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.context import StandardFile
+from lockwarden.core.review.context import ContextFile
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.key_use import key_uses
+from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
@@ -37,7 +37,7 @@ KEYS_SCHEMA = json.loads((DOCS / "keys.schema.json").read_text(encoding="utf-8")
 
 
 def of(*reviews: Review) -> Any:
-    report = json.loads(json_report(run_of(*reviews)))
+    report = json.loads(render_json_report(run_of(*reviews)))
     assert list(violations(report, SCHEMA)) == []
     return report
 
@@ -62,7 +62,7 @@ def test_every_report_is_what_the_published_schema_describes(review: Review) -> 
 
 
 def test_a_report_of_hostile_text_is_what_the_schema_describes() -> None:
-    assert list(violations(json.loads(json_report(attacked())), SCHEMA)) == []
+    assert list(violations(json.loads(render_json_report(attacked())), SCHEMA)) == []
 
 
 def test_the_answer_and_the_loudest_come_right_after_the_schema() -> None:
@@ -95,7 +95,7 @@ def test_a_verdict_is_the_loudest_where_nothing_else_is() -> None:
 
 def test_a_file_that_cannot_be_read_is_the_loudest() -> None:
     files = (*run_of(swapped()).files, unreadable())
-    report = json.loads(json_report(RunResult(sources=(), files=files)))
+    report = json.loads(render_json_report(RunResult(sources=(), files=files)))
     assert list(violations(report, SCHEMA)) == []
     assert (report["answer"], report["exit_code"]) == ("Cannot be read", 2)
     assert (report["loudest"]["code"], report["loudest"]["address"]) == ("unsupported-argument", None)
@@ -103,7 +103,7 @@ def test_a_file_that_cannot_be_read_is_the_loudest() -> None:
 
 
 def test_without_files_there_is_nothing_to_object_to() -> None:
-    report = json.loads(json_report(RunResult(sources=(), files=())))
+    report = json.loads(render_json_report(RunResult(sources=(), files=())))
     assert (report["answer"], report["loudest"]) == ("Nothing to object to", None)
 
 
@@ -202,12 +202,12 @@ def test_a_signed_approval_says_whose_key_has_signed_it_and_by_which_rule_that_c
     ],
 )
 def test_the_file_of_approvals_says_what_came_of_its_signature(verdict: DocumentVerdict, line: str) -> None:
-    file = StandardFile(path=".lockwarden/approvals.hcl", digest="0" * 64, signature=verdict)
+    file = ContextFile(path=".lockwarden/approvals.hcl", digest="0" * 64, signature=verdict)
     held = replace(standards(), approval_files=(file,))
-    (told,) = StandardsJson.of(held).approvals
+    (told,) = StandardsJson.from_model(held).approvals
     assert told.signature is not None
-    assert (told.signature.counts, told.signature.detail) == (verdict.counts, verdict.detail or verdict.replayed)
-    assert line in standards_line(held)
+    assert (told.signature.counts, told.signature.detail) == (verdict.is_accepted, verdict.detail or verdict.replayed)
+    assert line in describe_context(held)
 
 
 @pytest.mark.parametrize(
@@ -245,23 +245,23 @@ def test_problems_of_policy_and_base_are_those_of_the_file() -> None:
     [((), None), ((FINGERPRINT,), ".lockwarden.hcl line 3"), (("F" * 40,), False)],
 )
 def test_the_keys_of_a_run_say_which_rule_trusts_them_too(named: tuple[str, ...], expected: object) -> None:
-    uses = key_uses([audit(origin())])
+    uses = collect_key_uses([audit(origin())])
     result = run_of(well(standards(policy=trusting(*named)) if named else standards()))
-    document = json.loads(json_keys(result, uses, ExitCode.NOTHING_TO_OBJECT))
+    document = json.loads(render_keys_json(result, uses, ExitCode.OK))
     assert list(violations(document, KEYS_SCHEMA)) == []
     assert document["keys"][0]["trusted"] == expected
 
 
 def test_a_rule_of_any_file_is_enough_to_name_a_key() -> None:
-    uses = key_uses([audit(origin())])
+    uses = collect_key_uses([audit(origin())])
     result = run_of(well(standards(policy=trusting("F" * 40))), well(standards(policy=trusting())))
     files = (*result.files, unreadable())
-    document = json.loads(json_keys(RunResult(sources=(), files=files), uses, ExitCode.NOTHING_TO_OBJECT))
+    document = json.loads(render_keys_json(RunResult(sources=(), files=files), uses, ExitCode.OK))
     assert document["keys"][0]["trusted"] == ".lockwarden.hcl line 3"
 
 
 def test_the_same_result_gives_the_same_bytes() -> None:
-    assert json_report(run_of(swapped())) == json_report(run_of(swapped()))
-    assert json_report(run_of(well(standards(policy=trusting())))) == json_report(
+    assert render_json_report(run_of(swapped())) == render_json_report(run_of(swapped()))
+    assert render_json_report(run_of(well(standards(policy=trusting())))) == render_json_report(
         run_of(well(standards(policy=trusting())))
     )

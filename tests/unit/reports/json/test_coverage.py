@@ -11,16 +11,16 @@ from builders.coverage import archive, folder
 from builders.run_results import locked, review_of, run_of
 from builders.schema import violations
 
-from lockwarden.core.evidence.source_answers import SourceAnswer
-from lockwarden.core.reports.json.report import json_report
+from lockwarden.core.evidence.source_answers import SourceResult
+from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.values.hashes import Hash
 
 SCHEMA = json.loads((Path(__file__).parents[4] / "docs" / "report.schema.json").read_text(encoding="utf-8"))
 
 
-def coverage(*said: SourceAnswer, hashes: tuple[Hash, ...]) -> list[dict[str, Any]]:
+def coverage(*said: SourceResult, hashes: tuple[Hash, ...]) -> list[dict[str, Any]]:
     review = review_of([locked(*hashes)], *([audit(*said)] if said else []), platforms=[LINUX])
-    report = json.loads(json_report(run_of(review)))
+    report = json.loads(render_json_report(run_of(review)))
     told: list[dict[str, Any]] = report["lock_files"][0]["providers"][0]["coverage"]
     for each in told:
         assert list(violations(each, SCHEMA["$defs"]["coverage"], SCHEMA)) == []

@@ -36,12 +36,12 @@ from fakes.oci_mirrors import CREDENTIALS, OCI, WIDGET, chain, oci_mirror
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceAnswer
-from lockwarden.core.reports.json.keys import json_keys
-from lockwarden.core.reports.json.report import json_report
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
+from lockwarden.core.reports.json.keys import render_keys_json
+from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.signers.key_use import key_uses
+from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -50,12 +50,12 @@ STRANGE = zh("nobody made this")
 
 
 def of(result: RunResult) -> Any:
-    return json.loads(json_report(result))
+    return json.loads(render_json_report(result))
 
 
-def everything() -> SourceAnswer:
+def everything() -> SourceResult:
     """An origin's finding with every kind of evidence in it."""
-    return SourceAnswer(
+    return SourceResult(
         source=ORIGIN,
         outcome=Outcome.ANSWERED,
         observations=(
@@ -140,7 +140,7 @@ def test_the_check_against_the_schema_finds_what_is_wrong(spoil: dict[str, Any])
 
 def test_the_keys_are_what_their_published_schema_describes() -> None:
     schema = json.loads((DOCS / "keys.schema.json").read_text(encoding="utf-8"))
-    text = json_keys(whole(), key_uses([audit(everything())]), ExitCode.NOTHING_TO_OBJECT)
+    text = render_keys_json(whole(), collect_key_uses([audit(everything())]), ExitCode.OK)
     document = json.loads(text)
     assert list(violations(document, schema)) == []
     assert document["keys"][0]["fingerprint"] == FINGERPRINT
@@ -235,7 +235,7 @@ def test_hostile_text_is_exact_and_inert() -> None:
             ),
         ),
     )
-    text = json_report(result)
+    text = render_json_report(result)
     assert all(char == "\n" or " " <= char < "\x7f" for char in text)
     assert json.loads(text)["lock_files"][0]["path"] == hostile
 
@@ -243,4 +243,4 @@ def test_hostile_text_is_exact_and_inert() -> None:
 def test_the_same_result_gives_the_same_bytes() -> None:
     first = review_of([locked(zh("linux_amd64"))], audit(origin_with(LINUX, DARWIN, WINDOWS)))
     second = review_of([locked(zh("linux_amd64"))], audit(origin_with(LINUX, DARWIN, WINDOWS)))
-    assert json_report(run_of(first)) == json_report(run_of(second))
+    assert render_json_report(run_of(first)) == render_json_report(run_of(second))

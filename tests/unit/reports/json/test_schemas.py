@@ -15,22 +15,27 @@ from builders.run_results import run_of
 from builders.schema import DOCS, published, undescribed, violations
 from jsonschema import Draft202012Validator
 
-from lockwarden.core.organisation.reports.json_report import json_organisation
+from lockwarden.core.organisation.reports.json_report import render_organisation_json
 from lockwarden.core.organisation.reports.rows import OrganisationTables
-from lockwarden.core.reports.json.explanation import json_explanation
-from lockwarden.core.reports.json.keys import json_keys
-from lockwarden.core.reports.json.report import json_report
-from lockwarden.core.reports.text.explain import explain
+from lockwarden.core.reports.json.explanation import render_explanation_json
+from lockwarden.core.reports.json.keys import render_keys_json
+from lockwarden.core.reports.json.report import render_json_report
+from lockwarden.core.reports.text.explain import explain_provider
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.signers.key_use import key_uses, unknown_issuers
+from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 
 AUDITS = (audit(origin()),)
 REPORTS: dict[str, Callable[[], str]] = {
-    "report": lambda: json_report(run_of(swapped(), well()), version="1.0"),
-    "organisation": lambda: json_organisation(OrganisationTables(result=varied()), version="1.0"),
-    "keys": lambda: json_keys(attacked(), key_uses(AUDITS), ExitCode.FINDINGS, unknown_issuers(AUDITS)),
-    "explanation": lambda: json_explanation(
-        {"a/.terraform.lock.hcl": tuple(explain(swapped(), ADDRESS))}, ADDRESS, ExitCode.FINDINGS, version="1.0"
+    "report": lambda: render_json_report(run_of(swapped(), well()), version="1.0"),
+    "organisation": lambda: render_organisation_json(OrganisationTables(result=varied()), version="1.0"),
+    "keys": lambda: render_keys_json(
+        attacked(), collect_key_uses(AUDITS), ExitCode.FINDINGS, find_unknown_issuers(AUDITS)
+    ),
+    "explanation": lambda: render_explanation_json(
+        {"a/.terraform.lock.hcl": tuple(explain_provider(swapped(), ADDRESS))},
+        ADDRESS,
+        ExitCode.FINDINGS,
+        version="1.0",
     ),
 }
 

@@ -29,7 +29,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.reports.markdown.escaping import code, prose, table_row
+from lockwarden.core.reports.markdown.escaping import escape_markdown, format_code_span, format_table_row
 from lockwarden.core.reports.markdown.report import LIMIT, markdown_report
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.review import Review
@@ -282,7 +282,7 @@ def test_each_attack_is_shown_as_code(attack: str) -> None:
 
 
 def assert_shown_as_code(text: str) -> None:
-    (paragraph,) = [token for token in GITHUB.parse(prose(text)) if token.type == "inline"]
+    (paragraph,) = [token for token in GITHUB.parse(escape_markdown(text)) if token.type == "inline"]
     kinds = {child.type for child in paragraph.children or ()}
     assert kinds <= {"text", "code_inline"}
     assert "code_inline" in kinds
@@ -293,25 +293,31 @@ def assert_shown_as_code(text: str) -> None:
 
 @pytest.mark.parametrize("attack", [*ATTACKS, "a | b", "|", "a\\|b"])
 def test_a_table_keeps_its_columns_whatever_a_cell_holds(attack: str) -> None:
-    table = GITHUB.render(f"| a | b | c |\n| --- | --- | --- |\n{table_row((code(attack), prose(attack), 'last'))}\n")
+    table = GITHUB.render(
+        "| a | b | c |\n| --- | --- | --- "
+        f"|\n{format_table_row((format_code_span(attack), escape_markdown(attack), 'last'))}\n"
+    )
     assert table.count("<tr>") == 2
     assert table.count("<td>last</td>") == 1, "a reader leaves out what is beyond the last column"
 
 
 def test_sentences_stay_readable() -> None:
     text = "version 1.2.3 stays (really), and 13 h1 hashes went: look-alike, don't merge; why?"
-    assert prose(text) == "version `1.2.3` stays (really), and 13 `h1` hashes went: look-alike, don't merge; why?"
-    assert prose("") == ""
-    assert prose("? ✗ → ·") == "? ✗ → ·"
-    assert prose("12. item") == "`12.` item"
-    assert prose("... then") == "`...` then"
-    assert prose("one (a/b c/d) e/f") == "one (`a/b c/d`) `e/f`"
-    assert code("") == "-"
+    assert (
+        escape_markdown(text)
+        == "version `1.2.3` stays (really), and 13 `h1` hashes went: look-alike, don't merge; why?"
+    )
+    assert escape_markdown("") == ""
+    assert escape_markdown("? ✗ → ·") == "? ✗ → ·"
+    assert escape_markdown("12. item") == "`12.` item"
+    assert escape_markdown("... then") == "`...` then"
+    assert escape_markdown("one (a/b c/d) e/f") == "one (`a/b c/d`) `e/f`"
+    assert format_code_span("") == "-"
 
 
 def test_long_text_is_cut_with_the_number_of_what_is_left_out() -> None:
-    assert prose("a " * 1000).endswith("… (1000 more characters)")
-    assert code("a" * 400) == f"`{'a' * 300}… (100 more characters)`"
+    assert escape_markdown("a " * 1000).endswith("… (1000 more characters)")
+    assert format_code_span("a" * 400) == f"`{'a' * 300}… (100 more characters)`"
 
 
 def bumped(path: str, *more: LockedProvider) -> Review:

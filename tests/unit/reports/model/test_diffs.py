@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.reports.model.diffs import DiffLine, Sign, difference
+from lockwarden.core.reports.model.diffs import DiffLine, Sign, compute_diff
 
 BEFORE = b"".join(b"line %d\n" % number for number in range(1, 21))
 AFTER = BEFORE.replace(b"line 7\n", b"").replace(b"line 15\n", b"line 15\nnew\n")
 
 
 def test_equal_files_have_no_difference() -> None:
-    assert difference(BEFORE, BEFORE) == ()
+    assert compute_diff(BEFORE, BEFORE) == ()
 
 
 def test_the_difference_is_the_one_that_diff_prints(tmp_path: Path) -> None:
@@ -22,7 +22,7 @@ def test_the_difference_is_the_one_that_diff_prints(tmp_path: Path) -> None:
     (tmp_path / "b").write_bytes(AFTER)
     printed = subprocess.run(["diff", "-u", "a", "b"], cwd=tmp_path, capture_output=True, text=True, check=False).stdout
 
-    ours = [line.text if line.sign is Sign.PLACE else f"{line.sign}{line.text}" for line in difference(BEFORE, AFTER)]
+    ours = [line.text if line.sign is Sign.HUNK else f"{line.sign}{line.text}" for line in compute_diff(BEFORE, AFTER)]
     assert ours == printed.splitlines()[2:]
 
 
@@ -36,8 +36,8 @@ def test_the_difference_is_the_one_that_diff_prints(tmp_path: Path) -> None:
     ],
 )
 def test_line_ends_and_odd_bytes_are_part_of_the_difference(before: bytes, after: bytes, lines: list[DiffLine]) -> None:
-    assert list(difference(before, after))[1:] == lines
+    assert list(compute_diff(before, after))[1:] == lines
 
 
 def test_a_line_that_looks_like_a_header_is_content() -> None:
-    assert DiffLine(Sign.ADDED, "++ b/x") in difference(b"", b"++ b/x\n")
+    assert DiffLine(Sign.ADDED, "++ b/x") in compute_diff(b"", b"++ b/x\n")

@@ -9,8 +9,8 @@ from collections.abc import Iterable
 
 import pytest
 
-from lockwarden.core.reports.model.diffs import DiffLine, Sign, difference
-from lockwarden.core.reports.model.large_diffs import unified
+from lockwarden.core.reports.model.diffs import DiffLine, Sign, compute_diff
+from lockwarden.core.reports.model.large_diffs import iter_unified_diff
 
 HUNK = re.compile(r"@@ -(\d+)(?:,(\d+))? \+(\d+)(?:,(\d+))? @@")
 
@@ -49,7 +49,7 @@ def applied(old: list[str], told: Iterable[tuple[str, str]]) -> list[str]:
     ],
 )
 def test_what_difflib_says_of_few_changes_is_said_as_well(old: str, new: str) -> None:
-    own = ["".join(each) if each[0] != "@" else each[1] for each in unified(old, new, 3)]
+    own = ["".join(each) if each[0] != "@" else each[1] for each in iter_unified_diff(old, new, 3)]
     assert own == list(difflib.unified_diff(old, new, n=3, lineterm=""))[2:]
 
 
@@ -62,13 +62,15 @@ def test_the_difference_makes_the_one_of_the_other(seed: int) -> None:
         new.insert(rng.randrange(len(new) + 1), str(rng.randrange(60)))
     if seed % 3 == 0:
         new = new[len(new) // 2 :] + new[: len(new) // 2]
-    assert applied(old, unified(old, new, seed % 4)) == new
+    assert applied(old, iter_unified_diff(old, new, seed % 4)) == new
 
 
 def test_a_file_of_thousands_of_lines_is_compared_so() -> None:
     before = [f"line {number}" for number in range(2_500)]
     after = [f"{each}!" if number % 7 == 0 else each for number, each in enumerate(before)]
-    told = difference("".join(f"{each}\n" for each in before).encode(), "".join(f"{each}\n" for each in after).encode())
-    assert told[0] == DiffLine(Sign.PLACE, "@@ -1,2500 +1,2500 @@")
+    told = compute_diff(
+        "".join(f"{each}\n" for each in before).encode(), "".join(f"{each}\n" for each in after).encode()
+    )
+    assert told[0] == DiffLine(Sign.HUNK, "@@ -1,2500 +1,2500 @@")
     assert applied(before, ((line.sign, line.text) for line in told)) == after
     assert sum(line.sign is Sign.ADDED for line in told) == 358

@@ -15,8 +15,8 @@ from msgspec.structs import replace
 from lockwarden.cli.shared.report_files import warn_truncated
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.reports import junit, sarif
-from lockwarden.core.reports.json.report import json_report
-from lockwarden.core.reports.model.limits import Room, bounded_text
+from lockwarden.core.reports.json.report import render_json_report
+from lockwarden.core.reports.model.limits import SizeBudget, join_within_limit
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text import report as text_report
 from lockwarden.core.values.addresses import ProviderAddress
@@ -40,14 +40,14 @@ def providers(report: dict[str, Any]) -> dict[str, Any]:
 
 
 def test_a_report_with_room_leaves_nothing_out() -> None:
-    report = json.loads(json_report(crowded()))
+    report = json.loads(render_json_report(crowded()))
     assert "omitted" not in report
     assert all("omitted" not in each for each in providers(report).values())
 
 
 def test_a_json_report_leaves_out_first_what_nothing_speaks_against_and_says_how_much() -> None:
-    whole = json.loads(json_report(crowded()))
-    report = json.loads(json_report(crowded(), limit=12_000))
+    whole = json.loads(render_json_report(crowded()))
+    report = json.loads(render_json_report(crowded(), limit=12_000))
     schema = json.loads((DOCS / "report.schema.json").read_text(encoding="utf-8"))
     assert list(violations(report, schema)) == []
     assert (report["exit_code"], report["answer"]) == (whole["exit_code"], whole["answer"])
@@ -61,8 +61,8 @@ def test_a_json_report_leaves_out_first_what_nothing_speaks_against_and_says_how
 
 
 def test_json_report_is_complete_up_to_the_limit(capsys: pytest.CaptureFixture[str]) -> None:
-    complete = json_report(crowded())
-    assert json_report(crowded(), limit=len(complete), on_omitted=warn_truncated) == complete
+    complete = render_json_report(crowded())
+    assert render_json_report(crowded(), limit=len(complete), on_omitted=warn_truncated) == complete
     assert capsys.readouterr().err == ""
 
 
@@ -70,23 +70,23 @@ def test_json_report_is_complete_up_to_the_limit(capsys: pytest.CaptureFixture[s
 def test_json_report_over_the_limit_is_truncated_with_a_warning(
     excess: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    limit = len(json_report(crowded())) - excess
-    text = json_report(crowded(), limit=limit, on_omitted=warn_truncated)
+    limit = len(render_json_report(crowded())) - excess
+    text = render_json_report(crowded(), limit=limit, on_omitted=warn_truncated)
     assert limit / 2 < len(text) <= limit
     assert f" {json.loads(text)['omitted']} " in capsys.readouterr().err
 
 
 def test_what_has_no_room_is_counted_by_its_name() -> None:
-    room = Room(20)
+    room = SizeBudget(20)
     items: list[dict[str, Any]] = [{"a": 1}, {"a": "much more than there is room for"}, {"a": 2}]
-    assert room.taken("things", items) == [{"a": 1}]
+    assert room.take("things", items) == [{"a": 1}]
     assert room.omitted == {"things": 2}
-    assert room.taken("others", [{"b": 1}]) == [{"b": 1}]
+    assert room.take("others", [{"b": 1}]) == [{"b": 1}]
 
 
 def test_a_text_says_how_many_lines_are_left_out() -> None:
-    assert bounded_text(["one", "two"], 8) == "one\ntwo\n"
-    assert bounded_text(["é" * 500_000, "two", "three"], 1_000_010) == (
+    assert join_within_limit(["one", "two"], 8) == "one\ntwo\n"
+    assert join_within_limit(["é" * 500_000, "two", "three"], 1_000_010) == (
         "é" * 500_000 + "\ntwo\n… 1 more lines are left out: a report has at most 1 MB\n"
     )
 
@@ -95,15 +95,15 @@ def test_every_form_is_cut_where_there_is_too_much(monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(text_report, "MAX_SIZE", 400)
     monkeypatch.setattr(junit, "_MAX_SIZE", 2_400)
     monkeypatch.setattr(sarif, "MAX_SIZE", 300)
-    assert "more lines are left out" in text_report.text_report(crowded(), every_hash=True)
-    assert "more characters)" in junit.junit_report(crowded())
-    assert "more characters)" in sarif.sarif_report(crowded(), version="1")
+    assert "more lines are left out" in text_report.render_text_report(crowded(), every_hash=True)
+    assert "more characters)" in junit.render_junit(crowded())
+    assert "more characters)" in sarif.render_sarif(crowded(), version="1")
 
 
 def test_a_sarif_log_has_so_many_notifications_and_counts_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sarif, "MAX_NOTIFICATIONS", 1)
     waiting = run_of(review_of([locked(KNOWN[0]), locked(KNOWN[0], address=OTHER, line=200)]))
-    (run,) = json.loads(sarif.sarif_report(waiting, version="1"))["runs"]
+    (run,) = json.loads(sarif.render_sarif(waiting, version="1"))["runs"]
     told = [each["message"]["text"] for each in run["invocations"][0]["toolExecutionNotifications"]]
     assert len(told) == 2
     assert told[1] == "1 more notifications are left out here"

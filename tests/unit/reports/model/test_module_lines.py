@@ -7,13 +7,13 @@ from pathlib import Path
 
 from builders.schema import violations
 
-from lockwarden.core.modules.model.calls import CallsFile, calls_of
+from lockwarden.core.modules.model.calls import CallsFile, extract_module_calls
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.reports.model.module_lines import module_lines
-from lockwarden.core.reports.modules.json_listing import modules_json
+from lockwarden.core.reports.model.module_lines import format_module_listings
+from lockwarden.core.reports.modules.json_listing import render_modules_json
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.tfconfig.native_parser import read_native
+from lockwarden.core.tfconfig.native_parser import parse_native_body
 from lockwarden.core.values.clients import Client
 
 SCHEMA = json.loads((Path(__file__).parents[4] / "docs" / "modules.schema.json").read_text(encoding="utf-8"))
@@ -35,25 +35,27 @@ run {}
 def listing() -> ModuleListing:
     def listed(place: int) -> ListedCall:
         call = calls[place]
-        return ListedCall(key=call.name, call=call, classified=call.classified("registry.opentofu.org"))
+        return ListedCall(key=call.name, call=call, classification=call.classify("registry.opentofu.org"))
 
-    calls = calls_of([CallsFile(path="infra/main.tf", body=read_native(TEXT))])
+    calls = extract_module_calls([CallsFile(path="infra/main.tf", body=parse_native_body(TEXT))])
     registry = ListedCall(
         key="registry",
         call=calls[0],
-        classified=calls[0].classified("registry.opentofu.org"),
+        classification=calls[0].classify("registry.opentofu.org"),
         installed=InstalledState.INSTALLED,
-        folder="infra/.terraform/modules/registry",
+        directory="infra/.terraform/modules/registry",
         version="1.4.0",
     )
     test = CallsFile(
-        path="infra/a.tftest.hcl", body=read_native('run "r" {\n  module {\n    source = "a/b/c"\n  }\n}\n'), test=True
+        path="infra/a.tftest.hcl",
+        body=parse_native_body('run "r" {\n  module {\n    source = "a/b/c"\n  }\n}\n'),
+        test=True,
     )
-    (run,) = calls_of([test])
+    (run,) = extract_module_calls([test])
     tested = ListedCall(
         key="r",
         call=run,
-        classified=run.classified("registry.opentofu.org"),
+        classification=run.classify("registry.opentofu.org"),
         installed=InstalledState.NOT_INSTALLED,
     )
     return ModuleListing(
@@ -65,7 +67,9 @@ def listing() -> ModuleListing:
 
 
 def test_as_text_every_call_has_its_place_its_class_and_what_speaks_against_it() -> None:
-    text = "\n".join(module_lines([listing(), ModuleListing(path="b", client=Client.OPENTOFU, calls=(), problems=())]))
+    text = "\n".join(
+        format_module_listings([listing(), ModuleListing(path="b", client=Client.OPENTOFU, calls=(), problems=())])
+    )
     assert text.splitlines()[:5] == [
         "infra: 4 module calls; 3 floating; 1 unknown",
         "  ▲ infra/main.tf:3  registry  floating, registry",
@@ -84,7 +88,7 @@ def test_as_text_every_call_has_its_place_its_class_and_what_speaks_against_it()
 
 
 def test_the_json_is_what_the_schema_describes() -> None:
-    text = modules_json([listing()], ExitCode.UNUSABLE_INPUT)
+    text = render_modules_json([listing()], ExitCode.UNUSABLE_INPUT)
     document = json.loads(text)
     assert list(violations(document, SCHEMA)) == []
     (configuration,) = document["configurations"]
@@ -101,7 +105,7 @@ def test_the_json_is_what_the_schema_describes() -> None:
 
 
 def test_what_has_no_room_is_counted() -> None:
-    document = json.loads(modules_json([listing()], ExitCode.FINDINGS, limit=1_000))
+    document = json.loads(render_modules_json([listing()], ExitCode.FINDINGS, limit=1_000))
     assert list(violations(document, SCHEMA)) == []
     assert document["omitted"] + len(document["configurations"][0]["calls"]) == 4
     assert document["omitted"] > 0

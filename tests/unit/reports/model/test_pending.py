@@ -12,14 +12,14 @@ from builders.run_results import locked, review_of, run_of
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceAnswer
-from lockwarden.core.reports.junit import FILE_CASE, junit_report
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
+from lockwarden.core.reports.junit import FILE_CASE, render_junit
 from lockwarden.core.reports.markdown.report import markdown_report
-from lockwarden.core.reports.model.failures import findings_once
+from lockwarden.core.reports.model.failures import group_findings
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.sarif import sarif_report
-from lockwarden.core.reports.text.report import text_report
+from lockwarden.core.reports.sarif import render_sarif
+from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.verdicts.reasons import ReasonKind, make_open_reason
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -39,13 +39,13 @@ PROBLEM = Problem(
 )
 
 
-def silent(outcome: Outcome = Outcome.NO_ANSWER, detail: str = WHY, hint: str = HINT) -> SourceAnswer:
+def silent(outcome: Outcome = Outcome.NO_ANSWER, detail: str = WHY, hint: str = HINT) -> SourceResult:
     problems = (PROBLEM,) if outcome is Outcome.NO_ANSWER else ()
     known = answer(ORIGIN, outcome=outcome, detail=detail, hint=hint, platforms=None)
     return replace(known, problems=problems)
 
 
-def run(*source_answers: SourceAnswer) -> RunResult:
+def run(*source_answers: SourceResult) -> RunResult:
     entries = [
         locked(h1("x"), zh("x"), address=address, line=10 * place + 1) for place, address in enumerate(ADDRESSES)
     ]
@@ -54,7 +54,7 @@ def run(*source_answers: SourceAnswer) -> RunResult:
 
 
 def test_a_dead_host_is_told_once_with_the_providers_that_wait_for_it() -> None:
-    for report in (text_report(run(*[silent()] * 3)), markdown_report(run(*[silent()] * 3))):
+    for report in (render_text_report(run(*[silent()] * 3)), markdown_report(run(*[silent()] * 3))):
         plain = report.replace("`", "")
         assert plain.count("refused the connection") == 1
         assert plain.count(HINT) == 1
@@ -66,7 +66,7 @@ def test_a_dead_host_is_told_once_with_the_providers_that_wait_for_it() -> None:
 
 
 def test_what_one_provider_alone_met_is_told_as_its_own() -> None:
-    lines = text_report(run(silent(), origin_with(LINUX), origin_with(LINUX))).splitlines()
+    lines = render_text_report(run(silent(), origin_with(LINUX), origin_with(LINUX))).splitlines()
     assert f"    warning: {PROBLEM.message}" in lines
     assert sum(WHY in line for line in lines) == 1
     assert not any("affected" in line for line in lines)
@@ -74,7 +74,7 @@ def test_what_one_provider_alone_met_is_told_as_its_own() -> None:
 
 def test_offline_nobody_is_said_not_to_have_answered() -> None:
     unasked = silent(Outcome.NOT_ASKED, "with --offline, nobody is asked over the network", "leave --offline out")
-    for report in (text_report(run(*[unasked] * 3)), markdown_report(run(*[unasked] * 3))):
+    for report in (render_text_report(run(*[unasked] * 3)), markdown_report(run(*[unasked] * 3))):
         assert report.count("nobody is asked over the network") == 1
         assert "did not answer" not in report
         assert report.replace("`", "").count("leave --offline out") == 1
@@ -84,7 +84,7 @@ def test_a_question_that_nobody_asked_for_several_providers_is_told_once() -> No
     mirror = answer(MIRROR, outcome=Outcome.NOT_ASKED, detail="with --offline, nobody is asked", platforms=None)
     entries = [locked(zh("linux_amd64"), address=address, line=10 * at + 1) for at, address in enumerate(ADDRESSES)]
     result = run_of(review_of(entries, *(audit(origin_with(LINUX), mirror, address=address) for address in ADDRESSES)))
-    for report in (text_report(result), markdown_report(result)):
+    for report in (render_text_report(result), markdown_report(result)):
         assert report.count("nobody is asked") == 1
         assert "3 providers affected: " in report
 
@@ -97,7 +97,7 @@ def test_a_package_that_could_not_be_had_is_told_once_but_an_error_with_each_pro
     failed = package(LINUX, outcome=Outcome.NO_ANSWER, detail=WHY)
     known = replace(answer(ORIGIN, packages=[failed], platforms=[LINUX]), problems=(told,))
     result = run(*[known] * 3)
-    assert sum(told.message in line for line in text_report(result).splitlines()) == times
+    assert sum(told.message in line for line in render_text_report(result).splitlines()) == times
     assert sum(told.message in text_of(each) for each in results_of(result)) == times
 
 
@@ -111,7 +111,7 @@ def one_of_each(count: int = 3) -> RunResult:
 
 
 def results_of(result: RunResult) -> list[dict[str, Any]]:
-    found: list[dict[str, Any]] = json.loads(sarif_report(result, version="1"))["runs"][0]["results"]
+    found: list[dict[str, Any]] = json.loads(render_sarif(result, version="1"))["runs"][0]["results"]
     return found
 
 
@@ -126,7 +126,7 @@ def test_sarif_has_one_result_for_a_dead_host_with_all_that_waits() -> None:
     assert text.count("refused the connection") == 1
     assert "3 providers affected: registry.example.test/acme/one 1.2.3, " in text
     assert "? registry.example.test/acme/two 1.2.3: 2 hashes unchecked, lines 15-16" in text
-    log = json.loads(sarif_report(run(*[silent()] * 3), version="1"))["runs"][0]["invocations"][0]
+    log = json.loads(render_sarif(run(*[silent()] * 3), version="1"))["runs"][0]["invocations"][0]
     (notification,) = log["toolExecutionNotifications"]
     assert notification["message"]["text"].endswith("for acme/one 1.2.3, acme/two 1.2.3, acme/three 1.2.3")
 
@@ -163,12 +163,12 @@ def test_a_hash_that_is_open_for_more_than_the_failure_is_told_by_itself(
     reasons = tuple(make_open_reason(ReasonKind.SOURCE_FAILED, "any text", cause=cause) for cause in causes)
     finding = Finding(code=ProblemCode.UNCHECKED, severity=Severity.WARNING, message="any text", reasons=reasons)
     told = LocatedFinding(file=file, provider=file.review.providers[0], finding=finding)
-    assert (told in findings_once([told], result.files).told) is kept
+    assert (told in group_findings([told], result.files).findings) is kept
 
 
 @pytest.mark.parametrize("result", [run(*[silent()] * 3), one_of_each()], ids=["one file", "several files"])
 def test_junit_tells_it_once_and_skips_each_provider_that_waits(result: RunResult) -> None:
-    text = junit_report(result)
+    text = render_junit(result)
     assert text.count("refused the connection") == 1
     assert text.count(HINT) == 1
     assert "3 providers affected: " in text
@@ -181,7 +181,7 @@ def test_junit_tells_it_once_and_skips_each_provider_that_waits(result: RunResul
 
 
 def test_several_files_that_wait_for_one_host_are_told_once_in_text_and_markdown() -> None:
-    for report in (text_report(one_of_each()), markdown_report(one_of_each())):
+    for report in (render_text_report(one_of_each()), markdown_report(one_of_each())):
         plain = report.replace("`", "")
         assert plain.count("refused the connection") == 1
         assert plain.count(HINT) == 1
@@ -193,7 +193,7 @@ def test_one_provider_of_several_files_is_one_that_waits() -> None:
     entry = locked(zh("x"), address=ADDRESSES[0], line=1)
     known = audit(silent(), address=ADDRESSES[0])
     twice = run_of(*(review_of([entry], known, path=f"{each}.hcl") for each in "ab"))
-    assert "1 provider affected: registry.example.test/acme/one 1.2.3" in text_report(twice)
+    assert "1 provider affected: registry.example.test/acme/one 1.2.3" in render_text_report(twice)
     (only,) = results_of(twice)
     assert "1 provider affected" in text_of(only)
 

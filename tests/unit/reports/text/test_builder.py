@@ -28,15 +28,15 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import ComputedLocally, SignedBy
 from lockwarden.core.evidence.source_answers import Outcome, Problem
-from lockwarden.core.reports.markdown.escaping import prose
+from lockwarden.core.reports.markdown.escaping import escape_markdown
 from lockwarden.core.reports.markdown.report import LIMIT, markdown_report
 from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.model.report import Location
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.review_page import review_page
+from lockwarden.core.reports.review_page import render_review_page
 from lockwarden.core.reports.text.builder import build_report
-from lockwarden.core.reports.text.report import text_report
-from lockwarden.core.reports.text.styling import Line, LineWidth, Page, Style, StyledText, Table, on_page
+from lockwarden.core.reports.text.report import render_text_report
+from lockwarden.core.reports.text.styling import Line, LineWidth, Page, Style, StyledText, Table, style_for_terminal
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -44,7 +44,7 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
 OLD = Version.parse("1.2.2")
-FORMATS = [text_report, markdown_report, partial(review_page, version="1")]
+FORMATS = [render_text_report, markdown_report, partial(render_review_page, version="1")]
 Render = Callable[[RunResult], str]
 
 
@@ -71,8 +71,8 @@ def test_one_bump_among_92_files_is_short(render: Render) -> None:
 
 
 def test_same_key_requires_a_verified_earlier_signature() -> None:
-    assert "no verified signature on 1.2.2" in text_report(run_of(build_bump(old_checked=False)))
-    assert "a different key from 1.2.2" in text_report(run_of(build_bump(old_key="A" * 40)))
+    assert "no verified signature on 1.2.2" in render_text_report(run_of(build_bump(old_checked=False)))
+    assert "a different key from 1.2.2" in render_text_report(run_of(build_bump(old_key="A" * 40)))
 
 
 @pytest.mark.parametrize("render", FORMATS[:2])
@@ -113,7 +113,7 @@ def test_diagnostic_quotes_the_source_line() -> None:
     (diagnostic,) = build_report(run_of(review)).diagnostics
     assert (diagnostic.code, diagnostic.locations) == (ProblemCode.UNEXPLAINED, (Location(PATH, 7, source),))
     assert diagnostic.hints
-    assert f"  --> {PATH}:7\n   |\n 7 | {source}\n   |\n" in text_report(run_of(review))
+    assert f"  --> {PATH}:7\n   |\n 7 | {source}\n   |\n" in render_text_report(run_of(review))
 
 
 @pytest.mark.parametrize("render", FORMATS)
@@ -137,8 +137,8 @@ def test_one_failure_is_one_diagnostic() -> None:
 
 
 def test_quiet_keeps_only_problems_and_the_result() -> None:
-    assert text_report(run_of(build_bump()), quiet=True).count("\n") == 1
-    assert text_report(run_of(swapped()), quiet=True).startswith("error[")
+    assert render_text_report(run_of(build_bump()), quiet=True).count("\n") == 1
+    assert render_text_report(run_of(swapped()), quiet=True).startswith("error[")
 
 
 def test_default_hosts_are_abbreviated_unless_ambiguous() -> None:
@@ -160,13 +160,16 @@ def test_truncated_markdown_keeps_the_result() -> None:
 
 def test_backticks_become_code_spans() -> None:
     message = "run `lockwarden lock --platform linux_amd64` (`init`'s job), or `a` `b`."
-    assert prose(message) == message
+    assert escape_markdown(message) == message
 
 
 @pytest.mark.parametrize("text", [*ATTACKS, "`a`[x](http://e.example)`b`", "`` <b> `", "`a\\` <b> `c`", "` ` <i>"])
 def test_untrusted_text_creates_no_markup(text: str) -> None:
     parser = MarkdownIt("gfm-like")
-    assert {token.type for token in parser.parseInline(prose(text))[0].children or ()} <= {"text", "code_inline"}
+    assert {token.type for token in parser.parseInline(escape_markdown(text))[0].children or ()} <= {
+        "text",
+        "code_inline",
+    }
     blocks = parser.parse(markdown_report(attacked(text), verbose=True))
     assert not {token.type for block in blocks for token in block.children or ()} & {
         "link_open",
@@ -177,10 +180,10 @@ def test_untrusted_text_creates_no_markup(text: str) -> None:
 
 def test_colour_comes_from_structure() -> None:
     text = StyledText.from_blocks([Line("error: plain"), Line("text", "anything:", (Style.RED,))])
-    assert on_page(text, Page(colours=True)) == "error: plain\n\x1b[31manything:\x1b[0m text\n"
+    assert style_for_terminal(text, Page(colours=True)) == "error: plain\n\x1b[31manything:\x1b[0m text\n"
 
 
 def test_wrapping_keeps_commands_and_hashes_whole() -> None:
     blocks = [Line("to add the hashes, run `lockwarden lock -r`", "= help:"), Table((("a", "h" * 50, "b"),))]
-    lines = on_page(StyledText.from_blocks(blocks), Page(lines=LineWidth(40, len))).splitlines()
+    lines = style_for_terminal(StyledText.from_blocks(blocks), Page(lines=LineWidth(40, len))).splitlines()
     assert lines == ["= help: to add the hashes, run", "        `lockwarden lock -r`", "a  b", "    " + "h" * 50]

@@ -6,8 +6,8 @@ from builders.audits import DARWIN, FOLDER, LINUX, MIRROR, ORIGIN, WINDOWS, answ
 from builders.coverage import archive, folder
 from builders.run_results import locked, review_of
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
-from lockwarden.core.reports.text.coverage import coverage_lines
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.reports.text.coverage import format_coverage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
@@ -15,13 +15,13 @@ LINUX_HASHES = (zh("linux_amd64"), h1("linux_amd64"))
 
 
 def lines(
-    *said: SourceAnswer, hashes: tuple[Hash, ...], platforms: tuple[Platform, ...] = (LINUX, DARWIN)
+    *said: SourceResult, hashes: tuple[Hash, ...], platforms: tuple[Platform, ...] = (LINUX, DARWIN)
 ) -> list[str]:
     review = review_of([locked(*hashes)], *([audit(*said)] if said else []), platforms=platforms)
-    return list(coverage_lines(review, review.providers[0]))
+    return list(format_coverage(review, review.providers[0]))
 
 
-def mirror(*platforms: Platform) -> SourceAnswer:
+def mirror(*platforms: Platform) -> SourceResult:
     return answer(MIRROR, packages=[archive(str(platform), platform) for platform in platforms], platforms=platforms)
 
 

@@ -10,10 +10,10 @@ from builders.audits import ADDRESS, h1, zh
 from builders.run_results import locked, review_of, run_of
 from builders.schema import violations
 
-from lockwarden.core.reports.json.report import json_report
+from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.text.report import text_report
+from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.versions import Version
@@ -33,13 +33,13 @@ def run(count: int = 5) -> RunResult:
 
 def test_files_that_lock_the_same_have_no_section() -> None:
     same = run_of(review_of([locked(zh("a"))], path="one"), review_of([locked(zh("a"))], path="two"))
-    assert "Drift" not in text_report(same)
+    assert "Drift" not in render_text_report(same)
     assert "Drift" not in markdown_report(same)
-    assert json.loads(json_report(same))["drift"] == []
+    assert json.loads(render_json_report(same))["drift"] == []
 
 
 def test_each_way_is_a_line_with_what_it_lacks_and_the_first_files() -> None:
-    lines = text_report(run()).splitlines()
+    lines = render_text_report(run()).splitlines()
     at = lines.index("Drift")
     assert lines[at + 1 : -2] == [
         f"  {ADDRESS}: other zh hashes for the same version and other versions",
@@ -47,8 +47,8 @@ def test_each_way_is_a_line_with_what_it_lacks_and_the_first_files() -> None:
         "    1.2.3 with 2 hashes, other zh: whole",
         "    1.0.0 with 1 hash: old",
     ]
-    assert "part0, part1, part2 and 1 more file\n" in text_report(run(4))
-    assert "part0, part1, part2\n" in text_report(run(3))
+    assert "part0, part1, part2 and 1 more file\n" in render_text_report(run(4))
+    assert "part0, part1, part2\n" in render_text_report(run(3))
 
 
 def test_it_objects_to_nothing() -> None:
@@ -64,7 +64,7 @@ def test_markdown_folds_it_away() -> None:
 
 
 def test_json_names_every_file_and_every_hash() -> None:
-    report = json.loads(json_report(run()))
+    report = json.loads(render_json_report(run()))
     assert list(violations(report, SCHEMA)) == []
     (drift,) = report["drift"]
     assert drift["address"] == str(ADDRESS)
@@ -88,11 +88,11 @@ def test_what_differs_on_other_platforms_only_comes_last_and_is_called_ordinary(
         review_of([locked(zh("a"), h1("a")), locked(zh("a"), address=other)], path="one"),
         review_of([locked(zh("a"), h1("b")), locked(zh("b"), address=other)], path="two"),
     )
-    text = text_report(files)
+    text = render_text_report(files)
     assert text.index(f"  {other}: other zh hashes for the same version") < text.index(
         f"  {ADDRESS}: other h1 hashes, as of other platforms"
     )
-    assert [each["kinds"] for each in json.loads(json_report(files))["drift"]] == [["zh"], ["h1"]]
+    assert [each["kinds"] for each in json.loads(render_json_report(files))["drift"]] == [["zh"], ["h1"]]
 
 
 def test_a_file_without_zh_hashes_is_said_to_have_none_and_not_others() -> None:
@@ -100,12 +100,12 @@ def test_a_file_without_zh_hashes_is_said_to_have_none_and_not_others() -> None:
         review_of([locked(h1("a"))], path="one"),
         review_of([locked(zh("a"), h1("a"))], path="two"),
     )
-    text = text_report(files)
+    text = render_text_report(files)
     assert f"  {ADDRESS}: no zh hashes, where others have them\n" in text
     assert "other zh hashes" not in text
     assert "    1.2.3 with 1 hash, no zh, lacks 1 that others have: one\n" in text
     assert "    1.2.3 with 2 hashes: two\n" in text
-    report = json.loads(json_report(files))
+    report = json.loads(render_json_report(files))
     assert list(violations(report, SCHEMA)) == []
     assert [each["kinds"] for each in report["drift"]] == [["no zh"]]
 
@@ -117,10 +117,10 @@ def test_a_provider_under_both_registries_is_told_with_the_files_of_each() -> No
         review_of([locked(zh("a"), address=here)], path="older"),
         review_of([locked(zh("a"), address=there)], path="new"),
     )
-    assert "  acme/one: locked under both registries" in text_report(files)
-    assert f"    {there}: new\n    {here}: old, older\n" in text_report(files)
+    assert "  acme/one: locked under both registries" in render_text_report(files)
+    assert f"    {there}: new\n    {here}: old, older\n" in render_text_report(files)
     assert "locked under both registries" in markdown_report(files)
-    report = json.loads(json_report(files))
+    report = json.loads(render_json_report(files))
     assert list(violations(report, SCHEMA)) == []
     (both,) = report["both_registries"]
     assert both["places"] == [

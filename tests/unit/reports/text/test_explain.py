@@ -24,17 +24,17 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule, TrustedMirror
-from lockwarden.core.reports.text.explain import explain
-from lockwarden.core.reports.text.report import shown
+from lockwarden.core.reports.text.explain import explain_provider
+from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import KeyJudgement, SignatureState
+from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 
 
 def told(review: Review) -> list[str]:
-    return list(explain(review, ADDRESS))
+    return list(explain_provider(review, ADDRESS))
 
 
 def section(review: Review, title: str) -> list[str]:
@@ -61,7 +61,7 @@ def test_another_provider_is_not_mixed_in() -> None:
 
 def test_a_provider_that_is_not_locked_is_an_error() -> None:
     with pytest.raises(KeyError):
-        list(explain(well(), GADGET))
+        list(explain_provider(well(), GADGET))
 
 
 def test_the_entry_is_told_with_its_line_and_its_hashes() -> None:
@@ -149,12 +149,12 @@ def test_each_key_says_who_trusts_it_and_what_it_signed(policy: Policy, expected
 
 def test_a_signature_that_is_no_keys_is_told_with_its_issuer() -> None:
     (judgement,) = SIGNATURE.judgements
-    bad = KeyJudgement(position=0, state=SignatureState.BAD, keys=judgement.keys, fingerprint=FINGERPRINT, detail="no")
+    bad = KeyEvaluation(position=0, state=SignatureState.BAD, keys=judgement.keys, fingerprint=FINGERPRINT, detail="no")
     unknown = replace(
         SIGNATURE,
         document=replace(SUMS, name="other"),
         issuers=("F" * 40,),
-        judgements=(KeyJudgement(position=0, state=SignatureState.UNKNOWN_ISSUER, keys=judgement.keys),),
+        judgements=(KeyEvaluation(position=0, state=SignatureState.UNKNOWN_ISSUER, keys=judgement.keys),),
     )
     said = replace(origin(), signatures=(replace(SIGNATURE, judgements=(bad,)), unknown))
     lines = section(review_of([locked(*RIGHT)], audit(said)), "Keys")
@@ -223,6 +223,6 @@ def test_approved_hashes_are_a_reason_too(hashes: tuple[Hash, ...], expected: st
 def test_hostile_text_does_nothing_once_it_is_shown() -> None:
     for file in attacked().files:
         for provider in file.review.providers if file.review is not None else ():
-            text = shown(explain(file.review, provider.address)) if file.review is not None else ""
+            text = join_escaped(explain_provider(file.review, provider.address)) if file.review is not None else ""
             assert text
             assert all(line.isprintable() for line in text.splitlines())

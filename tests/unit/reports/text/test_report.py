@@ -23,10 +23,10 @@ from builders.reported import silent
 from builders.run_results import KEY, PATH, locked, review_of, run_of
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceAnswer
-from lockwarden.core.reports.json.report import json_report
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
+from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
-from lockwarden.core.reports.text.report import text_report
+from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -35,14 +35,14 @@ GOOD = review_of([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin_wi
 STRANGE = zh("nobody made this")
 
 
-def told(*hashes: Hash, origin: SourceAnswer, every_hash: bool = False) -> list[str]:
-    return text_report(run_of(review_of([locked(*hashes)], audit(origin))), every_hash=every_hash).splitlines()
+def told(*hashes: Hash, origin: SourceResult, every_hash: bool = False) -> list[str]:
+    return render_text_report(run_of(review_of([locked(*hashes)], audit(origin))), every_hash=every_hash).splitlines()
 
 
 def test_where_nobody_answered_no_report_says_what_a_client_would_say() -> None:
-    table = text_report(run_of(silent()), every_hash=True)
+    table = render_text_report(run_of(silent()), every_hash=True)
     assert f"  {ADDRESS} 1.2.3\n" in table
-    (provider,) = json.loads(json_report(run_of(silent())))["lock_files"][0]["providers"]
+    (provider,) = json.loads(render_json_report(run_of(silent())))["lock_files"][0]["providers"]
     assert provider["summary"] is None
 
 
@@ -50,7 +50,7 @@ NOTHING = "Held against: no policy; no approvals"
 
 
 def test_a_file_that_is_well_takes_one_line_and_what_it_was_held_against_another() -> None:
-    assert text_report(run_of(GOOD)) == f"{PATH}: Nothing to object to: 2 confirmed\n{NOTHING}\n"
+    assert render_text_report(run_of(GOOD)) == f"{PATH}: Nothing to object to: 2 confirmed\n{NOTHING}\n"
 
 
 def test_the_answer_comes_first_and_the_confirmed_are_a_count_only() -> None:
@@ -74,7 +74,7 @@ def test_a_finding_stands_in_full_with_its_line_and_its_reasons_in_order() -> No
 def test_problems_come_with_their_hint_and_the_source_that_they_begin_with() -> None:
     mirror = answer(MIRROR, (h1("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
     review = review_of([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin_with(LINUX), mirror))
-    text = text_report(run_of(review))
+    text = render_text_report(run_of(review))
     assert "error: mirror gives out another linux_amd64 package of acme/widget 1.2.3 than" in text
     assert "(mirror)" not in text
     assert "→ ask who runs it" in text
@@ -126,7 +126,7 @@ def test_every_hash_is_a_table_with_whole_values() -> None:
 
 def test_several_files_have_their_answers_first_and_their_names_above_the_details() -> None:
     bad = review_of([locked(STRANGE)], audit(origin_with(LINUX)), path="b.hcl")
-    lines = text_report(run_of(GOOD, bad)).splitlines()
+    lines = render_text_report(run_of(GOOD, bad)).splitlines()
     assert lines[:2] == [
         f"{PATH}: Nothing to object to: 2 confirmed",
         "b.hcl: Do not commit yet: 1 disowned, 2 new",
@@ -145,7 +145,7 @@ def test_a_file_that_cannot_be_read_has_one_line() -> None:
     )
     file = FileResult(path="x.hcl", problems=(problem,))
     two = FileResult(path="y.hcl", problems=(problem, problem))
-    text = text_report(RunResult(sources=(), files=(file, two)))
+    text = render_text_report(RunResult(sources=(), files=(file, two)))
     assert text == "x.hcl: Cannot be read: a brace is missing\ny.hcl: Cannot be read: 2 errors\n"
 
 
@@ -158,7 +158,7 @@ def test_what_is_odd_about_a_file_that_can_be_read_is_a_problem_with_its_line() 
         line=4,
     )
     files = (FileResult(path=PATH, review=GOOD, problems=(note,)),)
-    lines = text_report(RunResult(sources=(), files=files)).splitlines()
+    lines = render_text_report(RunResult(sources=(), files=files)).splitlines()
     assert lines[2:] == ["Problems", "  line 4: warning: it has a module", "    → remove it", "", NOTHING]
 
 
@@ -166,18 +166,20 @@ def test_hostile_text_does_nothing_to_the_terminal() -> None:
     problem = FileProblem(
         code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.ERROR, message="\x1b[31m\u202e\nfake line", line=4
     )
-    text = text_report(RunResult(sources=(), files=(FileResult(path="a\x07b", problems=(problem,)),)))
+    text = render_text_report(RunResult(sources=(), files=(FileResult(path="a\x07b", problems=(problem,)),)))
     assert text.startswith("a<U+0007>b: Cannot be read: ")
     assert "<U+001B>[31m<U+202E><U+000A>fake line" in text
     assert all(line.isprintable() for line in text.splitlines())
 
 
 def test_an_empty_file_says_that_it_locks_nothing() -> None:
-    assert text_report(run_of(review_of([]))) == f"{PATH}: Nothing to object to: it locks no provider\n{NOTHING}\n"
+    assert (
+        render_text_report(run_of(review_of([]))) == f"{PATH}: Nothing to object to: it locks no provider\n{NOTHING}\n"
+    )
 
 
 def test_a_table_of_what_is_not_audited_yet_has_the_locked_hashes() -> None:
-    text = text_report(run_of(review_of([locked(STRANGE)])), every_hash=True)
+    text = render_text_report(run_of(review_of([locked(STRANGE)])), every_hash=True)
     assert f"{PATH}: Still checking" in text
     assert f"unchecked            {STRANGE}  -          -    -    keep      5" in text
 
@@ -201,7 +203,7 @@ def test_what_a_problem_says_already_is_not_said_again() -> None:
         hint="wait",
         cause=make_cause("refused"),
     )
-    down = SourceAnswer(
+    down = SourceResult(
         source=ORIGIN,
         outcome=Outcome.NO_ANSWER,
         detail="refused",
@@ -220,7 +222,7 @@ def test_a_problem_without_a_hint_takes_one_line() -> None:
     review = review_of([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin))
     note = FileProblem(code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark")
     files = (FileResult(path=PATH, review=review, problems=(note,)),)
-    assert text_report(RunResult(sources=(), files=files)).splitlines()[2:-2] == [
+    assert render_text_report(RunResult(sources=(), files=files)).splitlines()[2:-2] == [
         "Problems",
         "  note: it begins with a mark",
         f"  {ADDRESS} 1.2.3",
@@ -233,7 +235,7 @@ def test_a_file_that_could_not_be_written_is_never_told_as_well() -> None:
         code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message="the disk is full", hint="make room"
     )
     result = RunResult(sources=(), files=(FileResult(path=PATH, review=GOOD, problems=(problem,)),))
-    lines = text_report(result).splitlines()
+    lines = render_text_report(result).splitlines()
     assert lines[0].startswith(f"{PATH}: Could not be written: ")
     assert "  error: the disk is full" in lines
-    assert json.loads(json_report(result))["answer"] == "Could not be written"
+    assert json.loads(render_json_report(result))["answer"] == "Could not be written"

@@ -7,11 +7,11 @@ import re
 import pytest
 from rich.cells import cell_len
 
-from lockwarden.cli.shared.output import cells
-from lockwarden.core.reports.text.styling import PLAIN, LineWidth, Page, on_page, severity_inked
+from lockwarden.cli.shared.output import measure_width
+from lockwarden.core.reports.text.styling import PLAIN, LineWidth, Page, severity_inked, style_for_terminal
 from lockwarden.core.reports.text.wrapping import wrapped
-from lockwarden.core.review.status import Answer
-from lockwarden.core.values.terminals import Signs
+from lockwarden.core.review.status import ReviewStatus
+from lockwarden.core.values.terminals import GlyphSet
 
 INKED = Page(colours=True)
 HEAD = "infra/.terraform.lock.hcl: Do not commit yet"
@@ -33,11 +33,11 @@ Findings
 
 
 def test_a_plain_page_changes_nothing() -> None:
-    assert on_page(REPORT, PLAIN, {HEAD: Answer.FINDINGS}) == REPORT
+    assert style_for_terminal(REPORT, PLAIN, {HEAD: ReviewStatus.FINDINGS}) == REPORT
 
 
 def test_colours_follow_signs_and_words_that_lines_begin_with() -> None:
-    lines = on_page(REPORT, INKED, {HEAD: Answer.FINDINGS}).splitlines()
+    lines = style_for_terminal(REPORT, INKED, {HEAD: ReviewStatus.FINDINGS}).splitlines()
 
     assert lines == [
         "infra/.terraform.lock.hcl: \x1b[31;1mDo not commit yet\x1b[0m: 1 disowned",
@@ -60,13 +60,13 @@ def test_colours_follow_signs_and_words_that_lines_begin_with() -> None:
 
 def test_a_path_does_not_choose_the_colour_of_its_answer() -> None:
     head = "x: Nothing to object to: Do not commit yet"
-    told = on_page(f"{head}: 1 disowned\n\n{head}\n", INKED, {head: Answer.FINDINGS})
+    told = style_for_terminal(f"{head}: 1 disowned\n\n{head}\n", INKED, {head: ReviewStatus.FINDINGS})
 
     assert told == f"x: Nothing to object to: \x1b[31;1mDo not commit yet\x1b[0m: 1 disowned\n\n{head}\n"
 
 
 def test_what_is_still_being_read_has_no_colour() -> None:
-    assert on_page("x: Reading\n", INKED, {"x: Reading": Answer.READING}) == "x: Reading\n"
+    assert style_for_terminal("x: Reading\n", INKED, {"x: Reading": ReviewStatus.READING}) == "x: Reading\n"
 
 
 @pytest.mark.parametrize(
@@ -87,7 +87,7 @@ def test_lines_are_broken_between_words_and_hang_below_them(line: str, pieces: l
 
 @pytest.mark.parametrize("text", ["disowned", "✗ 字", "देवनागरी", "e\u0301", "☕ ▲"])
 def test_a_printed_text_takes_as_many_cells_as_on_the_screen(text: str) -> None:
-    assert cells(text) == cell_len(text)
+    assert measure_width(text) == cell_len(text)
 
 
 def test_where_there_is_hardly_any_room_nothing_is_broken() -> None:
@@ -95,7 +95,7 @@ def test_where_there_is_hardly_any_room_nothing_is_broken() -> None:
 
 
 def test_a_narrow_page_is_coloured_at_the_beginning_of_each_line_alone() -> None:
-    told = on_page(f"  ✗ disowned {'word ' * 9}end\n", Page(colours=True, lines=LineWidth(40, cell_len)))
+    told = style_for_terminal(f"  ✗ disowned {'word ' * 9}end\n", Page(colours=True, lines=LineWidth(40, cell_len)))
 
     assert told.splitlines() == ["  \x1b[31m✗ disowned\x1b[0m word word word word word", "    word word word word end"]
 
@@ -107,7 +107,7 @@ def test_a_table_that_has_no_room_hangs_its_widest_columns_below_each_row() -> N
         "    confirmed  not a package  zh:字                  10",
         "    confirmed                 zh:abc                11",
     )
-    told = on_page("\n".join(rows) + "\n", Page(lines=LineWidth(44, cell_len)))
+    told = style_for_terminal("\n".join(rows) + "\n", Page(lines=LineWidth(44, cell_len)))
 
     assert told.splitlines() == [
         "    Verdict    Platform       Line",
@@ -120,15 +120,15 @@ def test_a_table_that_has_no_room_hangs_its_widest_columns_below_each_row() -> N
         "        zh:abc",
     ]
     by_cells = [row.replace("字 ", "字") for row in rows]
-    assert on_page("\n".join(rows) + "\n", Page(lines=LineWidth(60, cell_len))).splitlines() == by_cells
+    assert style_for_terminal("\n".join(rows) + "\n", Page(lines=LineWidth(60, cell_len))).splitlines() == by_cells
     alone = f"  one  {'two ' * 12}three\n  {'x' * 30}  {'y' * 30}\n"
-    assert on_page(alone, Page(lines=LineWidth(44, cell_len))) == alone
+    assert style_for_terminal(alone, Page(lines=LineWidth(44, cell_len))) == alone
 
 
 def test_a_line_above_a_table_that_has_none_of_its_columns_is_no_row_of_it() -> None:
     key = "    key 1111 2222 3333 4444  Acme Releases  ed25519"
     rows = ("    Verdict    Platform     Hash        Decision", "    confirmed  linux_amd64  h1:abcdefg  keep")
-    told = on_page("\n".join((key, *rows)) + "\n", Page(lines=LineWidth(44, cell_len)))
+    told = style_for_terminal("\n".join((key, *rows)) + "\n", Page(lines=LineWidth(44, cell_len)))
 
     assert told.splitlines()[-4:] == [
         "    Verdict    Hash        Decision",
@@ -139,7 +139,7 @@ def test_a_line_above_a_table_that_has_none_of_its_columns_is_no_row_of_it() -> 
 
 
 def test_without_unicode_signs_are_ascii_and_colours_stay() -> None:
-    told = on_page(REPORT, Page(colours=True, signs=Signs.ASCII))
+    told = style_for_terminal(REPORT, Page(colours=True, signs=GlyphSet.ASCII))
 
     assert told.isascii()
     assert "    \x1b[31mx disowned\x1b[0m zh:aa" in told

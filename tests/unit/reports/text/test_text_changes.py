@@ -10,10 +10,10 @@ from builders.run_results import PATH, locked, review_of, run_of
 from builders.standards import approval, side, standards, trusting
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem, SourceAnswer
+from lockwarden.core.evidence.source_answers import Problem, SourceResult
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.text.changes import base_name
-from lockwarden.core.reports.text.report import text_report
+from lockwarden.core.reports.text.changes import describe_base
+from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -24,7 +24,7 @@ OTHER_KEY = "F" * 40
 
 
 def told(*reviews: Review) -> list[str]:
-    return text_report(run_of(*reviews)).splitlines()
+    return render_text_report(run_of(*reviews)).splitlines()
 
 
 def section(lines: list[str], title: str) -> list[str]:
@@ -66,7 +66,7 @@ def test_a_change_that_only_warns_is_named_where_nothing_is_worse() -> None:
     assert any("warning: new signer: 1.2.2 is signed by " in line for line in section_of_changes(lines))
 
 
-def stranger_signed() -> SourceAnswer:
+def stranger_signed() -> SourceResult:
     return replace(origin_with(LINUX), observations=((zh("old"), signed(LINUX, fingerprint=OTHER_KEY)),))
 
 
@@ -177,13 +177,13 @@ def test_an_approved_hash_that_was_not_checked_is_told_as_not_checked() -> None:
 
 
 def test_a_file_that_cannot_be_read_says_why_beside_the_others() -> None:
-    lines = text_report(RunResult(sources=(), files=(*run_of(swapped()).files, unreadable()))).splitlines()
+    lines = render_text_report(RunResult(sources=(), files=(*run_of(swapped()).files, unreadable()))).splitlines()
     assert lines[1] == "broken/.terraform.lock.hcl: Cannot be read: no such thing"
     assert "== broken/.terraform.lock.hcl ==" not in lines
 
 
 def test_hostile_text_stays_on_its_line_and_does_nothing() -> None:
-    lines = text_report(attacked()).splitlines()
+    lines = render_text_report(attacked()).splitlines()
     assert all(line.isprintable() for line in lines)
     assert "line<U+000A>break<U+000D><U+000A><U+0000><U+001B>[31m" in lines[0] + lines[1]
 
@@ -191,9 +191,9 @@ def test_hostile_text_stays_on_its_line_and_does_nothing() -> None:
 def test_the_base_is_named_in_full_where_it_was_not_written_so() -> None:
     short, full = side(locked(zh("x"))), side(locked(zh("x")), name="refs/remotes/origin/main")
     known = [replace(base_side, ref="refs/remotes/origin/main") for base_side in (short, full)]
-    assert base_name(known[:1]) == "origin/main (refs/remotes/origin/main, c0ffee012345)"
-    assert base_name(known[1:]) == "refs/remotes/origin/main (c0ffee012345)"
-    assert base_name([short]) == "origin/main (c0ffee012345)"
+    assert describe_base(known[:1]) == "origin/main (refs/remotes/origin/main, c0ffee012345)"
+    assert describe_base(known[1:]) == "refs/remotes/origin/main (c0ffee012345)"
+    assert describe_base([short]) == "origin/main (c0ffee012345)"
 
 
 def test_what_changed_comes_first_and_the_same_bump_in_several_files_is_told_once() -> None:
@@ -202,7 +202,7 @@ def test_what_changed_comes_first_and_the_same_bump_in_several_files_is_told_onc
         review_of([locked(zh("a"))], path=path, standards=standards(side(locked(zh("old"), version=OLD))))
         for path in ("one", "two")
     ]
-    text = text_report(run_of(same, *bumps))
+    text = render_text_report(run_of(same, *bumps))
     assert [line.partition(":")[0] for line in text.splitlines()[:3]] == ["one", "two", "quiet"]
     assert text.count("version up") == 1
     assert "    in 2 files: one, two\n" in text

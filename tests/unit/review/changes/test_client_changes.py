@@ -10,7 +10,7 @@ from builders.reviews import HEADER
 from builders.tables import table
 
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.changes.client_changes import client_problems
+from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.severity import Severity
@@ -54,7 +54,7 @@ def side(named: Client | None, *, name: str = "main", there: bool = True) -> Bas
 def test_another_client_at_the_top_is_a_warning_that_says_who_judges(
     had: Client | None, now: Client | None, judged_by: Client, told: str
 ) -> None:
-    (problem,) = client_problems((side(had),), lock_file(now, judged_by=judged_by), given=None)
+    (problem,) = check_client_change((side(had),), lock_file(now, judged_by=judged_by), override=None)
     assert problem.severity is Severity.WARNING
     assert told in problem.message
     assert ("as at" in problem.message) is (had is not None)
@@ -62,7 +62,7 @@ def test_another_client_at_the_top_is_a_warning_that_says_who_judges(
 
 
 def test_where_the_operator_named_the_client_it_is_a_note() -> None:
-    (problem,) = client_problems((side(TOFU),), lock_file(TERRAFORM, judged_by=TERRAFORM), given=TERRAFORM)
+    (problem,) = check_client_change((side(TOFU),), lock_file(TERRAFORM, judged_by=TERRAFORM), override=TERRAFORM)
     assert problem.severity is Severity.NOTE
     assert problem.message.endswith("judged by Terraform's rules, as --client says")
 
@@ -72,10 +72,12 @@ def test_where_the_operator_named_the_client_it_is_a_note() -> None:
     [(), (side(TERRAFORM),), (side(TOFU, name="ours"), side(TERRAFORM, name="theirs")), (side(None, there=False),)],
 )
 def test_nothing_is_said_where_a_side_names_the_same_or_had_no_such_file(sides: tuple[BaseSide, ...]) -> None:
-    assert list(client_problems(sides, lock_file(TERRAFORM), given=None)) == []
+    assert list(check_client_change(sides, lock_file(TERRAFORM), override=None)) == []
 
 
 def test_a_file_of_the_base_that_cannot_be_read_still_says_whose_it_was() -> None:
     unreadable = side(TOFU, there=False)
-    found = client_problems((side(None, name="ours"), unreadable), lock_file(TERRAFORM, judged_by=TOFU), given=None)
+    found = check_client_change(
+        (side(None, name="ours"), unreadable), lock_file(TERRAFORM, judged_by=TOFU), override=None
+    )
     assert [" named OpenTofu at main: " in problem.message for problem in found] == [True]

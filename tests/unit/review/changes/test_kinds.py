@@ -27,8 +27,8 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import EntryChange
-from lockwarden.core.review.changes.rules import kinds_of
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.changes.rules import classify_change
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -50,7 +50,7 @@ def changes(before: LockedProvider | None, after: LockedProvider | None, known: 
     change = EntryChange.between(before, after)
     assert change is not None
     evidence = None if known is None else Evidence(known, frozenset({LINUX}))
-    return list(kinds_of(change, ChangeContext(side=base(lock_file()), evidence=evidence)))
+    return list(classify_change(change, ChangeContext(side=base(lock_file()), evidence=evidence)))
 
 
 def kinds(before: LockedProvider, after: LockedProvider, known: Audit | None = BOTH) -> list[tuple[ChangeKind, str]]:
@@ -62,7 +62,7 @@ def against(before: str, after: str, known: Audit = BOTH) -> Review:
         lock_file(after),
         settings=ClientSettings(),
         platforms=[LINUX],
-        standards=Standards(sides=(base(lock_file(before)),)),
+        context=ReviewContext(sides=(base(lock_file(before)),)),
     )
     return begun.with_audit(known)
 
@@ -71,8 +71,8 @@ class TestWeight:
     def test_the_classes_weigh_as_the_issue_lists_them(self) -> None:
         order = [K.HASHES_SWAPPED, K.PROTECTION_REMOVED, K.VERSION_DOWN, K.NEW_SIGNER, K.NEW_PROVIDER, K.NEAR_NAME]
         order += [K.UPGRADE, K.PLATFORMS_ADDED]
-        assert sorted(order, key=lambda kind: kind.weight) == order
-        assert K.HASHES_SWAPPED.weight == 0
+        assert sorted(order, key=lambda kind: kind.rank) == order
+        assert K.HASHES_SWAPPED.rank == 0
 
     def test_a_class_has_a_code_for_reports(self) -> None:
         assert K.HASHES_SWAPPED.code == "change-hashes-swapped"
@@ -104,9 +104,9 @@ class TestSwapped:
     def test_it_is_the_first_thing_that_a_reader_sees(self) -> None:
         done = against(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, LINUX_ZH))
         assert done.exit_code is ExitCode.FINDINGS
-        assert done.loudest is not None
-        assert done.loudest[1].code == "change-hashes-swapped"
-        assert done.providers[0].weight == (1, 0)
+        assert done.top_error is not None
+        assert done.top_error[1].code == "change-hashes-swapped"
+        assert done.providers[0].sort_key == (1, 0)
 
     def test_each_scheme_is_told_of_its_own(self) -> None:
         found = changes(entry(LINUX_H1, LINUX_ZH), entry(PLANTED_H1, PLANTED_ZH))
@@ -195,13 +195,13 @@ class TestProtection:
 
     def test_a_bump_without_any_zh_objects_only_where_the_policy_requires_one(self) -> None:
         before, now = entry_text(zh("a"), h1("a"), version="1.2.2"), entry_text(LINUX_H1)
-        assert against(before, now).exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert against(before, now).exit_code is ExitCode.OK
         required = Policy(requirements=(requirement(schemes=["zh"]),))
         begun = Review.start(
             lock_file(now),
             settings=ClientSettings(),
             platforms=[LINUX],
-            standards=Standards(sides=(base(lock_file(before)),), policy=required),
+            context=ReviewContext(sides=(base(lock_file(before)),), policy=required),
         )
         assert begun.with_audit(BOTH).exit_code is ExitCode.FINDINGS
 
@@ -328,7 +328,7 @@ class TestSmallChanges:
 
     def test_notes_do_not_object(self) -> None:
         text = entry_text(LINUX_H1, LINUX_ZH, constraints="~> 1.2")
-        assert against(entry_text(LINUX_H1, LINUX_ZH), text).exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert against(entry_text(LINUX_H1, LINUX_ZH), text).exit_code is ExitCode.OK
 
     def test_an_entry_that_is_gone_is_told_by_the_review_and_not_here(self) -> None:
         assert changes(entry(LINUX_ZH), None) == []
@@ -341,7 +341,7 @@ class TestNewProviders:
         assert change.message == "registry.example.test/acme/widget is not in the lock file at origin/main"
 
     def test_where_the_lock_file_itself_is_new_that_is_said(self) -> None:
-        standards = Standards(sides=(base(None, name="HEAD~1"),))
+        standards = ReviewContext(sides=(base(None, name="HEAD~1"),))
         done = review((LINUX_ZH,), BOTH, standards=standards)
         (change,) = done.providers[0].changes
         assert change.message.endswith("is new, as is the lock file: there is none at HEAD~1")

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.text.changes import change_lines
 from lockwarden.core.review.changes.kinds import ChangeKind
-from lockwarden.core.review.changes.model import EntryChange, changes_of, removed_entries
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.changes.model import EntryChange, diff_entry, find_removed_entries
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import Moved
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -67,67 +67,67 @@ class TestSides:
     OURS, THEIRS = base(lock_file(entry_text(A)), name="HEAD"), base(lock_file(entry_text(B)), name="MERGE_HEAD")
 
     def test_without_a_base_nothing_has_changed(self) -> None:
-        assert changes_of(ADDRESS, entry(A), ()) == ()
-        assert NO_STANDARDS.added(entry(A)) == NO_STANDARDS.removed(entry(A)) == frozenset()
-        assert not NO_STANDARDS.has_base
-        assert Standards(sides=(self.OURS,)).has_base
+        assert diff_entry(ADDRESS, entry(A), ()) == ()
+        assert EMPTY_CONTEXT.find_added_hashes(entry(A)) == EMPTY_CONTEXT.find_removed_hashes(entry(A)) == frozenset()
+        assert not EMPTY_CONTEXT.has_base
+        assert ReviewContext(sides=(self.OURS,)).has_base
 
     def test_an_entry_that_is_as_on_either_side_of_a_merge_brings_nothing_new(self) -> None:
         for hash_ in (A, B):
-            assert changes_of(ADDRESS, entry(hash_), (self.OURS, self.THEIRS)) == ()
+            assert diff_entry(ADDRESS, entry(hash_), (self.OURS, self.THEIRS)) == ()
 
     def test_an_entry_that_is_as_on_neither_side_is_reviewed_against_both(self) -> None:
-        found = changes_of(ADDRESS, entry(A, B), (self.OURS, self.THEIRS))
+        found = diff_entry(ADDRESS, entry(A, B), (self.OURS, self.THEIRS))
         assert [(change.side.name, change.change.added) for change in found] == [("HEAD", {B}), ("MERGE_HEAD", {A})]
 
     def test_a_lock_file_that_was_not_there_had_no_entry(self) -> None:
         new = base(None)
-        assert new.entry(ADDRESS) is None
-        (found,) = changes_of(ADDRESS, entry(A), (new,))
+        assert new.get_entry(ADDRESS) is None
+        (found,) = diff_entry(ADDRESS, entry(A), (new,))
         assert found.change.before is None
 
     def test_a_provider_that_neither_has_is_no_change(self) -> None:
-        assert changes_of(ProviderAddress.parse(OTHER), None, (self.OURS,)) == ()
+        assert diff_entry(ProviderAddress.parse(OTHER), None, (self.OURS,)) == ()
 
     def test_the_audit_of_the_version_that_was_locked(self) -> None:
         known = audit(origin_with(LINUX))
-        assert base(None, known).audit(entry(A)) is known
-        assert base(None, known).audit(entry(A, version="1.2.2")) is None
-        assert base(None, known).audit(entry(A, address=OTHER)) is None
+        assert base(None, known).find_audit(entry(A)) is known
+        assert base(None, known).find_audit(entry(A, version="1.2.2")) is None
+        assert base(None, known).find_audit(entry(A, address=OTHER)) is None
 
     def test_an_entry_is_removed_when_every_side_has_it(self) -> None:
         empty = lock_file()
-        assert list(removed_entries(empty, ())) == []
-        assert list(removed_entries(empty, (base(None),))) == []
-        assert [provider.address for provider in removed_entries(empty, (self.OURS, self.THEIRS))] == [ADDRESS]
-        assert list(removed_entries(empty, (self.OURS, base(empty)))) == []
-        assert list(removed_entries(lock_file(entry_text(C)), (self.OURS,))) == []
+        assert list(find_removed_entries(empty, ())) == []
+        assert list(find_removed_entries(empty, (base(None),))) == []
+        assert [provider.address for provider in find_removed_entries(empty, (self.OURS, self.THEIRS))] == [ADDRESS]
+        assert list(find_removed_entries(empty, (self.OURS, base(empty)))) == []
+        assert list(find_removed_entries(lock_file(entry_text(C)), (self.OURS,))) == []
 
     def test_the_review_tells_the_entries_that_are_gone(self) -> None:
         begun = Review.start(
-            lock_file(), settings=ClientSettings(), platforms=[], standards=Standards(sides=(self.OURS,))
+            lock_file(), settings=ClientSettings(), platforms=[], context=ReviewContext(sides=(self.OURS,))
         )
         assert [provider.address for provider in begun.removed] == [ADDRESS]
 
 
 class TestHashesThatMoved:
     def test_a_hash_that_some_side_has_was_not_added(self) -> None:
-        standards = Standards(sides=(base(lock_file(entry_text(A))), base(lock_file(entry_text(B)))))
-        assert standards.added(entry(A, B, C)) == {C}
+        standards = ReviewContext(sides=(base(lock_file(entry_text(A))), base(lock_file(entry_text(B)))))
+        assert standards.find_added_hashes(entry(A, B, C)) == {C}
 
     def test_a_hash_is_removed_only_when_every_side_has_it_for_the_same_version(self) -> None:
         both = base(lock_file(entry_text(A, B)))
-        assert Standards(sides=(both,)).removed(entry(B)) == {A}
-        assert Standards(sides=(both, base(lock_file(entry_text(A, C))))).removed(entry(B)) == {A}
-        assert Standards(sides=(both, base(lock_file(entry_text(B))))).removed(entry(B)) == frozenset()
-        assert Standards(sides=(both, base(None))).removed(entry(B)) == frozenset()
-        assert Standards(sides=(both,)).removed(entry(B, version="1.2.4")) == frozenset()
+        assert ReviewContext(sides=(both,)).find_removed_hashes(entry(B)) == {A}
+        assert ReviewContext(sides=(both, base(lock_file(entry_text(A, C))))).find_removed_hashes(entry(B)) == {A}
+        assert ReviewContext(sides=(both, base(lock_file(entry_text(B))))).find_removed_hashes(entry(B)) == frozenset()
+        assert ReviewContext(sides=(both, base(None))).find_removed_hashes(entry(B)) == frozenset()
+        assert ReviewContext(sides=(both,)).find_removed_hashes(entry(B, version="1.2.4")) == frozenset()
 
     def test_rows_say_what_came_in_and_what_went_and_from_where(self) -> None:
         linux, own = zh("linux_amd64"), h1("linux_amd64")
-        standards = Standards(sides=(base(lock_file(entry_text(own)), name="origin/main"),))
+        standards = ReviewContext(sides=(base(lock_file(entry_text(own)), name="origin/main"),))
         begun = Review.start(
-            lock_file(entry_text(linux, A)), settings=ClientSettings(), platforms=[LINUX], standards=standards
+            lock_file(entry_text(linux, A)), settings=ClientSettings(), platforms=[LINUX], context=standards
         )
         rows = {row.hash: row for row in begun.with_audit(audit(origin_with(LINUX))).providers[0].rows}
         assert {hash_: row.moved for hash_, row in rows.items()} == {
@@ -140,9 +140,9 @@ class TestHashesThatMoved:
         assert (rows[own].locked, rows[own].verdict) == (False, Verdict.NEW)
 
     def test_a_removed_hash_that_no_source_knows_has_a_row_too(self) -> None:
-        standards = Standards(sides=(base(lock_file(entry_text(A, zh("linux_amd64")))),))
+        standards = ReviewContext(sides=(base(lock_file(entry_text(A, zh("linux_amd64")))),))
         begun = Review.start(
-            lock_file(entry_text(zh("linux_amd64"))), settings=ClientSettings(), platforms=[], standards=standards
+            lock_file(entry_text(zh("linux_amd64"))), settings=ClientSettings(), platforms=[], context=standards
         )
         rows = {row.hash: row for row in begun.with_audit(audit(origin_with(LINUX))).providers[0].rows}
         assert (rows[A].moved, rows[A].verdict) == (Moved.REMOVED, Verdict.OFFERED)
@@ -151,7 +151,7 @@ class TestHashesThatMoved:
     def test_a_merge_names_both_sides_once(self) -> None:
         sides = (base(lock_file(entry_text(A)), name="HEAD"), base(lock_file(entry_text(B)), name="MERGE_HEAD"))
         begun = Review.start(
-            lock_file(entry_text(A, B, C)), settings=ClientSettings(), platforms=[], standards=Standards(sides=sides)
+            lock_file(entry_text(A, B, C)), settings=ClientSettings(), platforms=[], context=ReviewContext(sides=sides)
         )
         (row,) = (row for row in begun.providers[0].rows if row.moved)
         assert row.reasons[-1].text.endswith("it is not locked at HEAD and MERGE_HEAD")
@@ -161,7 +161,7 @@ class TestMergedChanges:
     def test_what_both_sides_tell_alike_stands_once_and_the_heaviest_comes_first(self) -> None:
         ours = base(lock_file(entry_text(A, constraints="1.2.3")), name="HEAD")
         theirs = base(lock_file(entry_text(B, C, version="1.2.2", constraints="1.2.3")), name="MERGE_HEAD")
-        changes = Standards(sides=(theirs, ours)).changes(entry(B, C, constraints="~> 1.2"), None)
+        changes = ReviewContext(sides=(theirs, ours)).classify_changes(entry(B, C, constraints="~> 1.2"), None)
         assert [change.kind for change in changes] == [
             ChangeKind.HASHES_SWAPPED,
             ChangeKind.UPGRADE,
@@ -171,7 +171,7 @@ class TestMergedChanges:
     def test_within_a_class_what_objects_comes_first_whichever_side_tells_it(self) -> None:
         ours = base(lock_file(entry_text(C, h1("d"), version="1.2.2")), name="HEAD")
         theirs = base(lock_file(entry_text(C, A)), name="MERGE_HEAD")
-        changes = Standards(sides=(ours, theirs)).changes(entry(C), None)
+        changes = ReviewContext(sides=(ours, theirs)).classify_changes(entry(C), None)
         assert [change.severity for change in changes if change.kind is ChangeKind.PROTECTION_REMOVED] == [
             "error",
             "warning",
@@ -180,8 +180,8 @@ class TestMergedChanges:
     def test_a_file_that_only_changed_its_layout_has_no_changes(self) -> None:
         before = parse((HEADER + entry_text(A, B)).encode(), path="x")
         after = parse((HEADER + entry_text(A, B)).replace("  ]", "    # a comment\n  ]").encode(), path="x")
-        standards = Standards(sides=(base(before),))
-        assert standards.changes(after.providers[0], None) == ()
+        standards = ReviewContext(sides=(base(before),))
+        assert standards.classify_changes(after.providers[0], None) == ()
 
     def test_a_hash_with_an_unknown_scheme_is_a_hash_like_any_other_here(self) -> None:
         change = EntryChange.between(entry(A), entry(A, Hash("h9:x")))
@@ -193,20 +193,20 @@ class TestAnUnreadableSide:
     BROKEN = replace(base(None, name="HEAD"), unreadable="it cannot be read")
 
     def test_nothing_is_compared_with_it(self) -> None:
-        standards = Standards(sides=(self.BROKEN,))
+        standards = ReviewContext(sides=(self.BROKEN,))
         assert standards.has_base
-        assert not standards.compares
-        assert standards.added(entry(A)) == standards.removed(entry(A)) == frozenset()
-        assert standards.changes(entry(A), None) == ()
-        assert list(removed_entries(lock_file(), standards.sides)) == []
+        assert not standards.can_compare
+        assert standards.find_added_hashes(entry(A)) == standards.find_removed_hashes(entry(A)) == frozenset()
+        assert standards.classify_changes(entry(A), None) == ()
+        assert list(find_removed_entries(lock_file(), standards.sides)) == []
 
     def test_the_other_side_of_a_merge_still_is(self) -> None:
         theirs = base(lock_file(entry_text(A)), name="MERGE_HEAD")
-        standards = Standards(sides=(self.BROKEN, theirs))
-        assert standards.added(entry(A, B)) == {B}
+        standards = ReviewContext(sides=(self.BROKEN, theirs))
+        assert standards.find_added_hashes(entry(A, B)) == {B}
         now = lock_file(entry_text(A, B))
-        done = Review.start(now, settings=ClientSettings(), platforms=[], standards=standards)
+        done = Review.start(now, settings=ClientSettings(), platforms=[], context=standards)
         told = {row.hash: row.reasons[-1].text for row in done.providers[0].rows}
         assert told[B] == "added in this change: it is not locked at MERGE_HEAD"
         assert "the lock file cannot be read at HEAD: nothing was compared with it" in list(change_lines(done))
-        assert [provider.address for provider in removed_entries(lock_file(), standards.sides)] == [ADDRESS]
+        assert [provider.address for provider in find_removed_entries(lock_file(), standards.sides)] == [ADDRESS]

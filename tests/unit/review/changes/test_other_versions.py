@@ -16,12 +16,12 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.changes.other_versions import (
-    LockedElsewhere,
-    locked_in_run,
-    of_another_version,
-    vouched_for,
+    VersionHashes,
+    collect_origin_hashes,
+    find_other_version_hashes,
+    index_locked_versions,
 )
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -41,7 +41,7 @@ def after(version: str, *hashes: Hash, before: str, known: Audit | None = None) 
         lock_file(entry_text(*hashes, version=version)),
         settings=ClientSettings(),
         platforms=[LINUX],
-        standards=Standards(sides=(base(lock_file(before), name="main"),)),
+        context=ReviewContext(sides=(base(lock_file(before), name="main"),)),
     )
     return begun if known is None else begun.with_audit(known)
 
@@ -111,24 +111,27 @@ class TestOneRun:
     """Of the files of one run nobody knows which is right, so that more of them decide."""
 
     def test_only_providers_with_several_versions_are_held(self) -> None:
-        assert locked_in_run([named("a", OLD_ZH, version="1.2.2"), named("b", OLD_H1, version="1.2.2")]) == {}
-        found = locked_in_run([named("a", OLD_ZH, version="1.2.2"), named("b", OLD_ZH, version="1.2.3")])
-        assert [(each.how, each.files) for each in found[ADDRESS]] == [("as locked in a", 1), ("as locked in b", 1)]
+        assert index_locked_versions([named("a", OLD_ZH, version="1.2.2"), named("b", OLD_H1, version="1.2.2")]) == {}
+        found = index_locked_versions([named("a", OLD_ZH, version="1.2.2"), named("b", OLD_ZH, version="1.2.3")])
+        assert [(each.provenance, each.files) for each in found[ADDRESS]] == [
+            ("as locked in a", 1),
+            ("as locked in b", 1),
+        ]
 
     @pytest.mark.parametrize(("right", "wrong"), [(1, 1), (3, 1), (2, 2)])
     def test_the_fewer_are_told(self, right: int, wrong: int) -> None:
         files = [named(f"r{n}", OLD_ZH, OLD_H1, version="1.2.2") for n in range(right)]
         files += [named(f"w{n}", OLD_ZH, OLD_H1, version="1.2.3") for n in range(wrong)]
-        standards = Standards().with_run(locked_in_run(files))
-        assert len(standards.of_another_version(files[-1].providers[0])) == 2
-        assert bool(standards.of_another_version(files[0].providers[0])) is (right == wrong)
+        standards = ReviewContext().with_run(index_locked_versions(files))
+        assert len(standards.find_foreign_hashes(files[-1].providers[0])) == 2
+        assert bool(standards.find_foreign_hashes(files[0].providers[0])) is (right == wrong)
 
     @pytest.mark.parametrize(("right", "tie"), [(1, True), (2, False)])
     def test_where_as_many_say_the_one_as_the_other_no_version_is_said_to_be_right(self, right: int, tie: bool) -> None:
         files = [named(f"r{n}", OLD_ZH, OLD_H1, version="1.2.2") for n in range(right)]
         files.append(named("w", OLD_ZH, OLD_H1, version="1.2.3"))
-        standards = Standards().with_run(locked_in_run(files))
-        done = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], standards=standards)
+        standards = ReviewContext().with_run(index_locked_versions(files))
+        done = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=standards)
         (told,) = alarms(done)
         reasons = {row.reasons[0].text for row in done.providers[0].rows}
         if tie:
@@ -142,8 +145,8 @@ class TestOneRun:
 
     def test_the_origin_decides_a_tie(self) -> None:
         files = [named("r", OLD_ZH, OLD_H1, version="1.2.2"), named("w", OLD_ZH, OLD_H1, version="1.2.3")]
-        standards = Standards().with_run(locked_in_run(files))
-        begun = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], standards=standards)
+        standards = ReviewContext().with_run(index_locked_versions(files))
+        begun = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=standards)
         done = begun.with_audit(NEW)
         assert alarms(done)[0].endswith("2 of 2 hashes of it belong to 1.2.2, as locked in r")
         locked = [row for row in done.providers[0].rows if row.locked]
@@ -154,9 +157,9 @@ class TestOneRun:
         files = [named("a", OLD_ZH, OLD_H1, manifest, version="1.2.2")]
         files += [named(f"o{n}", zh(f"o{n}"), manifest, version=f"1.1.{n}") for n in range(3)]
         files.append(named("w", OLD_ZH, OLD_H1, manifest, version="1.2.3"))
-        standards = Standards().with_run(locked_in_run(files))
+        standards = ReviewContext().with_run(index_locked_versions(files))
         for own, other, place in ((files[0], "1.2.3", "w"), (files[-1], "1.2.2", "a")):
-            done = Review.start(own, settings=ClientSettings(), platforms=[LINUX], standards=standards)
+            done = Review.start(own, settings=ClientSettings(), platforms=[LINUX], context=standards)
             (told,) = alarms(done)
             assert f"2 of 3 hashes of it are also those of {other}, as locked in {place}: only one of the two" in told
             reasons = {row.hash: row.reasons[0].text for row in done.providers[0].rows if row.hash != manifest}
@@ -169,16 +172,18 @@ class TestOneRun:
         files = [named("o", zh("other"), manifest, version="1.1.0")]
         files += [named(f"r{n}", OLD_ZH, OLD_H1, manifest, version="1.2.2") for n in range(2)]
         files.append(named("w", OLD_ZH, OLD_H1, manifest, version="1.2.3"))
-        standards = Standards().with_run(locked_in_run(files))
-        done = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], standards=standards)
+        standards = ReviewContext().with_run(index_locked_versions(files))
+        done = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=standards)
         (told,) = alarms(done)
         assert told.endswith("3 of 3 hashes of it belong to 1.2.2, as locked in r0")
 
     def test_what_the_base_has_for_the_version_is_not_doubted_by_another_file(self) -> None:
         files = [named("a", OLD_ZH, OLD_H1, version="1.2.2"), named("b", OLD_ZH, OLD_H1, version="1.2.3")]
         sides = (base(files[0], name="main"),)
-        standards = Standards(sides=sides, proposed=Standards(sides=sides)).with_run(locked_in_run(files))
-        assert standards.of_another_version(files[0].providers[0]) == {}
+        standards = ReviewContext(sides=sides, proposed=ReviewContext(sides=sides)).with_run(
+            index_locked_versions(files)
+        )
+        assert standards.find_foreign_hashes(files[0].providers[0]) == {}
         assert standards.proposed is not None
         assert standards.proposed.in_run == standards.in_run
 
@@ -186,7 +191,7 @@ class TestOneRun:
 class TestEarlierRuns:
     """What an origin was seen to have for a version speaks against its hashes at another one, and for none."""
 
-    OTHER = LockedElsewhere.seen(
+    OTHER = VersionHashes.from_origin(
         Version.parse("1.2.2"), frozenset({OLD_ZH, OLD_H1, OLD_DARWIN}), origin="example.test", on=date(2026, 11, 1)
     )
     SAME = replace(OTHER, version=Version.parse("1.2.3"))
@@ -205,9 +210,9 @@ class TestEarlierRuns:
         ],
     )
     def test_hashes_that_were_seen_for_another_version(
-        self, locked: tuple[Hash, ...], seen: tuple[LockedElsewhere, ...], known: Audit | None, count: str
+        self, locked: tuple[Hash, ...], seen: tuple[VersionHashes, ...], known: Audit | None, count: str
     ) -> None:
-        done = review(locked, *([known] if known else []), standards=Standards(seen={ADDRESS: seen}))
+        done = review(locked, *([known] if known else []), standards=ReviewContext(cached_releases={ADDRESS: seen}))
         told = alarms(done)
         assert bool(told) is bool(count)
         assert all(f"{count} of it belong" in each for each in told)
@@ -220,24 +225,24 @@ class TestEarlierRuns:
         seen = (*plain.observations, (manifest, signed()), (claimed, listed(LINUX)))
         answered = replace(plain, observations=seen, lists=(listing,))
         assert Evidence(audit(answered)).confirms(manifest)
-        assert vouched_for(audit(answered)) == set(OWN)
-        assert vouched_for(audit(replace(answered, outcome=Outcome.NO_ANSWER))) == frozenset()
-        assert vouched_for(audit()) == frozenset()
+        assert collect_origin_hashes(audit(answered)) == set(OWN)
+        assert collect_origin_hashes(audit(replace(answered, outcome=Outcome.NO_ANSWER))) == frozenset()
+        assert collect_origin_hashes(audit()) == frozenset()
 
 
 class TestHistory:
     def test_what_the_history_locked_for_another_version_is_told(self) -> None:
-        past = LockedElsewhere(
-            version=Version.parse("1.0.0"), hashes=frozenset({OLD_H1}), how="as locked in the history of main"
+        past = VersionHashes(
+            version=Version.parse("1.0.0"), hashes=frozenset({OLD_H1}), provenance="as locked in the history of main"
         )
-        assert of_another_version(entry(OLD_H1), [past]) == {OLD_H1: past}
-        assert of_another_version(entry(OLD_H1), [past, replace(past, version=Version.parse("1.2.3"))]) == {}
+        assert find_other_version_hashes(entry(OLD_H1), [past]) == {OLD_H1: past}
+        assert find_other_version_hashes(entry(OLD_H1), [past, replace(past, version=Version.parse("1.2.3"))]) == {}
 
     @pytest.mark.parametrize("again", [True, False])
     def test_a_swap_for_what_was_locked_before_is_quieter(self, again: bool) -> None:
-        past = LockedElsewhere.of(entry(OLD_H1 if again else h1("x")), "in the history of main")
+        past = VersionHashes.from_entry(entry(OLD_H1 if again else h1("x")), "in the history of main")
         side = base(lock_file(entry_text(h1("there"))), name="main")
-        done = review([OLD_H1], standards=Standards(sides=(side,), before={ADDRESS: (past,)}))
+        done = review([OLD_H1], standards=ReviewContext(sides=(side,), history={ADDRESS: (past,)}))
         (swap,) = [change for change in done.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert swap.severity is (Severity.WARNING if again else Severity.ERROR)
         assert ("locked for 1.2.3 before, in the history of main" in swap.message) is again
@@ -258,10 +263,10 @@ class TestHistory:
     def test_a_swap_that_takes_another_versions_hashes_out_is_quieter(
         self, gone: tuple[Hash, ...], known: Audit | None, severity: Severity
     ) -> None:
-        past = LockedElsewhere.of(entry(OLD_ZH, OLD_H1, OLD_DARWIN, version="1.2.2"), "in the history of main")
-        wrong = LockedElsewhere.of(entry(*gone), "in the history of main")
+        past = VersionHashes.from_entry(entry(OLD_ZH, OLD_H1, OLD_DARWIN, version="1.2.2"), "in the history of main")
+        wrong = VersionHashes.from_entry(entry(*gone), "in the history of main")
         side = base(lock_file(entry_text(*gone)), name="main")
-        standards = Standards(sides=(side,), before={ADDRESS: (past, wrong)})
+        standards = ReviewContext(sides=(side,), history={ADDRESS: (past, wrong)})
         done = review(OWN, *([known] if known else []), standards=standards)
         swaps = [change for change in done.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert {swap.severity for swap in swaps} == {severity}

@@ -9,8 +9,8 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.review.changes.kinds import ChangeKind
-from lockwarden.core.review.changes.registry_moves import moves, twins
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.changes.registry_moves import find_registry_moves, iter_equivalent_addresses
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
@@ -24,8 +24,8 @@ A, B = h1("a"), h1("b")
 
 def against(before: str, after: str) -> Review:
     was, now = lock_file(before), lock_file(after)
-    side = replace(base(was, name="main"), moved=moves(was, now))
-    return Review.start(now, settings=ClientSettings(), platforms=[], standards=Standards(sides=(side,)))
+    side = replace(base(was, name="main"), moved=find_registry_moves(was, now))
+    return Review.start(now, settings=ClientSettings(), platforms=[], context=ReviewContext(sides=(side,)))
 
 
 @table(("old", "new"), [(OLD, NEW), (NEW, OLD)])
@@ -102,5 +102,5 @@ def test_what_is_beside_the_old_entry_is_new_and_what_is_of_another_registry_is_
 
 
 def test_only_the_default_registries_have_twins() -> None:
-    assert [str(address) for address in twins(ProviderAddress.parse(OLD))] == [NEW]
-    assert list(twins(ProviderAddress.parse(ELSEWHERE))) == []
+    assert [str(address) for address in iter_equivalent_addresses(ProviderAddress.parse(OLD))] == [NEW]
+    assert list(iter_equivalent_addresses(ProviderAddress.parse(ELSEWHERE))) == []

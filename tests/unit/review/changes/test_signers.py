@@ -22,12 +22,12 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.changes.rules import signer_change
-from lockwarden.core.review.context import Standards
+from lockwarden.core.review.changes.rules import compare_signers
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.severity import Severity
@@ -39,14 +39,14 @@ BEFORE = lock_file(entry_text(zh("older"), version="1.2.2"))
 OWN = (h1("linux_amd64"), zh("linux_amd64"))
 
 
-def older(origin: SourceAnswer) -> Audit:
+def older(origin: SourceResult) -> Audit:
     """The audit of the version that the base has."""
     return replace(audit(origin), version=OLDER)
 
 
-def held(before: SourceAnswer | None, after: SourceAnswer, rules: Policy = NO_POLICY) -> Review:
+def held(before: SourceResult | None, after: SourceResult, rules: Policy = NO_POLICY) -> Review:
     side = base(BEFORE, *([] if before is None else [older(before)]))
-    return review(OWN, audit(after), standards=Standards(policy=rules, sides=(side,)))
+    return review(OWN, audit(after), standards=ReviewContext(policy=rules, sides=(side,)))
 
 
 def told(done: Review) -> list[Change]:
@@ -60,7 +60,7 @@ class TestAnotherKey:
         assert (change.kind, change.severity) == (ChangeKind.NEW_SIGNER, Severity.WARNING)
         assert change.message == (f"1.2.2 is signed by {FINGERPRINT}, and the version that comes in by {STRANGER}")
         assert "compare the fingerprints" in change.hint
-        assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert done.exit_code is ExitCode.OK
 
     def test_a_policy_that_names_the_new_key_makes_it_a_note(self) -> None:
         rules = policy(key(STRANGER))
@@ -75,7 +75,7 @@ class TestAnotherKey:
             policy(key(STRANGER)),
         )
         assert [change.severity for change in told(done)] == [Severity.NOTE]
-        assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert done.exit_code is ExitCode.OK
 
     def test_a_policy_that_names_the_old_key_makes_it_the_alarm_which_comes_first(self) -> None:
         done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), signed_by(STRANGER, downloaded=[LINUX]), policy(key()))
@@ -93,7 +93,7 @@ class TestAnotherKey:
 
     def test_the_same_version_needs_no_comparison(self) -> None:
         side = base(lock_file(entry_text(*OWN)), audit(signed_by(FINGERPRINT, listed_too=[LINUX])))
-        done = review(OWN[:1], audit(signed_by(STRANGER, downloaded=[LINUX])), standards=Standards(sides=(side,)))
+        done = review(OWN[:1], audit(signed_by(STRANGER, downloaded=[LINUX])), standards=ReviewContext(sides=(side,)))
         assert ChangeKind.NEW_SIGNER not in {change.kind for change in done.providers[0].changes}
 
 
@@ -107,7 +107,7 @@ class TestNoSignatureAnyMore:
         ],
         ids=["keys dropped", "bad", "unknown issuer"],
     )
-    def test_it_is_an_error_that_does_not_claim_more_than_that_none_counts(self, after: SourceAnswer) -> None:
+    def test_it_is_an_error_that_does_not_claim_more_than_that_none_counts(self, after: SourceResult) -> None:
         done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), after)
         (change,) = told(done)
         assert (change.kind, change.severity) == (ChangeKind.PROTECTION_REMOVED, Severity.ERROR)
@@ -130,9 +130,9 @@ class TestNothingIsKnown:
         ],
         ids=["down", "gone", "list not had", "not among the sources"],
     )
-    def test_a_later_version_whose_list_was_not_had_is_not_called_unsigned(self, after: SourceAnswer) -> None:
+    def test_a_later_version_whose_list_was_not_had_is_not_called_unsigned(self, after: SourceResult) -> None:
         assert told(held(self.SIGNED, after)) == []
-        assert signer_change(older(self.SIGNED), audit(after)) is None
+        assert compare_signers(older(self.SIGNED), audit(after)) is None
 
     def test_without_an_audit_of_the_earlier_version_nothing_is_compared(self) -> None:
         assert told(held(None, signed_by(STRANGER, downloaded=[LINUX]))) == []
@@ -142,11 +142,11 @@ class TestNothingIsKnown:
         [signed_by(listed_too=[LINUX]), answer(MIRROR, platforms=[LINUX])],
         ids=["unsigned", "mirror only"],
     )
-    def test_an_earlier_version_that_nobody_signed_has_no_signer_to_change(self, before: SourceAnswer) -> None:
+    def test_an_earlier_version_that_nobody_signed_has_no_signer_to_change(self, before: SourceResult) -> None:
         assert told(held(before, signed_by(STRANGER, downloaded=[LINUX]))) == []
 
     def test_before_the_audit_nothing_is_compared(self) -> None:
-        standards = Standards(sides=(base(BEFORE, older(self.SIGNED)),))
+        standards = ReviewContext(sides=(base(BEFORE, older(self.SIGNED)),))
         assert told(review(OWN, standards=standards)) == []
 
 
@@ -154,12 +154,12 @@ class TestAuditsOfEarlierVersions:
     def test_each_goes_to_the_sides_that_locked_its_version(self) -> None:
         known = older(signed_by(FINGERPRINT, listed_too=[LINUX]))
         sides = (base(BEFORE, name="HEAD"), base(lock_file(entry_text(*OWN)), name="MERGE_HEAD"), base(None, name="x"))
-        standards = Standards(sides=sides).with_audits([known])
+        standards = ReviewContext(sides=sides).with_audits([known])
         assert [side.audits for side in standards.sides] == [(known,), (), ()]
-        assert Standards(sides=sides).with_audits_of(standards) == standards
+        assert ReviewContext(sides=sides).with_audits_from(standards) == standards
 
     def test_an_entry_finds_its_own(self) -> None:
         known = older(signed_by(FINGERPRINT, listed_too=[LINUX]))
-        side: BaseSide = Standards(sides=(base(BEFORE),)).with_audits([known]).sides[0]
-        assert side.audit(entry(zh("older"), version="1.2.2")) is known
+        side: BaseSide = ReviewContext(sides=(base(BEFORE),)).with_audits([known]).sides[0]
+        assert side.find_audit(entry(zh("older"), version="1.2.2")) is known
         assert known.address == ADDRESS

@@ -8,14 +8,19 @@ from builders.tables import table
 
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import EntryChange
-from lockwarden.core.review.changes.rules import kinds_of
-from lockwarden.core.review.changes.similar_names import NearName, foreign_letters, looks_like, near_names
+from lockwarden.core.review.changes.rules import classify_change
+from lockwarden.core.review.changes.similar_names import (
+    LookalikeName,
+    describe_non_ascii_letters,
+    find_lookalike_names,
+    looks_like,
+)
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.severity import Severity
 
 
-def near(address: str, *known: str) -> tuple[NearName, ...]:
-    return near_names(ProviderAddress.parse(address), [ProviderAddress.parse(each) for each in known])
+def near(address: str, *known: str) -> tuple[LookalikeName, ...]:
+    return find_lookalike_names(ProviderAddress.parse(address), [ProviderAddress.parse(each) for each in known])
 
 
 class TestLookAlikes:
@@ -86,23 +91,23 @@ class TestLookAlikes:
         assert not looks_like(other, name)
 
     def test_letters_that_are_foreign_are_named(self) -> None:
-        assert foreign_letters("hаshicоrpа") == (
+        assert describe_non_ascii_letters("hаshicоrpа") == (
             "а is CYRILLIC SMALL LETTER A",
             "о is CYRILLIC SMALL LETTER O",
         )
-        assert foreign_letters("hashicorp") == ()
-        assert foreign_letters("\ue000") == ("\ue000 is U+E000",)
+        assert describe_non_ascii_letters("hashicorp") == ()
+        assert describe_non_ascii_letters("\ue000") == ("\ue000 is U+E000",)
 
 
 class TestAddresses:
     def test_a_namespace_near_one_that_the_lock_file_has(self) -> None:
         assert near("acme-releses/widget", "acme-releases/widget") == (
-            NearName("namespace", "acme-releses", "acme-releases"),
+            LookalikeName("namespace", "acme-releses", "acme-releases"),
         )
 
     def test_a_namespace_near_one_that_everyone_knows(self) -> None:
-        assert near("hashic0rp/aws") == (NearName("namespace", "hashic0rp", "hashicorp"),)
-        assert near("opent0fu/aws") == (NearName("namespace", "opent0fu", "opentofu"),)
+        assert near("hashic0rp/aws") == (LookalikeName("namespace", "hashic0rp", "hashicorp"),)
+        assert near("opent0fu/aws") == (LookalikeName("namespace", "opent0fu", "opentofu"),)
 
     @table(
         "host",
@@ -121,9 +126,9 @@ class TestAddresses:
 
     def test_a_host_near_an_international_one_that_the_lock_file_has(self) -> None:
         (found,) = near("bücherei.example.test/acme/x", "bucherei.example.test/acme/y")
-        assert found == NearName("host", "bücherei.example.test", "bucherei.example.test")
+        assert found == LookalikeName("host", "bücherei.example.test", "bucherei.example.test")
         (back,) = near("bucherei.example.test/acme/x", "bücherei.example.test/acme/y")
-        assert back == NearName("host", "bucherei.example.test", "bücherei.example.test")
+        assert back == LookalikeName("host", "bucherei.example.test", "bücherei.example.test")
 
     def test_both_parts_can_be_near(self) -> None:
         assert [name.part for name in near("registry-opentofu.org/hashic0rp/aws")] == ["host", "namespace"]
@@ -145,7 +150,7 @@ class TestChange:
     def changes(self, address: str) -> list[Change]:
         change = EntryChange.between(None, entry(address=address))
         assert change is not None
-        return list(kinds_of(change, ChangeContext(side=base(self.KNOWN), evidence=None)))
+        return list(classify_change(change, ChangeContext(side=base(self.KNOWN), evidence=None)))
 
     def test_a_new_provider_with_a_near_name_is_a_warning_after_the_note_that_it_is_new(self) -> None:
         new, alike = self.changes("registry.opentofu.org/hashic0rp/aws")

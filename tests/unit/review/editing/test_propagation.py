@@ -11,19 +11,19 @@ from fakes.pull_request import KILN, POLICY, held, keeper, record
 from fakes.reviews import SUSPECT, deciding
 
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
-from lockwarden.core.review.editing.propagation import followed, step_of
+from lockwarden.core.review.editing.propagation import compute_step, propagate_step
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 
-NEW = HashKey.of(NULL.address, NULL.zh("linux_arm64"))
+NEW = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))
 DROPPED = (SUSPECT, Decision.DROP)
 
 
-def review_of(*entries: str, audited: bool = True, standards: Standards = NO_STANDARDS) -> Review:
+def review_of(*entries: str, audited: bool = True, standards: ReviewContext = EMPTY_CONTEXT) -> Review:
     lock_file = parse(of(*entries), path="x.hcl")
-    review = Review.start(lock_file, settings=ClientSettings(), platforms=EDGE.platforms[:1], standards=standards)
+    review = Review.start(lock_file, settings=ClientSettings(), platforms=EDGE.platforms[:1], context=standards)
     for audit in AUDITS if audited else ():
         entry = lock_file.provider(audit.address)
         review = review.with_audit(audit) if entry is not None and entry.version == audit.version else review
@@ -33,7 +33,7 @@ def review_of(*entries: str, audited: bool = True, standards: Standards = NO_STA
 def following(other: Review, *choices: tuple[HashKey, Decision], before: Review | None = None) -> Decisions | None:
     """The decisions of `other` once it follows these."""
     here = before or review_of(NULL_ENTRY, EDGE_ENTRY)
-    return followed(step_of(here, deciding(here, *choices)), other)
+    return propagate_step(compute_step(here, deciding(here, *choices)), other)
 
 
 def test_a_decision_follows_as_far_as_the_other_file_holds_the_same() -> None:
@@ -45,8 +45,8 @@ def test_a_decision_follows_as_far_as_the_other_file_holds_the_same() -> None:
 
     assert alone is not None
     assert both is not None
-    assert dict(alone.made) == {SUSPECT: Decision.DROP}
-    assert dict(both.made) == {SUSPECT: Decision.DROP, NEW: Decision.ADD}
+    assert dict(alone.current) == {SUSPECT: Decision.DROP}
+    assert dict(both.current) == {SUSPECT: Decision.DROP, NEW: Decision.ADD}
     assert following(review_of(RELAY_ENTRY), DROPPED) is None
 
 
@@ -59,8 +59,10 @@ def test_a_decision_does_not_follow_where_hashes_version_or_audit_differ() -> No
 
 
 def test_a_decision_does_not_follow_where_the_hash_is_judged_otherwise() -> None:
-    accepting = Standards(approvals=read_approvals(record(RELAY, MADE_UP), path="approvals"), today=date(2026, 6, 1))
-    keep = (HashKey.of(RELAY.address, MADE_UP), Decision.KEEP)
+    accepting = ReviewContext(
+        approvals=read_approvals(record(RELAY, MADE_UP), path="approvals"), today=date(2026, 6, 1)
+    )
+    keep = (HashKey.from_hash(RELAY.address, MADE_UP), Decision.KEEP)
 
     assert following(review_of(RELAY_ENTRY), keep, before=review_of(RELAY_ENTRY)) is not None
     assert following(review_of(RELAY_ENTRY, standards=accepting), keep, before=review_of(RELAY_ENTRY)) is None
@@ -68,17 +70,17 @@ def test_a_decision_does_not_follow_where_the_hash_is_judged_otherwise() -> None
 
 def test_a_decision_does_not_follow_to_where_the_signing_key_has_changed() -> None:
     calm, alarmed = held(keeper(policy=b"")), held(keeper(policy=POLICY))
-    row = next(row for row in calm.provider(KILN.address).rows if row.locked)
-    dropped = (HashKey.of(KILN.address, row.hash), Decision.DROP)
+    row = next(row for row in calm.get_provider(KILN.address).rows if row.locked)
+    dropped = (HashKey.from_hash(KILN.address, row.hash), Decision.DROP)
 
-    assert alarmed.provider(KILN.address).alarmed
-    assert not calm.provider(KILN.address).alarmed
+    assert alarmed.get_provider(KILN.address).key_changed
+    assert not calm.get_provider(KILN.address).key_changed
     assert following(alarmed, dropped, before=calm) is None
 
 
 def test_a_provider_that_is_the_same_value_follows_whatever_its_rows_are() -> None:
     here = review_of(EDGE_ENTRY)
-    gone = (HashKey.of(EDGE.address, MADE_UP), Decision.DROP)
+    gone = (HashKey.from_hash(EDGE.address, MADE_UP), Decision.DROP)
 
     assert following(here, gone, before=here) is not None
     assert following(review_of(EDGE_ENTRY), gone, before=here) is None
@@ -90,19 +92,19 @@ def test_what_is_decided_there_already_is_nothing_to_follow() -> None:
 
 def test_undo_and_redo_are_taken_from_the_history_where_it_has_just_that_step() -> None:
     here, there = review_of(EDGE_ENTRY), deciding(review_of(EDGE_ENTRY), DROPPED)
-    undone = followed(step_of(deciding(here, DROPPED), here), there)
+    undone = propagate_step(compute_step(deciding(here, DROPPED), here), there)
     assert undone is not None
-    assert (dict(undone.made), undone.past) == ({}, ())
+    assert (dict(undone.current), undone.past) == ({}, ())
 
-    redone = followed(step_of(here, deciding(here, DROPPED)), there.with_decisions(undone))
+    redone = propagate_step(compute_step(here, deciding(here, DROPPED)), there.with_decisions(undone))
     assert redone == there.decisions
 
 
 def test_undo_takes_nothing_else_back_where_the_other_file_went_on() -> None:
     here = review_of(EDGE_ENTRY)
     went_on = deciding(deciding(review_of(EDGE_ENTRY, NULL_ENTRY), DROPPED), (NEW, Decision.ADD))
-    undone = followed(step_of(deciding(here, DROPPED), here), went_on)
+    undone = propagate_step(compute_step(deciding(here, DROPPED), here), went_on)
 
     assert undone is not None
-    assert dict(undone.made) == {NEW: Decision.ADD}
-    assert undone.past[-1] == went_on.decisions.made
+    assert dict(undone.current) == {NEW: Decision.ADD}
+    assert undone.past[-1] == went_on.decisions.current

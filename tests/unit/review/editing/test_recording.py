@@ -10,7 +10,7 @@ from fakes.reviews import audited, deciding, edge, not_audited
 from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import Decision, HashKey
-from lockwarden.core.review.editing.recording import approval_of, recordable
+from lockwarden.core.review.editing.recording import build_approval, filter_approvable_rows
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import Hash
@@ -19,40 +19,45 @@ AT = datetime(2026, 6, 1, 12, tzinfo=UTC)
 
 
 def keys(provider: ProviderReview, *hashes: Hash) -> tuple[HashKey, ...]:
-    return tuple(HashKey.of(provider.address, hash_) for hash_ in hashes)
+    return tuple(HashKey.from_hash(provider.address, hash_) for hash_ in hashes)
 
 
 def test_a_record_can_accept_unexplained_hashes_and_additions_never_disowned_or_signed_ones() -> None:
     review = held()
-    anvil, gauge = review.provider(ANVIL.address), review.provider(GAUGE.address)
+    anvil, gauge = review.get_provider(ANVIL.address), review.get_provider(GAUGE.address)
     (back,) = keys(gauge, GAUGE.h1("linux_amd64"))
     added = deciding(review, (back, Decision.ADD))
     disowned = edge(audited())
 
-    assert [row.hash for row in recordable(review, anvil, keys(anvil, MADE_UP))] == [MADE_UP]
-    assert recordable(review, anvil, keys(anvil, ANVIL.zh("linux_amd64"))) == ()
-    assert recordable(review, gauge, (back,)) == ()
-    assert [row.hash for row in recordable(added, gauge, (back,))] == [GAUGE.h1("linux_amd64")]
-    assert recordable(audited(), disowned, keys(disowned, PLANTED)) == ()
-    assert recordable(review, anvil, ()) == ()
+    assert [row.hash for row in filter_approvable_rows(review, anvil, keys(anvil, MADE_UP))] == [MADE_UP]
+    assert filter_approvable_rows(review, anvil, keys(anvil, ANVIL.zh("linux_amd64"))) == ()
+    assert filter_approvable_rows(review, gauge, (back,)) == ()
+    assert [row.hash for row in filter_approvable_rows(added, gauge, (back,))] == [GAUGE.h1("linux_amd64")]
+    assert filter_approvable_rows(audited(), disowned, keys(disowned, PLANTED)) == ()
+    assert filter_approvable_rows(review, anvil, ()) == ()
 
 
 def test_of_what_waits_for_its_audit_or_is_not_there_nothing_can_be_recorded() -> None:
     review, waiting = held(), not_audited()
-    anvil, edge_waiting = review.provider(ANVIL.address), edge(waiting)
+    anvil, edge_waiting = review.get_provider(ANVIL.address), edge(waiting)
 
-    assert recordable(waiting, edge_waiting, keys(edge_waiting, PLANTED)) == ()
-    assert recordable(review, anvil, (*keys(anvil, Hash("zh:gone")), HashKey("nobody/a/b", MADE_UP.text))) == ()
+    assert filter_approvable_rows(waiting, edge_waiting, keys(edge_waiting, PLANTED)) == ()
+    assert (
+        filter_approvable_rows(review, anvil, (*keys(anvil, Hash("zh:gone")), HashKey("nobody/a/b", MADE_UP.text)))
+        == ()
+    )
 
 
 def test_a_marked_range_is_recorded_together_but_not_where_the_signing_key_changed() -> None:
     review = held()
-    anvil, kiln = review.provider(ANVIL.address), review.provider(KILN.address)
+    anvil, kiln = review.get_provider(ANVIL.address), review.get_provider(KILN.address)
 
-    assert [row.hash for row in recordable(review, anvil, keys(anvil, *(r.hash for r in anvil.rows)))] == [MADE_UP]
-    assert kiln.alarmed
-    assert recordable(review, kiln, keys(kiln, kiln.rows[0].hash, kiln.rows[1].hash)) == ()
-    assert len(recordable(review, kiln, keys(kiln, kiln.rows[0].hash))) == 1
+    assert [row.hash for row in filter_approvable_rows(review, anvil, keys(anvil, *(r.hash for r in anvil.rows)))] == [
+        MADE_UP
+    ]
+    assert kiln.key_changed
+    assert filter_approvable_rows(review, kiln, keys(kiln, kiln.rows[0].hash, kiln.rows[1].hash)) == ()
+    assert len(filter_approvable_rows(review, kiln, keys(kiln, kiln.rows[0].hash))) == 1
 
 
 def test_a_hash_without_a_signature_can_be_recorded_where_the_policy_requires_one() -> None:
@@ -68,9 +73,11 @@ def test_a_hash_without_a_signature_can_be_recorded_where_the_policy_requires_on
     required = b'require {\n  providers = ["*/*/*"]\n  signed    = true\n}\n'
     for policy, expected in ((required, [ANVIL.zh("linux_amd64")]), (b"", [])):
         review = held(keeper(policy=policy)).with_audit(unsigned)
-        anvil = review.provider(ANVIL.address)
+        anvil = review.get_provider(ANVIL.address)
         assert anvil.counts[Verdict.CONFIRMED]
-        assert [row.hash for row in recordable(review, anvil, keys(anvil, ANVIL.zh("linux_amd64")))] == expected
+        assert [
+            row.hash for row in filter_approvable_rows(review, anvil, keys(anvil, ANVIL.zh("linux_amd64")))
+        ] == expected
 
 
 def test_any_confirmed_hash_can_be_recorded_where_the_policy_wants_each_signed_by_an_administrator() -> None:
@@ -78,15 +85,17 @@ def test_any_confirmed_hash_can_be_recorded_where_the_policy_wants_each_signed_b
     for scheme, expected in (("sshsig", [ANVIL.zh("linux_amd64")]), ("cosign-key", [])):
         required = b"require {\n" + keys_of_it + f'  signatures = ["{scheme}"]\n}}\n'.encode()
         review = held(keeper(policy=required))
-        anvil = review.provider(ANVIL.address)
-        assert [row.hash for row in recordable(review, anvil, keys(anvil, ANVIL.zh("linux_amd64")))] == expected
+        anvil = review.get_provider(ANVIL.address)
+        assert [
+            row.hash for row in filter_approvable_rows(review, anvil, keys(anvil, ANVIL.zh("linux_amd64")))
+        ] == expected
 
 
 def test_a_record_names_the_hashes_their_verdicts_the_signers_of_today_and_who_says_so() -> None:
     review = held()
-    anvil = review.provider(ANVIL.address)
+    anvil = review.get_provider(ANVIL.address)
     rows = tuple(row for row in anvil.rows if row.verdict in {Verdict.UNEXPLAINED, Verdict.CONFIRMED})
-    made = approval_of(review, anvil, rows, reason="built by us", by="Ada", at=AT, until=date(2027, 1, 31))
+    made = build_approval(review, anvil, rows, reason="built by us", by="Ada", at=AT, until=date(2027, 1, 31))
 
     assert (made.address, made.version) == (ANVIL.address, anvil.entry.version)
     assert made.hashes == {row.hash for row in rows}
@@ -97,6 +106,6 @@ def test_a_record_names_the_hashes_their_verdicts_the_signers_of_today_and_who_s
 
 def test_without_an_audit_a_record_names_no_signer() -> None:
     waiting = not_audited()
-    made = approval_of(waiting, edge(waiting), edge(waiting).rows[:1], reason="r", by="b", at=AT, until=None)
+    made = build_approval(waiting, edge(waiting), edge(waiting).rows[:1], reason="r", by="b", at=AT, until=None)
 
     assert made.signers == ()

@@ -7,26 +7,26 @@ from fakes.reviews import SUSPECT, audited, deciding, edge, not_audited
 from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import Decision, HashKey
-from lockwarden.core.review.editing.stale_rows import as_seen, keys_of, row_of
+from lockwarden.core.review.editing.stale_rows import are_rows_unchanged, build_hash_keys, find_hash_row
 from lockwarden.core.values.hashes import Hash
 
 
 def test_a_hash_stands_as_it_was_seen_while_its_verdict_is_the_same() -> None:
     review, waiting = audited(), not_audited()
-    gone = HashKey.of(EDGE.address, Hash("zh:gone"))
+    gone = HashKey.from_hash(EDGE.address, Hash("zh:gone"))
 
-    assert as_seen(review, deciding(review, (SUSPECT, Decision.DROP)), [SUSPECT])
-    assert as_seen(audited(), audited(), [SUSPECT])
-    assert as_seen(review, waiting, [gone])
-    assert not as_seen(waiting, review, [SUSPECT])
-    assert not as_seen(None, review, [])
-    assert not as_seen(audited(), replace(review, providers=()), [SUSPECT])
+    assert are_rows_unchanged(review, deciding(review, (SUSPECT, Decision.DROP)), [SUSPECT])
+    assert are_rows_unchanged(audited(), audited(), [SUSPECT])
+    assert are_rows_unchanged(review, waiting, [gone])
+    assert not are_rows_unchanged(waiting, review, [SUSPECT])
+    assert not are_rows_unchanged(None, review, [])
+    assert not are_rows_unchanged(audited(), replace(review, providers=()), [SUSPECT])
 
 
 def test_a_key_means_a_row_of_its_own_provider_only() -> None:
     review = audited()
     rows = edge(review).rows
 
-    assert [row_of(edge(review), key) for key in keys_of(edge(review), rows)] == list(rows)
-    assert row_of(review.provider(NULL.address), SUSPECT) is None
-    assert row_of(edge(review), HashKey.of(EDGE.address, Hash("zh:gone"))) is None
+    assert [find_hash_row(edge(review), key) for key in build_hash_keys(edge(review), rows)] == list(rows)
+    assert find_hash_row(review.get_provider(NULL.address), SUSPECT) is None
+    assert find_hash_row(edge(review), HashKey.from_hash(EDGE.address, Hash("zh:gone"))) is None

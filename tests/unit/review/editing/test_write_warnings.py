@@ -8,15 +8,15 @@ from builders.reviews import review
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.write_warnings import (
     Consequence,
-    entry_as_decided,
-    matrix_of,
-    stripped,
-    warnings_of_going_back,
-    write_warnings,
+    apply_decisions,
+    build_provider_matrix,
+    collect_revert_warnings,
+    collect_write_warnings,
+    list_unprotected_providers,
 )
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.hashes import Hash
@@ -33,19 +33,19 @@ def deciding(
     drop: tuple[Hash, ...] = (),
     add: tuple[Hash, ...] = (),
     known: Audit | None = BOTH,
-    standards: Standards = NO_STANDARDS,
+    standards: ReviewContext = EMPTY_CONTEXT,
     platforms: tuple[Platform, ...] = (LINUX,),
 ) -> Review:
     audits = () if known is None else (known,)
     begun = review(locked, *audits, platforms=platforms, standards=standards)
     address = begun.providers[0].address
-    choices = [(HashKey.of(address, hash_), Decision.DROP) for hash_ in drop]
-    choices += [(HashKey.of(address, hash_), Decision.ADD) for hash_ in add]
+    choices = [(HashKey.from_hash(address, hash_), Decision.DROP) for hash_ in drop]
+    choices += [(HashKey.from_hash(address, hash_), Decision.ADD) for hash_ in add]
     return begun.with_decisions(begun.decisions.decide(choices))
 
 
 def told(decided: Review) -> list[tuple[Consequence, str]]:
-    return [(each.consequence, each.text) for each in write_warnings(decided)]
+    return [(each.consequence, each.text) for each in collect_write_warnings(decided)]
 
 
 def test_without_a_decision_nothing_is_caused() -> None:
@@ -63,17 +63,17 @@ def test_dropping_every_hash_takes_the_protection_and_needs_a_confirmation() -> 
     assert told(decided) == [
         (Consequence.NO_PROTECTION, "no usable hash is left, so every client accepts any package for it")
     ]
-    assert stripped(write_warnings(decided)) == (decided.providers[0].address,)
+    assert list_unprotected_providers(collect_write_warnings(decided)) == (decided.providers[0].address,)
 
 
 def test_keeping_only_the_planted_hash_needs_a_confirmation_and_names_where_init_fails() -> None:
     decided = deciding((*OWN, PLANTED), drop=OWN)
 
     assert told(decided) == [
-        (Consequence.ONLY_UNVOUCHED, "nobody vouches for what is left (1 hash)"),
+        (Consequence.ONLY_UNVERIFIED, "nobody vouches for what is left (1 hash)"),
         (Consequence.INIT_FAILS, "init would fail on linux_amd64, darwin_arm64 from direct, where it works now"),
     ]
-    assert stripped(write_warnings(decided))
+    assert list_unprotected_providers(collect_write_warnings(decided))
 
 
 def test_a_signed_manifest_beside_the_planted_hash_vouches_for_no_package() -> None:
@@ -84,16 +84,16 @@ def test_a_signed_manifest_beside_the_planted_hash_vouches_for_no_package() -> N
     locked = (*OWN, manifest, PLANTED)
 
     assert told(deciding(locked, drop=OWN, known=known))[0] == (
-        Consequence.ONLY_UNVOUCHED,
+        Consequence.ONLY_UNVERIFIED,
         "nobody vouches for what is left (1 hash)",
     )
-    assert stripped(write_warnings(deciding(locked, drop=(*OWN, PLANTED), known=known))) == ()
+    assert list_unprotected_providers(collect_write_warnings(deciding(locked, drop=(*OWN, PLANTED), known=known))) == ()
 
 
 def test_what_nobody_vouched_for_before_strips_nothing() -> None:
     other = zh("planted, too")
 
-    assert stripped(write_warnings(deciding((PLANTED, other), drop=(other,)))) == ()
+    assert list_unprotected_providers(collect_write_warnings(deciding((PLANTED, other), drop=(other,)))) == ()
 
 
 def test_a_platform_that_worked_and_would_not_is_named_and_strips_nothing() -> None:
@@ -102,7 +102,7 @@ def test_a_platform_that_worked_and_would_not_is_named_and_strips_nothing() -> N
     assert told(decided) == [
         (Consequence.INIT_FAILS, "init would fail on darwin_arm64 from direct, where it works now")
     ]
-    assert stripped(write_warnings(decided)) == ()
+    assert list_unprotected_providers(collect_write_warnings(decided)) == ()
 
 
 def test_a_platform_that_fails_already_is_not_told() -> None:
@@ -143,7 +143,7 @@ def test_where_only_a_promise_was_locked_init_may_fail() -> None:
 
 def test_a_requirement_that_the_write_breaks_is_told_and_one_that_was_broken_is_not() -> None:
     rule = requirement(platforms=frozenset({LINUX, WINDOWS}), schemes=frozenset({"h1"}))
-    standards = Standards(policy=policy(rule), today=TODAY)
+    standards = ReviewContext(policy=policy(rule), today=TODAY)
     decided = deciding(OWN, drop=(h1(str(LINUX)), h1(str(DARWIN))), standards=standards)
 
     broken = [text for consequence, text in told(decided) if consequence is Consequence.RULE_BROKEN]
@@ -166,24 +166,24 @@ def test_an_entry_as_decided_has_what_comes_in_and_not_what_goes() -> None:
     decided = deciding(OWN[:2], drop=OWN[:1], add=OWN[2:3])
     (provider,) = decided.providers
 
-    assert entry_as_decided(decided, provider).hash_set == {OWN[1], OWN[2]}
+    assert apply_decisions(decided, provider).hash_set == {OWN[1], OWN[2]}
     untouched = deciding(OWN)
-    assert entry_as_decided(untouched, untouched.providers[0]) is untouched.providers[0].entry
+    assert apply_decisions(untouched, untouched.providers[0]) is untouched.providers[0].entry
 
 
 def test_there_is_no_table_before_the_audit() -> None:
     waiting = deciding(OWN, known=None)
     (provider,) = waiting.providers
 
-    assert matrix_of(waiting, provider, provider.entry) is None
+    assert build_provider_matrix(waiting, provider, provider.entry) is None
 
 
 def test_going_back_to_a_file_without_protection_is_told_like_writing_it() -> None:
     bare, protected = review((), BOTH), review(OWN, BOTH)
-    warnings = warnings_of_going_back(protected, bare.lock_file.entries)
+    warnings = collect_revert_warnings(protected, bare.lock_file.entries)
 
     assert [warning.consequence for warning in warnings] == [Consequence.NO_PROTECTION]
-    assert stripped(warnings) == (protected.providers[0].address,)
-    assert warnings_of_going_back(bare, protected.lock_file.entries) == ()
-    assert warnings_of_going_back(protected, protected.lock_file.entries) == ()
-    assert warnings_of_going_back(protected, ()) == (), "an entry that was not there, or of another version"
+    assert list_unprotected_providers(warnings) == (protected.providers[0].address,)
+    assert collect_revert_warnings(bare, protected.lock_file.entries) == ()
+    assert collect_revert_warnings(protected, protected.lock_file.entries) == ()
+    assert collect_revert_warnings(protected, ()) == (), "an entry that was not there, or of another version"

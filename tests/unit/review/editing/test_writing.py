@@ -10,74 +10,76 @@ from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.writing import (
     LastWrite,
     Undo,
-    after_going_back,
-    after_writing,
-    remaining,
-    to_think_of,
-    unwritten,
-    what_undo_takes_back,
+    clear_written_decisions,
+    find_unsaved_decisions,
+    find_write_concerns,
+    get_undo_target,
+    restore_decisions,
+    snapshot_write_concerns,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
 
-NEW = HashKey.of(NULL.address, NULL.zh("linux_arm64"))
+NEW = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))
 
 
 def test_findings_that_stay_are_named_until_they_are_dropped() -> None:
     review = audited()
-    first = {each.key: (each.decision, each.made) for each in remaining(review)}
+    first = {each.key: (each.decision, each.explicit) for each in find_write_concerns(review)}
     dropped = deciding(review, (SUSPECT, Decision.DROP))
     kept = deciding(review, (SUSPECT, Decision.KEEP))
 
     assert first == {
         SUSPECT: (Decision.UNDECIDED, False),
-        HashKey.of(RELAY.address, MADE_UP): (Decision.UNDECIDED, False),
+        HashKey.from_hash(RELAY.address, MADE_UP): (Decision.UNDECIDED, False),
     }
-    assert SUSPECT not in {each.key for each in remaining(dropped)}
-    assert {each.key: each.made for each in remaining(kept)}[SUSPECT] is True
-    assert (SUSPECT, Verdict.DISOWNED, Decision.KEEP) in to_think_of(kept)
+    assert SUSPECT not in {each.key for each in find_write_concerns(dropped)}
+    assert {each.key: each.explicit for each in find_write_concerns(kept)}[SUSPECT] is True
+    assert (SUSPECT, Verdict.DISOWNED, Decision.KEEP) in snapshot_write_concerns(kept)
 
 
 def test_an_addition_that_no_rule_would_record_is_named() -> None:
     review = audited()
     offered = next(row for row in edge(review).rows if row.verdict is Verdict.OFFERED)
-    key = HashKey.of(EDGE.address, offered.hash)
+    key = HashKey.from_hash(EDGE.address, offered.hash)
     added = deciding(review, (key, Decision.ADD))
 
-    assert [each.verdict for each in remaining(added) if each.key == key] == [Verdict.OFFERED]
+    assert [each.verdict for each in find_write_concerns(added) if each.key == key] == [Verdict.OFFERED]
 
 
 def test_what_waits_for_its_audit_is_no_finding_yet() -> None:
-    assert remaining(not_audited()) == ()
+    assert find_write_concerns(not_audited()) == ()
 
 
 def test_an_approved_finding_is_not_left_to_think_of() -> None:
     accepted_one = held(keeper(approvals=record(ANVIL, MADE_UP)))
 
-    assert MADE_UP.text in {each.key.hash for each in remaining(held())}
-    assert MADE_UP.text not in {each.key.hash for each in remaining(accepted_one)}
+    assert MADE_UP.text in {each.key.hash for each in find_write_concerns(held())}
+    assert MADE_UP.text not in {each.key.hash for each in find_write_concerns(accepted_one)}
 
 
 def test_only_decisions_that_change_the_file_would_be_lost() -> None:
     review, nobody = audited(), HashKey("nobody/a/b", "zh:x")
     decided = deciding(review, (SUSPECT, Decision.DROP), (NEW, Decision.ADD), (nobody, Decision.DROP))
 
-    assert unwritten(review) == ()
-    assert unwritten(deciding(review, (SUSPECT, Decision.KEEP))) == ()
-    assert {(HashKey.of(provider.address, row.hash), what) for provider, row, what in unwritten(decided)} == {
+    assert find_unsaved_decisions(review) == ()
+    assert find_unsaved_decisions(deciding(review, (SUSPECT, Decision.KEEP))) == ()
+    assert {
+        (HashKey.from_hash(provider.address, row.hash), what) for provider, row, what in find_unsaved_decisions(decided)
+    } == {
         (SUSPECT, Decision.DROP),
         (NEW, Decision.ADD),
     }
 
 
 def test_a_decision_that_fits_no_longer_is_not_lost() -> None:
-    assert unwritten(deciding(audited(), (SUSPECT, Decision.ADD))) == ()
+    assert find_unsaved_decisions(deciding(audited(), (SUSPECT, Decision.ADD))) == ()
 
 
 def test_after_writing_only_what_is_kept_stays_decided_and_undo_does_not_reach_back() -> None:
-    kept = HashKey.of(RELAY.address, MADE_UP)
-    after = after_writing(deciding(audited(), (SUSPECT, Decision.DROP), (kept, Decision.KEEP)).decisions)
+    kept = HashKey.from_hash(RELAY.address, MADE_UP)
+    after = clear_written_decisions(deciding(audited(), (SUSPECT, Decision.DROP), (kept, Decision.KEEP)).decisions)
 
-    assert dict(after.made) == {kept: Decision.KEEP}
+    assert dict(after.current) == {kept: Decision.KEEP}
     assert after.past == ()
     assert after.future == ()
 
@@ -85,11 +87,11 @@ def test_after_writing_only_what_is_kept_stays_decided_and_undo_does_not_reach_b
 def test_undo_takes_decisions_back_first_and_then_a_write_that_still_stands() -> None:
     before = deciding(audited(), (SUSPECT, Decision.DROP))
     clean = audited()
-    last = LastWrite.of(before, clean.lock_file)
+    last = LastWrite.from_review(before, clean.lock_file)
     elsewhere = LastWrite(before=last.before, after=last.after + b"#", decisions=last.decisions)
 
-    assert what_undo_takes_back(before, last) is Undo.DECISION
-    assert what_undo_takes_back(clean, last) is Undo.WRITE
-    assert what_undo_takes_back(clean, elsewhere) is Undo.NOTHING
-    assert what_undo_takes_back(clean, None) is Undo.NOTHING
-    assert after_going_back(last) == before.decisions
+    assert get_undo_target(before, last) is Undo.DECISION
+    assert get_undo_target(clean, last) is Undo.WRITE
+    assert get_undo_target(clean, elsewhere) is Undo.NOTHING
+    assert get_undo_target(clean, None) is Undo.NOTHING
+    assert restore_decisions(last) == before.decisions

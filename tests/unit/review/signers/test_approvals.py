@@ -14,12 +14,12 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals, ApprovalSignature
 from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.context import StandardFile, Standards
+from lockwarden.core.review.context import ContextFile, ReviewContext
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.signers.other_signatures import signings_in_run
+from lockwarden.core.review.signers.other_signatures import collect_run_signings
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
@@ -33,7 +33,7 @@ YESTERDAY, TOMORROW = TODAY - timedelta(days=1), TODAY + timedelta(days=1)
 
 
 def held(*locked: Hash, records: tuple[Approval, ...], rules: Policy = NO_POLICY, authenticated: bool = True) -> Review:
-    standards = Standards(policy=rules, approvals=Approvals(records=records), today=TODAY)
+    standards = ReviewContext(policy=rules, approvals=Approvals(records=records), today=TODAY)
     return review(locked, audit(origin_with(LINUX, authenticated=authenticated)), standards=standards)
 
 
@@ -44,21 +44,21 @@ def row_of(done: Review, hash_: Hash) -> HashRow:
 class TestWhichRecordHolds:
     @table(("until", "holds"), [(None, True), (TOMORROW, True), (TODAY, True), (YESTERDAY, False)])
     def test_a_record_holds_through_its_last_day(self, until: date | None, holds: bool) -> None:
-        assert approval(STRANGE, until=until).holds(TODAY) is holds
+        assert approval(STRANGE, until=until).is_valid_on(TODAY) is holds
 
     def test_a_record_without_a_last_day_holds_for_a_year(self) -> None:
         record = approval(STRANGE, until=None)
         last = record.at.date() + timedelta(days=365)
-        assert record.ends == last
-        assert record.holds(last)
-        assert not record.holds(last + timedelta(days=1))
-        assert replace(record, at=datetime(9999, 5, 20, tzinfo=UTC)).ends == date.max
+        assert record.expires_on == last
+        assert record.is_valid_on(last)
+        assert not record.is_valid_on(last + timedelta(days=1))
+        assert replace(record, at=datetime(9999, 5, 20, tzinfo=UTC)).expires_on == date.max
 
     @table(("ahead", "holds"), [(1, True), (2, False), (3000, False)])
     def test_a_record_does_not_hold_before_the_day_on_which_it_claims_to_be_made(self, ahead: int, holds: bool) -> None:
         made = datetime(TODAY.year, TODAY.month, TODAY.day, 23, tzinfo=UTC) + timedelta(days=ahead)
         record = replace(approval(STRANGE, until=None), at=made)
-        assert record.holds(TODAY) is holds
+        assert record.is_valid_on(TODAY) is holds
         row = row_of(held(STRANGE, records=(record,)), STRANGE)
         assert (row.approval is record) is holds
         told = " ".join(reason.text for reason in row.reasons)
@@ -67,28 +67,32 @@ class TestWhichRecordHolds:
 
     def test_one_for_exactly_this_hash_of_exactly_this_version_of_exactly_this_provider(self) -> None:
         known = Approvals(records=(approval(STRANGE, OWN[0]),))
-        assert known.of(ADDRESS, VERSION, STRANGE, today=TODAY) is known.records[0]
-        assert known.of(ADDRESS, VERSION, OWN[1], today=TODAY) is None
-        assert known.of(ADDRESS, Version.parse("1.2.4"), STRANGE, today=TODAY) is None
-        assert known.of(ADDRESS, Version.parse("1.2.3+other"), STRANGE, today=TODAY) is None
-        assert known.of(ProviderAddress.parse("acme/widget"), VERSION, STRANGE, today=TODAY) is None
+        assert known.find_valid(ADDRESS, VERSION, STRANGE, today=TODAY) is known.records[0]
+        assert known.find_valid(ADDRESS, VERSION, OWN[1], today=TODAY) is None
+        assert known.find_valid(ADDRESS, Version.parse("1.2.4"), STRANGE, today=TODAY) is None
+        assert known.find_valid(ADDRESS, Version.parse("1.2.3+other"), STRANGE, today=TODAY) is None
+        assert known.find_valid(ProviderAddress.parse("acme/widget"), VERSION, STRANGE, today=TODAY) is None
 
     def test_one_other_character_is_another_hash(self) -> None:
         known = Approvals(records=(approval(zh("a")),))
         text = zh("a").text
-        assert known.of(ADDRESS, VERSION, Hash(text[:-1] + ("0" if text[-1] != "0" else "1")), today=TODAY) is None
+        assert (
+            known.find_valid(ADDRESS, VERSION, Hash(text[:-1] + ("0" if text[-1] != "0" else "1")), today=TODAY) is None
+        )
 
     def test_the_first_that_holds_is_taken(self) -> None:
         records = (approval(STRANGE, until=YESTERDAY, line=1), approval(STRANGE, line=9), approval(STRANGE, line=17))
-        assert Approvals(records=records).of(ADDRESS, VERSION, STRANGE, today=TODAY) is records[1]
+        assert Approvals(records=records).find_valid(ADDRESS, VERSION, STRANGE, today=TODAY) is records[1]
 
     def test_expired_is_the_last_record_when_none_holds(self) -> None:
         older, newer = approval(STRANGE, until=YESTERDAY, line=1), approval(STRANGE, until=YESTERDAY, line=9)
         known = Approvals(records=(older, newer))
-        assert known.expired(ADDRESS, VERSION, STRANGE, today=TODAY) is newer
-        assert Approvals(records=(older, approval(STRANGE))).expired(ADDRESS, VERSION, STRANGE, today=TODAY) is None
-        assert known.expired(ADDRESS, VERSION, zh("other"), today=TODAY) is None
-        assert NO_APPROVALS.expired(ADDRESS, VERSION, STRANGE, today=TODAY) is None
+        assert known.find_expired(ADDRESS, VERSION, STRANGE, today=TODAY) is newer
+        assert (
+            Approvals(records=(older, approval(STRANGE))).find_expired(ADDRESS, VERSION, STRANGE, today=TODAY) is None
+        )
+        assert known.find_expired(ADDRESS, VERSION, zh("other"), today=TODAY) is None
+        assert NO_APPROVALS.find_expired(ADDRESS, VERSION, STRANGE, today=TODAY) is None
 
     def test_a_record_is_called_by_its_file_and_line(self) -> None:
         assert str(approval(STRANGE, line=4)) == ".lockwarden/approvals.hcl line 4"
@@ -98,15 +102,15 @@ class TestWhatItAccepts:
     def test_an_unexplained_hash_stays_unexplained_and_no_longer_objects_and_who_said_so_comes_first(self) -> None:
         done = held(*OWN, STRANGE, records=(approval(STRANGE, until=TOMORROW),))
         row = row_of(done, STRANGE)
-        assert (row.verdict, row.objects) == (Verdict.UNEXPLAINED, False)
+        assert (row.verdict, row.is_blocking) == (Verdict.UNEXPLAINED, False)
         assert row.reasons[0].tone is Tone.FOR
         assert row.reasons[0].text == (
             "approved by Ann <ann@example.test> on 2026-05-20, until 2026-06-02: built in house"
         )
         assert row.reasons[0].evidence == (".lockwarden/approvals.hcl line 1",)
         assert Tone.ADVICE not in {reason.tone for reason in row.reasons}
-        assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
-        assert done.providers[0].approved == 1
+        assert done.exit_code is ExitCode.OK
+        assert done.providers[0].approved_count == 1
 
     def test_without_an_end_the_year_is_told(self) -> None:
         done = held(STRANGE, records=(approval(STRANGE),))
@@ -118,22 +122,22 @@ class TestWhatItAccepts:
 
     def test_one_hash_of_two_leaves_the_other_a_finding(self) -> None:
         done = held(STRANGE, h1("second"), records=(approval(STRANGE),))
-        assert [row_of(done, hash_).objects for hash_ in (STRANGE, h1("second"))] == [False, True]
+        assert [row_of(done, hash_).is_blocking for hash_ in (STRANGE, h1("second"))] == [False, True]
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_a_disowned_hash_is_never_accepted_and_the_row_says_so(self) -> None:
         done = held(zh("planted"), records=(approval(zh("planted")),))
         row = row_of(done, zh("planted"))
-        assert (row.verdict, row.objects) == (Verdict.DISOWNED, True)
+        assert (row.verdict, row.is_blocking) == (Verdict.DISOWNED, True)
         assert row.reasons[0].tone is Tone.AGAINST
         assert "what the origin disowns is never accepted" in row.reasons[-1].text
         assert not any(reason.tone is Tone.FOR for reason in row.reasons)
         assert done.exit_code is ExitCode.FINDINGS
-        assert done.providers[0].approved == 0
+        assert done.providers[0].approved_count == 0
 
     def test_an_expired_record_accepts_nothing_and_is_told(self) -> None:
         done = held(STRANGE, records=(approval(STRANGE, until=YESTERDAY),))
-        assert row_of(done, STRANGE).objects
+        assert row_of(done, STRANGE).is_blocking
         assert "held until 2026-05-31 and no longer counts" in row_of(done, STRANGE).reasons[-1].text
         assert done.exit_code is ExitCode.FINDINGS
 
@@ -142,13 +146,13 @@ class TestWhatItAccepts:
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_an_unchecked_hash_stays_incomplete(self) -> None:
-        standards = Standards(approvals=Approvals(records=(approval(STRANGE),)), today=TODAY)
+        standards = ReviewContext(approvals=Approvals(records=(approval(STRANGE),)), today=TODAY)
         assert review((STRANGE,), standards=standards).exit_code is ExitCode.INCOMPLETE
 
     def test_a_confirmed_hash_is_told_of_and_counts_as_no_approved_finding(self) -> None:
         done = held(*OWN, records=(approval(OWN[0]),))
         assert row_of(done, OWN[0]).approval is not None
-        assert done.providers[0].approved == 0
+        assert done.providers[0].approved_count == 0
 
     def test_a_hash_that_is_not_locked_has_no_approval(self) -> None:
         done = held(OWN[0], records=(approval(OWN[1]),))
@@ -157,18 +161,18 @@ class TestWhatItAccepts:
 
     def test_it_decides_nothing_and_suggests_nothing(self) -> None:
         done = held(*OWN, STRANGE, records=(approval(STRANGE),))
-        assert done.decision(done.providers[0], row_of(done, STRANGE)) is Decision.UNDECIDED
-        assert done.suggested(done.providers) == ()
-        assert done.next_lock_file(SECOND_READER) == done.lock_file.data
+        assert done.get_decision(done.providers[0], row_of(done, STRANGE)) is Decision.UNDECIDED
+        assert done.list_suggestions(done.providers) == ()
+        assert done.render_lock_file(SECOND_READER) == done.lock_file.data
 
     def test_it_takes_nothing_from_the_key_change_alarm(self) -> None:
         known = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        standards = Standards(
+        standards = ReviewContext(
             policy=policy(key(FINGERPRINT)), approvals=Approvals(records=(approval(*OWN),)), today=TODAY
         )
         done = review(OWN, known, standards=standards)
-        assert not any(row.objects for row in done.providers[0].rows)
-        assert done.providers[0].alarmed
+        assert not any(row.is_blocking for row in done.providers[0].rows)
+        assert done.providers[0].key_changed
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_it_takes_nothing_from_other_requirements(self) -> None:
@@ -180,7 +184,7 @@ class TestWhatItAccepts:
         rules = policy(requirement(signed=True))
         assert held(*OWN, records=(), rules=rules, authenticated=False).exit_code is ExitCode.FINDINGS
         done = held(*OWN, records=(approval(*OWN),), rules=rules, authenticated=False)
-        assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert done.exit_code is ExitCode.OK
 
 
 SIGNATURE = ApprovalSignature(
@@ -198,11 +202,11 @@ class TestSignedRecords:
         assert [signer.name for signer in row.disposition.signed_otherwise_by] == ["SHA256:lbms"]
         assert row.disposition.signed_by_fingerprints == frozenset()
         assert row.verdict is Verdict.UNEXPLAINED
-        assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
+        assert done.exit_code is ExitCode.OK
 
     def test_a_record_for_another_platform_than_the_hash_is_known_to_be_of_does_not_help(self) -> None:
         rules = policy(requirement(signed=True))
-        for platform, code in ((DARWIN, ExitCode.FINDINGS), (LINUX, ExitCode.NOTHING_TO_OBJECT)):
+        for platform, code in ((DARWIN, ExitCode.FINDINGS), (LINUX, ExitCode.OK)):
             records = (replace(approval(*OWN), platform=platform),)
             done = held(*OWN, records=records, rules=rules, authenticated=False)
             assert done.exit_code is code, platform
@@ -242,9 +246,9 @@ class TestRequiredSignatures:
         signed = replace(approval(*OWN), signature=SIGNATURE)
         done = held(*OWN, records=(signed, replace(signed, hashes=frozenset({STRANGE})), approval(STRANGE)))
         verdict = DocumentVerdict(state=EvidenceState.GOOD, signer=SIGNATURE.signer, serial=SIGNATURE.serial)
-        file = StandardFile(path="approvals.hcl", digest="ab" * 32, signature=verdict)
-        plain = StandardFile(path="approvals.hcl", digest="cd" * 32)
-        (signing,) = signings_in_run([done.with_standards(replace(done.standards, approval_files=(plain, file)))])
+        file = ContextFile(path="approvals.hcl", digest="ab" * 32, signature=verdict)
+        plain = ContextFile(path="approvals.hcl", digest="cd" * 32)
+        (signing,) = collect_run_signings([done.with_context(replace(done.context, approval_files=(plain, file)))])
         assert signing.hashes == {*OWN, STRANGE}
         assert signing.signature.counts
         assert (signing.signature.document.kind, signing.signature.document.digest) == (
@@ -252,8 +256,10 @@ class TestRequiredSignatures:
             f"sha256:{'ab' * 32}",
         )
         assert signing.signature.signer.name == "SHA256:lbms"
-        waiting = Review.start(done.lock_file, settings=done.settings, platforms=[LINUX], standards=done.standards)
-        assert [each.source for each in signings_in_run([waiting])] == [signed.path], "also before any audit has ended"
+        waiting = Review.start(done.lock_file, settings=done.settings, platforms=[LINUX], context=done.context)
+        assert [each.source for each in collect_run_signings([waiting])] == [signed.path], (
+            "also before any audit has ended"
+        )
         gone = replace(signed, until=YESTERDAY)
         other = replace(signed, version=Version.parse("9.9.9"))
-        assert signings_in_run([held(*OWN, records=(gone, other))]) == ()
+        assert collect_run_signings([held(*OWN, records=(gone, other))]) == ()

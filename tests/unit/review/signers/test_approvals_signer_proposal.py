@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.review.signers.signers_proposal import signer_proposal
+from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 
 FINGERPRINT = "SHA256:lbmsoA0yIEcEiVDRnMWuzm+nV+3ZEEpVIURqFoeSspg"
@@ -21,7 +21,7 @@ APPROVALS = Approvals(path=".lockwarden/approvals.hcl", records=(approval(h1("a"
 
 
 def test_it_is_a_comment_that_trusts_nobody_and_a_rule_once_its_marks_are_gone() -> None:
-    text = signer_proposal(APPROVALS, (UNNAMED, None, UNNAMED)).decode()
+    text = propose_approval_signers(APPROVALS, (UNNAMED, None, UNNAMED)).decode()
     assert all(line.startswith("#") for line in text.splitlines())
     assert "under the name ada@example.test" in text
     nobody = read_policy(text.encode(), path="p", folder=Path("/srv"))
@@ -33,7 +33,7 @@ def test_it_is_a_comment_that_trusts_nobody_and_a_rule_once_its_marks_are_gone()
 
 
 def test_a_file_without_records_and_without_a_name_is_proposed_for_every_provider() -> None:
-    text = signer_proposal(replace(APPROVALS, records=(), signer=""), (UNNAMED,)).decode()
+    text = propose_approval_signers(replace(APPROVALS, records=(), signer=""), (UNNAMED,)).decode()
     assert 'providers = ["*/*/*"]' in text
     assert "owner" not in text
 
@@ -48,4 +48,4 @@ def test_a_file_without_records_and_without_a_name_is_proposed_for_every_provide
     ],
 )
 def test_of_anything_else_there_is_nothing_to_propose(verdict: DocumentVerdict | None) -> None:
-    assert signer_proposal(APPROVALS, (verdict,)) == b""
+    assert propose_approval_signers(APPROVALS, (verdict,)) == b""

@@ -25,12 +25,12 @@ from lockwarden.core.evidence.observations import Observation
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.policy.model import OtherKey, Policy, Rule
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.policy.signature_problems import signature_problems
-from lockwarden.core.review.context import Standards
+from lockwarden.core.policy.signature_problems import report_other_signatures
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
-from lockwarden.core.review.editing.write_warnings import Consequence, signed_additions, write_warnings
-from lockwarden.core.review.signers.policy_proposal import proposal
-from lockwarden.core.review.signers.signers_proposal import proposed_signers
+from lockwarden.core.review.editing.write_warnings import Consequence, collect_write_warnings, describe_signed_additions
+from lockwarden.core.review.signers.policy_proposal import propose_policy
+from lockwarden.core.review.signers.signers_proposal import propose_other_signers
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.severity import Severity
@@ -43,7 +43,7 @@ RULE = OtherKey(
     owner="",
     providers=(ProviderPattern.parse("*/*/*"),),
 )
-HELD = Standards(policy=Policy(path="policy.hcl", other_keys=(RULE,)), now=datetime(2027, 1, 1, tzinfo=UTC))
+HELD = ReviewContext(policy=Policy(path="policy.hcl", other_keys=(RULE,)), now=datetime(2027, 1, 1, tzinfo=UTC))
 
 
 def mirror(*states: EvidenceState) -> Audit:
@@ -63,24 +63,24 @@ def mirror(*states: EvidenceState) -> Audit:
 def test_the_signer_of_what_is_added_is_told_before_it_is_written() -> None:
     begun = review([], mirror(), standards=HELD)
     (provider,) = begun.providers
-    keys = [(HashKey.of(provider.address, hash_), Decision.ADD) for hash_ in (zh("linux"), zh("darwin"))]
+    keys = [(HashKey.from_hash(provider.address, hash_), Decision.ADD) for hash_ in (zh("linux"), zh("darwin"))]
     decided = begun.with_decisions(Decisions().decide(keys))
-    told = [each for each in write_warnings(decided) if each.consequence is Consequence.SIGNED_OTHERWISE]
+    told = [each for each in collect_write_warnings(decided) if each.consequence is Consequence.SIGNED_OTHERWISE]
     who = f"{COSIGN_KEY} (cosign-key), whom policy.hcl line 3 names"
     assert [each.text for each in told] == [f"2 hashes signed by {who}, 1 of which no client would record by itself"]
-    assert not told[0].strips
-    assert [*signed_additions(provider, [zh("linux")])] == [f"1 hash signed by {who}"]
-    assert [*signed_additions(provider, [])] == []
+    assert not told[0].removes_protection
+    assert [*describe_signed_additions(provider, [zh("linux")])] == [f"1 hash signed by {who}"]
+    assert [*describe_signed_additions(provider, [])] == []
 
 
 def test_what_no_rule_names_is_announced_by_nobody() -> None:
     (provider,) = review([], mirror()).providers
-    assert [*signed_additions(provider, [zh("linux"), zh("darwin")])] == []
+    assert [*describe_signed_additions(provider, [zh("linux"), zh("darwin")])] == []
 
 
 def test_what_was_seen_is_proposed_in_comments_and_trusts_nobody() -> None:
-    written = proposal(
-        [mirror(EvidenceState.NO_KNOWN_KEY)], [lock_file(entry_text(zh("linux")))], seen=date(2027, 1, 1)
+    written = propose_policy(
+        [mirror(EvidenceState.NO_KNOWN_KEY)], [lock_file(entry_text(zh("linux")))], today=date(2027, 1, 1)
     )
     assert f'# signing_key "{COSIGN_KEY}" {{\n#   scheme     = "cosign-key"\n'.encode() in written
     assert b'#   public_key = "keys/aaaaaaaaaaaaaaaa.pub"\n' in written
@@ -102,7 +102,7 @@ def test_a_signer_without_a_name_and_an_identity_are_proposed_as_far_as_they_go(
         seen_signature(state=EvidenceState.BAD),
         *(replace(seen_signature(state=EvidenceState.IDENTITY_MISMATCH), signer=signer) for signer in (identity, bare)),
     )
-    whole, with_bare, nameless = proposed_signers([audit(replace(answer(MIRROR), other_signatures=signatures))])
+    whole, with_bare, nameless = propose_other_signers([audit(replace(answer(MIRROR), other_signatures=signatures))])
     assert 'signing_identity "release" {' in with_bare
     assert 'signing_identity "release" {' in whole
     assert '  source_repository = "https://git.example.test"' in whole
@@ -113,7 +113,7 @@ def test_a_signer_without_a_name_and_an_identity_are_proposed_as_far_as_they_go(
 
 def test_where_nobody_could_look_is_a_warning_only_where_a_rule_waits_for_a_signature() -> None:
     gap = replace(answer(MIRROR), signature_gaps=("the tag x could not be asked for",))
-    (named,), (bare,) = (tuple(signature_problems(audit(gap), ruled=ruled)) for ruled in (True, False))
+    (named,), (bare,) = (tuple(report_other_signatures(audit(gap), ruled=ruled)) for ruled in (True, False))
     assert (named.severity, bare.severity) == (Severity.WARNING, Severity.NOTE)
     assert "is not fully known: the tag x could not be asked for" in named.message
 
@@ -122,11 +122,11 @@ def test_each_state_has_its_own_code_and_weight() -> None:
     every = [state for state in EvidenceState if state is not EvidenceState.GOOD]
     signatures = tuple(seen_signature(state=state) for state in every)
     asked = audit(replace(answer(MIRROR), other_signatures=signatures))
-    told = dict(zip(every, signature_problems(asked, ruled=True), strict=True))
+    told = dict(zip(every, report_other_signatures(asked, ruled=True), strict=True))
     notes = {state for state in every if told[state].severity is Severity.NOTE}
     assert notes == {EvidenceState.NO_KNOWN_KEY, EvidenceState.IDENTITY_MISMATCH}
     opened = {state for state in every if told[state].severity is Severity.WARNING}
     assert opened == {EvidenceState.UNSUPPORTED, EvidenceState.LOG_PROOF_MISSING, EvidenceState.LOG_UNKNOWN}
     assert len({problem.code for problem in told.values()}) == 9
     signed = replace(asked.source_answers[0], other_signatures=(*signatures, seen_signature(rule="policy")))
-    assert {problem.severity for problem in signature_problems(audit(signed), ruled=True)} == {Severity.NOTE}
+    assert {problem.severity for problem in report_other_signatures(audit(signed), ruled=True)} == {Severity.NOTE}

@@ -7,8 +7,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.policy.model import NO_POLICY
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.key_use import KeyUse, key_uses
-from lockwarden.core.review.signers.trusted_keys import is_distrusted, is_trusted, key_trust, trust_warning
+from lockwarden.core.review.signers.key_use import KeyUse, collect_key_uses
+from lockwarden.core.review.signers.trusted_keys import build_trust_warning, get_key_trust, is_distrusted, is_trusted
 
 
 def signer_of(review: Review, address: object) -> KeyUse:
@@ -16,18 +16,18 @@ def signer_of(review: Review, address: object) -> KeyUse:
     audits = [provider.audit for provider in review.providers if provider.audit is not None]
     return next(
         use
-        for use in key_uses(audits)
-        if any(signing.made_here and signing.address == address for signing in use.signings)
+        for use in collect_key_uses(audits)
+        if any(signing.is_issuer and signing.address == address for signing in use.signings)
     )
 
 
 def test_whoever_would_trust_another_key_than_the_one_that_is_named_is_warned() -> None:
     review = held()
-    use, policy = signer_of(review, KILN.address), review.standards.policy
+    use, policy = signer_of(review, KILN.address), review.context.policy
 
-    assert review.provider(KILN.address).alarmed
-    assert key_trust(policy, KILN.address, use.key.fingerprint) is False
-    assert trust_warning(policy, use).startswith("This is not the key that ")
+    assert review.get_provider(KILN.address).key_changed
+    assert get_key_trust(policy, KILN.address, use.key.fingerprint) is False
+    assert build_trust_warning(policy, use).startswith("This is not the key that ")
     assert is_distrusted(policy, use)
     assert not is_trusted(policy, use)
 
@@ -36,22 +36,22 @@ def test_where_no_key_is_named_or_this_one_is_nothing_is_silenced() -> None:
     review, free = held(), held(keeper(policy=b""))
     named = signer_of(review, GAUGE.address)
 
-    assert key_trust(review.standards.policy, GAUGE.address, named.key.fingerprint)
-    assert trust_warning(review.standards.policy, named) == ""
-    assert is_trusted(review.standards.policy, named)
-    assert not is_distrusted(review.standards.policy, named)
-    assert not is_distrusted(free.standards.policy, named)
-    assert trust_warning(free.standards.policy, signer_of(free, KILN.address)) == ""
+    assert get_key_trust(review.context.policy, GAUGE.address, named.key.fingerprint)
+    assert build_trust_warning(review.context.policy, named) == ""
+    assert is_trusted(review.context.policy, named)
+    assert not is_distrusted(review.context.policy, named)
+    assert not is_distrusted(free.context.policy, named)
+    assert build_trust_warning(free.context.policy, signer_of(free, KILN.address)) == ""
 
 
 def test_of_several_policies_each_that_names_keys_for_the_provider_has_to_name_this_one() -> None:
     review = held()
     named, other = signer_of(review, GAUGE.address), signer_of(review, KILN.address)
-    policy = review.standards.policy
+    policy = review.context.policy
     swapped = replace(policy, keys=tuple(replace(key, fingerprint=other.key.fingerprint) for key in policy.keys))
     fingerprint = named.key.fingerprint
 
-    assert key_trust(replace(policy, also=(NO_POLICY,)), GAUGE.address, fingerprint)
-    assert key_trust(replace(policy, also=(swapped,)), GAUGE.address, fingerprint) is False
-    assert key_trust(replace(swapped, also=(policy,)), GAUGE.address, fingerprint) is False
-    assert key_trust(NO_POLICY, GAUGE.address, fingerprint) is None
+    assert get_key_trust(replace(policy, also=(NO_POLICY,)), GAUGE.address, fingerprint)
+    assert get_key_trust(replace(policy, also=(swapped,)), GAUGE.address, fingerprint) is False
+    assert get_key_trust(replace(swapped, also=(policy,)), GAUGE.address, fingerprint) is False
+    assert get_key_trust(NO_POLICY, GAUGE.address, fingerprint) is None

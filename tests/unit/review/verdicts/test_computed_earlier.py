@@ -8,25 +8,25 @@ from builders.audits import LINUX, ORIGIN, computed, h1, zh
 from msgspec.structs import replace
 
 from lockwarden.core.reports.json.observations import ComputedLocallyJson
-from lockwarden.core.review.verdicts.reasons import describe
+from lockwarden.core.review.verdicts.reasons import describe_observation
 
 TODAY = computed(LINUX, package_zh=zh("a"))
 EARLIER = replace(TODAY, computed_on=datetime(2026, 3, 4, 5, 6, 7, tzinfo=UTC))
 
 
 def test_the_sentence_tells_when_and_that_the_bytes_were_not_fetched_again() -> None:
-    reason = describe(h1("a"), EARLIER, counts=True, contradiction="")
+    reason = describe_observation(h1("a"), EARLIER, sufficient=True, contradiction="")
     assert reason.text == (
         f"computed here on 2026-03-04 from bytes with the digest of the {LINUX} package of {ORIGIN.id},"
         " which were not fetched again"
     )
     assert reason.evidence[-1] == f"archive {zh('a')}"
-    assert "2026" not in describe(h1("a"), TODAY, counts=True, contradiction="").text
+    assert "2026" not in describe_observation(h1("a"), TODAY, sufficient=True, contradiction="").text
 
 
 def test_the_json_tells_when() -> None:
-    assert ComputedLocallyJson.of(EARLIER).computed_on == "2026-03-04T05:06:07Z"
-    assert ComputedLocallyJson.of(TODAY).computed_on is None
+    assert ComputedLocallyJson.from_model(EARLIER).computed_on == "2026-03-04T05:06:07Z"
+    assert ComputedLocallyJson.from_model(TODAY).computed_on is None
 
 
 def test_it_vouches_as_much() -> None:

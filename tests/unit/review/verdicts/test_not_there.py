@@ -25,9 +25,9 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import Basis, ListShape
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Judgement, Verdict, judge_locked
+from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
@@ -37,7 +37,7 @@ STRANGE = h1("nobody made this")
 CREDENTIALS = "add a credentials block"
 
 
-def denied(*, absent: bool = False, listed: bool = True, every: bool = False) -> SourceAnswer:
+def denied(*, absent: bool = False, listed: bool = True, every: bool = False) -> SourceResult:
     """An origin that gave out the Linux package and answers that there is none for macOS, or for neither."""
     known = origin_with(*([] if every else [LINUX]), listed_too=[DARWIN] if listed else [])
     gone = [LINUX, DARWIN] if every else [DARWIN]
@@ -68,11 +68,11 @@ UNPACKED = replace(FULL_MIRROR, packages=(replace(package(LINUX, h1=h1("m")), ba
 
 
 def judged(
-    hash_: Hash, *source_answers: SourceAnswer, pinned: bool = False, address: ProviderAddress = ADDRESS
-) -> Judgement:
+    hash_: Hash, *source_answers: SourceResult, pinned: bool = False, address: ProviderAddress = ADDRESS
+) -> Evaluation:
     keys = {FINGERPRINT: "line 1"} if pinned else {}
     release = audit(*source_answers, address=address)
-    return judge_locked(hash_, Evidence(release, frozenset({LINUX}), trusted_keys=keys))
+    return evaluate_locked_hash(hash_, Evidence(release, frozenset({LINUX}), trusted_keys=keys))
 
 
 @table(
@@ -114,7 +114,7 @@ def judged(
         (STRANGE, [GONE, UNPACKED], Verdict.UNEXPLAINED, "no other source has such a package"),
     ],
 )
-def test_a_situation(hash_: Hash, source_answers: list[SourceAnswer], verdict: Verdict, words: str) -> None:
+def test_a_situation(hash_: Hash, source_answers: list[SourceResult], verdict: Verdict, words: str) -> None:
     judgement = judged(hash_, *source_answers)
     assert judgement.verdict is verdict
     assert words in "\n".join(reason.text for reason in judgement.reasons)
@@ -162,7 +162,7 @@ def test_the_public_registries_hide_nothing() -> None:
     assert found.verdict is Verdict.UNEXPLAINED
 
 
-def unasked(hint: str = "") -> SourceAnswer:
+def unasked(hint: str = "") -> SourceResult:
     return answer(ORIGIN, outcome=Outcome.NOT_ASKED, detail="", platforms=None, hint=hint)
 
 
@@ -222,7 +222,7 @@ FAILED = replace(
     ],
 )
 def test_what_is_advised_helps_in_the_situation(
-    hash_: Hash, source_answers: list[SourceAnswer], told: str, advice: str
+    hash_: Hash, source_answers: list[SourceResult], told: str, advice: str
 ) -> None:
     *reasons, last = judged(hash_, *source_answers).reasons
     assert any(told in reason.text for reason in reasons)

@@ -7,14 +7,14 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import Basis, ListShape, Observation
-from lockwarden.core.review.verdicts.reasons import Reason, Tone, describe, fingerprint_groups
+from lockwarden.core.review.verdicts.reasons import Reason, Tone, describe_observation, format_fingerprint
 from lockwarden.core.values.signing_keys import SignatureState
 
 HASH = zh("any")
 
 
 def told(observation: Observation, *, counts: bool = True, contradiction: str = "") -> Reason:
-    return describe(HASH, observation, counts=counts, contradiction=contradiction)
+    return describe_observation(HASH, observation, sufficient=counts, contradiction=contradiction)
 
 
 @table(
@@ -65,8 +65,8 @@ def test_a_contradiction_and_a_refusal_speak_against_it_and_say_why() -> None:
 def test_the_evidence_has_whole_fingerprints_digests_and_addresses() -> None:
     subkey = "F" * 40
     evidence = told(replace(signed(), signing_fingerprint=subkey)).evidence
-    assert f"key {fingerprint_groups(FINGERPRINT)}" in evidence
-    assert f"signing subkey {fingerprint_groups(subkey)}" in evidence
+    assert f"key {format_fingerprint(FINGERPRINT)}" in evidence
+    assert f"signing subkey {format_fingerprint(subkey)}" in evidence
     assert f"SHA256SUMS sha256 {'5' * 64}, https://registry.example.test/SHA256SUMS" in evidence
     assert told(computed(LINUX, package_zh=zh("archive"))).evidence[-1] == f"archive {zh('archive')}"
     assert told(replace(computed(LINUX), location="")).evidence == ()
@@ -77,4 +77,4 @@ def test_the_primary_key_is_not_named_twice_when_it_signed_itself() -> None:
 
 
 def test_a_fingerprint_is_read_in_groups_of_four() -> None:
-    assert fingerprint_groups("0123456789ABCDEF0123") == "0123 4567 89AB CDEF 0123"
+    assert format_fingerprint("0123456789ABCDEF0123") == "0123 4567 89AB CDEF 0123"

@@ -35,14 +35,14 @@ from builders.tables import table
 from hypothesis import given
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.recorded import RecordedEvidence, age_in_words
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.recorded import RecordedEvidence, format_age
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule, TrustedKey
-from lockwarden.core.review.batch_evaluation import Judging
-from lockwarden.core.review.context import Standards, evidence_under
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.context import ReviewContext, build_evidence
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.review.verdicts.recorded_evidence import as_recorded, limited
-from lockwarden.core.review.verdicts.rules import Judgement, Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.recorded_evidence import mark_as_recorded, restrict_untrusted_bundle
+from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
@@ -62,11 +62,13 @@ BY_A_KEY = replace(UNSIGNED, fingerprint=SSH, doubt="nobody named it")
 
 
 def judged(
-    hash_: Hash, recorded: RecordedEvidence | None, *answers: SourceAnswer, policy: Policy = NO_POLICY
-) -> Judgement:
+    hash_: Hash, recorded: RecordedEvidence | None, *answers: SourceResult, policy: Policy = NO_POLICY
+) -> Evaluation:
     known = audit(*answers)
-    held = Standards(policy=policy, now=NOW).applied_policy(known if recorded is None else as_recorded(known, recorded))
-    return judge_locked(hash_, evidence_under(held, frozenset({LINUX})))
+    held = ReviewContext(policy=policy, now=NOW).apply_policy_to(
+        known if recorded is None else mark_as_recorded(known, recorded)
+    )
+    return evaluate_locked_hash(hash_, build_evidence(held, frozenset({LINUX})))
 
 
 def policy_with(*named: TrustedKey | OtherKey) -> Policy:
@@ -101,9 +103,9 @@ def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_
     told = " ".join(reason.text for reason in judged(h1("linux_amd64"), VOUCHED, origin).reasons)
     assert "computed on 2026-06-01 from the linux_amd64 package of direct by whoever made the evidence" in told
     assert "computed here" not in told
-    unlocked = as_recorded(audit(origin), VOUCHED)
-    offered = judge_unlocked(
-        zh("darwin_arm64"), evidence_under(Standards().applied_policy(unlocked), frozenset()), recorded="x"
+    unlocked = mark_as_recorded(audit(origin), VOUCHED)
+    offered = evaluate_unlocked_hash(
+        zh("darwin_arm64"), build_evidence(ReviewContext().apply_policy_to(unlocked), frozenset()), recorded="x"
     )
     assert (offered.verdict, offered.reasons[-1].tone) == (Verdict.NEW, Tone.NOTE)
 
@@ -149,12 +151,12 @@ def test_a_key_of_the_policy_that_signed_the_file_vouches_for_its_providers_in_i
 def test_what_an_answer_says_that_nobody_vouches_for_is_no_answer() -> None:
     gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
     down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", hint="try again", platforms=None)
-    (said,) = limited(as_recorded(audit(gone), UNSIGNED), NO_POLICY, NOW).source_answers
+    (said,) = restrict_untrusted_bundle(mark_as_recorded(audit(gone), UNSIGNED), NO_POLICY, NOW).source_answers
     assert (said.outcome, said.detail) == (
         Outcome.NO_ANSWER,
         "what the evidence says counts for nothing, since nobody has signed it",
     )
-    (said,) = limited(as_recorded(audit(down), UNSIGNED), NO_POLICY, NOW).source_answers
+    (said,) = restrict_untrusted_bundle(mark_as_recorded(audit(down), UNSIGNED), NO_POLICY, NOW).source_answers
     assert (said.outcome, said.detail, said.hint) == (Outcome.NO_ANSWER, "connection refused", "try again")
 
 
@@ -176,8 +178,8 @@ def test_nothing_that_is_reported_listed_or_computed_counts_and_no_list_without_
         ),
     )
     mirrored = answer(MIRROR, (zh("one"), listed(LINUX)), (zh("one"), trusted(LINUX)))
-    known = as_recorded(audit(said, mirrored), UNSIGNED)
-    origin, mirror = limited(known, policy_with(pinned()), NOW).source_answers
+    known = mark_as_recorded(audit(said, mirrored), UNSIGNED)
+    origin, mirror = restrict_untrusted_bundle(known, policy_with(pinned()), NOW).source_answers
     assert [seen.vouches for _, seen in origin.observations] == [True, False, False, False, False]
     assert [hash_list.hashes for hash_list in origin.lists] == [frozenset({zh("one")})]
     assert origin.lists[0].signers == frozenset({FINGERPRINT})
@@ -185,8 +187,10 @@ def test_nothing_that_is_reported_listed_or_computed_counts_and_no_list_without_
     assert origin.packages[0].hashes == frozenset()
     assert not any(seen.vouches for _, seen in mirror.observations)
     assert mirror.outcome is Outcome.NO_ANSWER
-    again = limited(limited(known, policy_with(pinned()), NOW), policy_with(pinned()), NOW)
-    assert again == limited(known, policy_with(pinned()), NOW)
+    again = restrict_untrusted_bundle(
+        restrict_untrusted_bundle(known, policy_with(pinned()), NOW), policy_with(pinned()), NOW
+    )
+    assert again == restrict_untrusted_bundle(known, policy_with(pinned()), NOW)
 
 
 def test_whoever_leaves_the_origin_out_has_to_be_believed() -> None:
@@ -201,10 +205,10 @@ def test_whoever_leaves_the_origin_out_has_to_be_believed() -> None:
             (UNSIGNED, Verdict.UNCHECKED),
         ):
             assert judged(hash_, recorded, said, policy=policy_with(key)).verdict is verdict
-    (_, origin) = limited(as_recorded(audit(said), UNSIGNED), NO_POLICY, NOW).source_answers
+    (_, origin) = restrict_untrusted_bundle(mark_as_recorded(audit(said), UNSIGNED), NO_POLICY, NOW).source_answers
     assert (origin.source.id, origin.source.is_origin, origin.outcome) == ("direct", True, Outcome.NO_ANSWER)
     taken = replace(said, source=replace(MIRROR, id="direct"))
-    (_, origin) = limited(as_recorded(audit(taken), UNSIGNED), NO_POLICY, NOW).source_answers
+    (_, origin) = restrict_untrusted_bundle(mark_as_recorded(audit(taken), UNSIGNED), NO_POLICY, NOW).source_answers
     assert origin.source.id == "direct (not recorded)"
     told = judged(zh("one"), UNSIGNED, said).reasons
     assert any("the evidence does not have it" in reason.text for reason in told)
@@ -221,9 +225,9 @@ def test_a_signature_of_another_scheme_counts_beside_the_origins_signed_list() -
 
 def test_the_review_keeps_what_is_left_of_the_audit() -> None:
 
-    known = as_recorded(audit(origin_with(LINUX)), UNSIGNED)
-    judging = Judging(ClientSettings())
-    review = judging.review(entry(h1("linux_amd64")), known, platforms=frozenset({LINUX}), standards=Standards())
+    known = mark_as_recorded(audit(origin_with(LINUX)), UNSIGNED)
+    judging = BatchEvaluator(ClientSettings())
+    review = judging.review(entry(h1("linux_amd64")), known, platforms=frozenset({LINUX}), context=ReviewContext())
     assert review.audit is not None
     assert not any(disposition.verified_locally for disposition in review.audit.dispositions.values())
     assert [row.verdict for row in review.rows if row.locked] == [Verdict.UNCHECKED]
@@ -233,10 +237,12 @@ def test_the_review_keeps_what_is_left_of_the_audit() -> None:
 def test_evidence_confirms_no_more_than_its_sources_did_and_unsigned_evidence_no_more_than_its_keys(
     known: Audit, hash_: Hash, rules: Policy
 ) -> None:
-    asked = judge_locked(hash_, evidence_under(Standards(policy=rules, now=NOW).applied_policy(known), frozenset()))
+    asked = evaluate_locked_hash(
+        hash_, build_evidence(ReviewContext(policy=rules, now=NOW).apply_policy_to(known), frozenset())
+    )
     for recorded in (VOUCHED, UNSIGNED):
-        held = Standards(policy=rules, now=NOW).applied_policy(as_recorded(known, recorded))
-        told = judge_locked(hash_, evidence_under(held, frozenset()))
+        held = ReviewContext(policy=rules, now=NOW).apply_policy_to(mark_as_recorded(known, recorded))
+        told = evaluate_locked_hash(hash_, build_evidence(held, frozenset()))
         if recorded is VOUCHED:
             assert told.verdict is asked.verdict
         elif told.verdict is Verdict.CONFIRMED:
@@ -258,4 +264,4 @@ def test_evidence_confirms_no_more_than_its_sources_did_and_unsigned_evidence_no
     ],
 )
 def test_an_age_in_words(age: timedelta, words: str) -> None:
-    assert age_in_words(age) == words
+    assert format_age(age) == words

@@ -28,10 +28,10 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import Basis, ListShape, Observation
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.review.verdicts.rules import Judgement, Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.hashes import Hash
 
 STRANGE_ZH = zh("nobody made this")
@@ -40,15 +40,15 @@ DOWN = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", pl
 GONE = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
 
 
-def judged(hash_: Hash, *source_answers: SourceAnswer) -> Judgement:
-    return judge_locked(hash_, Evidence(audit(*source_answers), frozenset({LINUX})))
+def judged(hash_: Hash, *source_answers: SourceResult) -> Evaluation:
+    return evaluate_locked_hash(hash_, Evidence(audit(*source_answers), frozenset({LINUX})))
 
 
-def offered(hash_: Hash, known: Audit, recorded: str = "") -> Judgement:
-    return judge_unlocked(hash_, Evidence(known, frozenset({LINUX})), recorded=recorded)
+def offered(hash_: Hash, known: Audit, recorded: str = "") -> Evaluation:
+    return evaluate_unlocked_hash(hash_, Evidence(known, frozenset({LINUX})), recorded=recorded)
 
 
-def texts(judgement: Judgement) -> str:
+def texts(judgement: Evaluation) -> str:
     return "\n".join(reason.text for reason in judgement.reasons)
 
 
@@ -275,7 +275,7 @@ class TestHashesThatCanNeverMatch:
     @table("answers", [(origin_with(LINUX),), ()])
     @table("text", ["zh:" + "A" * 64, "zh:abc", "h1:short", "h1:" + "_" * 43 + "="])
     def test_one_of_a_scheme_that_the_clients_know_is_unexplained_whoever_was_asked(
-        self, text: str, answers: tuple[SourceAnswer, ...]
+        self, text: str, answers: tuple[SourceResult, ...]
     ) -> None:
         judgement = judged(Hash(text), *answers)
         assert judgement.verdict is Verdict.UNEXPLAINED

@@ -21,24 +21,24 @@ from builders.audits import (
 from builders.tables import table
 
 from lockwarden.core.evidence.observations import ListShape, Observation
-from lockwarden.core.evidence.source_answers import Audit, SourceAnswer
+from lockwarden.core.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Judgement, Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.hashes import Hash
 
 STRANGE_ZH = zh("nobody made this")
 STRANGE_H1 = h1("nobody made this")
 
 
-def judged(hash_: Hash, *source_answers: SourceAnswer) -> Judgement:
-    return judge_locked(hash_, Evidence(audit(*source_answers), frozenset({LINUX})))
+def judged(hash_: Hash, *source_answers: SourceResult) -> Evaluation:
+    return evaluate_locked_hash(hash_, Evidence(audit(*source_answers), frozenset({LINUX})))
 
 
-def offered(hash_: Hash, known: Audit, recorded: str = "") -> Judgement:
-    return judge_unlocked(hash_, Evidence(known, frozenset({LINUX})), recorded=recorded)
+def offered(hash_: Hash, known: Audit, recorded: str = "") -> Evaluation:
+    return evaluate_unlocked_hash(hash_, Evidence(known, frozenset({LINUX})), recorded=recorded)
 
 
-def texts(judgement: Judgement) -> str:
+def texts(judgement: Evaluation) -> str:
     return "\n".join(reason.text for reason in judgement.reasons)
 
 
@@ -49,7 +49,7 @@ class TestUnsignedClaims:
 
     def known(
         self, *, complete: bool = True, authenticated: bool = True, claim: Observation | None = None
-    ) -> SourceAnswer:
+    ) -> SourceResult:
         origin = origin_with(LINUX, listed_too=[DARWIN], authenticated=authenticated)
         lists = [zh_list(zh("linux_amd64"), zh("darwin_arm64"), complete=complete, authenticated=authenticated)]
         seen = (*origin.observations, (STRANGE_ZH, claim) if claim else self.CLAIM)

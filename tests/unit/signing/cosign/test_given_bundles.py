@@ -16,11 +16,15 @@ from msgspec.structs import replace
 from lockwarden.core.audit import attestation_files as given_attestations
 from lockwarden.core.audit.attestation_files import read_attestations
 from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import SourceAnswer
+from lockwarden.core.evidence.source_answers import SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import Policy, Rule, TrustedIdentity
 from lockwarden.core.signing.cosign import attestations as given
-from lockwarden.core.signing.cosign.attestations import GivenBundle, bundles_in, with_given
+from lockwarden.core.signing.cosign.attestations import (
+    AttestationBundle,
+    attach_attestations,
+    parse_attestation_bundles,
+)
 from lockwarden.core.signing.cosign.strict_json import EvidenceError
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hashes import Hash
@@ -42,9 +46,11 @@ def about(*digests: str, name: str = "terraform-provider-widget_1.2.3_linux_amd6
     return WORLD.bundle(statement(subject=subject, predicateType=PROVENANCE))
 
 
-def taken(*bundles: Json, asked: SourceAnswer) -> SourceAnswer:
+def taken(*bundles: Json, asked: SourceResult) -> SourceResult:
     """The answer with the bundles, under a policy that names the identity and a key."""
-    files = tuple(given_bundle for value in bundles for given_bundle in bundles_in(text(value), "given.json"))
+    files = tuple(
+        given_bundle for value in bundles for given_bundle in parse_attestation_bundles(text(value), "given.json")
+    )
     identity = TrustedIdentity(
         rule=Rule("policy.hcl", 1),
         name="release",
@@ -56,10 +62,10 @@ def taken(*bundles: Json, asked: SourceAnswer) -> SourceAnswer:
         trusted_root=text(WORLD.trusted_root()),
     )
     policy: Policy = replace(naming(P256), identities=(identity,))
-    return apply_policy(policy, audit(with_given(asked, files)), NOW).audit.source_answers[0]
+    return apply_policy(policy, audit(attach_attestations(asked, files)), NOW).audit.source_answers[0]
 
 
-def counted(judged: SourceAnswer) -> set[Hash]:
+def counted(judged: SourceResult) -> set[Hash]:
     return set(audit(judged).dispositions) & {
         hash_ for hash_, known in audit(judged).dispositions.items() if known.signed_otherwise_by
     }
@@ -119,14 +125,14 @@ def test_a_key_signs_by_a_file_as_well_and_a_broken_bundle_covers_nothing() -> N
 
 
 def test_without_files_nothing_changes() -> None:
-    assert with_given(ARCHIVES, ()) is ARCHIVES
+    assert attach_attestations(ARCHIVES, ()) is ARCHIVES
 
 
 def test_files_hold_one_bundle_one_a_line_or_a_forges_answer() -> None:
     one = text(about("0" * 64))
     forge = json.dumps({"attestations": [{"bundle": about("0" * 64), "bundle_url": "x"}] * 2}).encode()
-    assert [len(bundles_in(each, "x")) for each in (one, one + b"\n" + one + b"\n", forge)] == [1, 2, 2]
-    assert bundles_in(one, "x")[0].digests == {"0" * 64}
+    assert [len(parse_attestation_bundles(each, "x")) for each in (one, one + b"\n" + one + b"\n", forge)] == [1, 2, 2]
+    assert parse_attestation_bundles(one, "x")[0].digests == {"0" * 64}
 
 
 @table(
@@ -143,26 +149,26 @@ def test_files_hold_one_bundle_one_a_line_or_a_forges_answer() -> None:
 )
 def test_other_files_are_refused(data: bytes, why: str) -> None:
     with pytest.raises(EvidenceError, match=why):
-        bundles_in(data, "x")
+        parse_attestation_bundles(data, "x")
 
 
 @table("subject", [None, ["x"], [{}], [{"digest": {"sha256": 7}}], [{"digest": {"sha256": "ab"}}]])
 def test_subjects_that_are_none_are_about_nothing(subject: object) -> None:
-    (only,) = bundles_in(text(WORLD.bundle(statement(subject=subject))), "x")
+    (only,) = parse_attestation_bundles(text(WORLD.bundle(statement(subject=subject))), "x")
     assert only.digests == frozenset()
 
 
 def test_a_vast_bundle_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(given, "MAX_BUNDLE", 10)
+    monkeypatch.setattr(given, "MAX_BUNDLE_BYTES", 10)
     with pytest.raises(EvidenceError, match="more than 10 bytes"):
-        bundles_in(text(about("0" * 64)), "x")
+        parse_attestation_bundles(text(about("0" * 64)), "x")
 
 
 def test_files_are_read_and_what_cannot_be_used_is_told(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "good.json").write_bytes(text(about("0" * 64)))
     (tmp_path / "bad.json").write_bytes(b"{}")
     (only,) = read_attestations(["good.json"], directory=tmp_path)
-    assert isinstance(only, GivenBundle)
+    assert isinstance(only, AttestationBundle)
     for name, why in (("gone.json", "there is no file"), ("bad.json", "no Sigstore bundle"), (".", "it is a folder")):
         with pytest.raises(InputError, match=why):
             read_attestations([name], directory=tmp_path)

@@ -24,7 +24,7 @@ from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import Policy, Rule, TrustedIdentity
 from lockwarden.core.signing.cosign import keyless as adapter
-from lockwarden.core.signing.cosign.parsing import from_bundle
+from lockwarden.core.signing.cosign.parsing import parse_sigstore_bundle
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme
 from lockwarden.core.values.versions import Version
@@ -63,7 +63,7 @@ def judged(
     bundle: Json | bytes = BUNDLE, *rules: TrustedIdentity, version: str = "1.2.3", policy: Policy | None = None
 ) -> SeenSignature:
     data = bundle if isinstance(bundle, bytes) else text(bundle)
-    seen = from_bundle(data, DOCUMENT, signed=INDEX_BYTES, found_at="here")
+    seen = parse_sigstore_bundle(data, DOCUMENT, signed=INDEX_BYTES, found_at="here")
     held = policy or Policy(path="policy.hcl", identities=rules or (rule(),))
     asked = audit(replace(answer(MIRROR), other_signatures=(seen,)), version=Version.parse(version))
     return apply_policy(held, asked, NOW).audit.source_answers[0].other_signatures[0]
@@ -346,7 +346,7 @@ def test_a_certificate_of_another_authority_is_not_good() -> None:
 
 
 def test_without_the_extra_it_is_unsupported_and_says_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(adapter, "installed", lambda: False)
+    monkeypatch.setattr(adapter, "is_sigstore_installed", lambda: False)
     seen = judged(WORLD.bundle(statement(predicate={"once": "more"})))
     assert (seen.state, "install lockwarden with its extra “sigstore”" in seen.detail) == (UNSUPPORTED, True)
 

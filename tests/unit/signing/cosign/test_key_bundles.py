@@ -31,7 +31,12 @@ from builders.cosign import (
 from builders.tables import table
 
 from lockwarden.core.signing.cosign.parsing import is_bundle
-from lockwarden.core.signing.cosign.strict_json import EvidenceError, any_base64, read_object, standard_base64
+from lockwarden.core.signing.cosign.strict_json import (
+    EvidenceError,
+    decode_any_base64,
+    decode_standard_base64,
+    read_object,
+)
 from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme
 
 ELSE = EvidenceState.SOMETHING_ELSE
@@ -197,9 +202,9 @@ def test_url_safe_and_unpadded_base64_is_read_in_bundles_alone() -> None:
     assert judged(bundled(made), P256).counts
     for wrong in ("A A=", "AAAA=", "A===", "ä", "A", 7):
         with pytest.raises(EvidenceError):
-            any_base64(wrong, "text")
+            decode_any_base64(wrong, "text")
     with pytest.raises(EvidenceError):
-        standard_base64(None, "text")
+        decode_standard_base64(None, "text")
 
 
 def test_a_log_entry_of_a_key_is_not_checked_and_said_so() -> None:

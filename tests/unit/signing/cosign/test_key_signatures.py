@@ -33,8 +33,8 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 
 from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.signing.cosign.keys import Verified, load_key, verified
-from lockwarden.core.signing.cosign.parsing import from_layer, pre_authentication
+from lockwarden.core.signing.cosign.keys import VerificationResult, load_key, verify_cosign_signature
+from lockwarden.core.signing.cosign.parsing import encode_dsse_pae, parse_signature_layer
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme
 
@@ -71,16 +71,16 @@ def test_every_kind_of_key_signs_in_both_layouts(make: Callable[[Private], SeenS
 
 
 def test_the_worked_values() -> None:
-    signed = pre_authentication("http://example.com/HelloWorld", b"hello world")
+    signed = encode_dsse_pae("http://example.com/HelloWorld", b"hello world")
     assert signed == b"DSSEv1 29 http://example.com/HelloWorld 11 hello world"
     expected = "FDBuhhGZHrQaLnHA+xYDozNBKtORTT3EFhGJXczChh8PCqB471sDESzy2zguMGQOk8D+Ij2hb/eoUkqxc/qgCg=="
     assert b64(ED25519.sign(signed)) == expected
-    assert verified(spki(ED25519), signed, base64.b64decode(expected)) is Verified.GOOD
+    assert verify_cosign_signature(spki(ED25519), signed, base64.b64decode(expected)) is VerificationResult.GOOD
     assert fingerprint(ED25519) == "sha256:a050837d85070582ccf7394b0988847cc312cb88259b894899f6f239cf1791a5"
 
 
 def test_a_text_beyond_ascii_is_counted_in_bytes() -> None:
-    assert pre_authentication("é", b"x") == "DSSEv1 2 é 1 x".encode()
+    assert encode_dsse_pae("é", b"x") == "DSSEv1 2 é 1 x".encode()
 
 
 OLD: dict[str, tuple[bytes, EvidenceState, str]] = {
@@ -159,12 +159,14 @@ def test_claims_are_shown_and_decide_nothing() -> None:
 )
 def test_the_old_layouts_signature_is_standard_base64(signature: str, why: str) -> None:
     """S44."""
-    seen = from_layer(payload(), {"dev.cosignproject.cosign/signature": signature}, DOCUMENT, found_at="here")
+    seen = parse_signature_layer(
+        payload(), {"dev.cosignproject.cosign/signature": signature}, DOCUMENT, found_at="here"
+    )
     assert (seen.state, why in seen.detail) == (MALFORMED, True)
 
 
 def test_a_layer_without_a_signature_is_malformed() -> None:
-    assert from_layer(payload(), {}, DOCUMENT, found_at="here").state is MALFORMED
+    assert parse_signature_layer(payload(), {}, DOCUMENT, found_at="here").state is MALFORMED
 
 
 def test_a_certificate_in_the_old_layout_is_unsupported_and_a_log_entry_is_not_checked() -> None:
@@ -201,9 +203,9 @@ def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
     pss = rsa_key().sign(over, padding.PSS(padding.MGF1(hashes.SHA256()), 32), hashes.SHA256())
     p384 = ec.derive_private_key(5, ec.SECP384R1())
     short = p384.sign(over, ec.ECDSA(hashes.SHA256()))
-    assert verified(spki(rsa_key()), over, pss) is Verified.WRONG
-    assert verified(spki(p384), over, short) is Verified.WRONG
-    assert verified(spki(P256), over, b"no DER") is Verified.WRONG
+    assert verify_cosign_signature(spki(rsa_key()), over, pss) is VerificationResult.WRONG
+    assert verify_cosign_signature(spki(p384), over, short) is VerificationResult.WRONG
+    assert verify_cosign_signature(spki(P256), over, b"no DER") is VerificationResult.WRONG
 
 
 @table(

@@ -104,7 +104,7 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
         made["verificationMaterial"]["tlogEntries"] = [{k: v for k, v in entry.items() if k not in left_out}]
         stamps = [{"signedTimestamp": token} for token in tokens]
         made["verificationMaterial"]["timestampVerificationData"] = {"rfc3161Timestamps": stamps}
-        return by_identity._verified(text(made), text(root), DIGEST)
+        return by_identity._verify_bundle(text(made), text(root), DIGEST)
 
     good = outcome(right)
     assert (good.state, good.detail) == (EvidenceState.GOOD, "")
@@ -130,7 +130,7 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
     ],
 )
 def test_what_the_library_says_is_never_taken_for_something_milder(said: str, state: EvidenceState) -> None:
-    assert by_identity._state_of(said) is state
+    assert by_identity._classify_error(said) is state
 
 
 @pytest.mark.parametrize(("count", "known"), [(1, True), (2, False)])
@@ -139,19 +139,19 @@ def test_of_several_tokens_none_is_the_time(count: int, known: bool) -> None:
     stamps = [SimpleNamespace(tst_info=SimpleNamespace(gen_time=when))] * count
     data = SimpleNamespace(rfc3161_timestamps=stamps)
     bundle: Any = SimpleNamespace(verification_material=SimpleNamespace(timestamp_verification_data=data))
-    assert by_identity._proven_time(bundle, BundleParts()) == (when if known else None)
+    assert by_identity._get_signing_time(bundle, BundleParts()) == (when if known else None)
 
 
 def test_several_tokens_without_a_promise_are_unsupported(monkeypatch: pytest.MonkeyPatch) -> None:
     asked: Callable[..., by_identity.IdentityOutcome] = lambda *_: by_identity.IdentityOutcome(state=EvidenceState.GOOD)  # noqa: E731
-    monkeypatch.setattr(by_identity, "_asked", asked)
-    outcome = by_identity._by_library(b"", b"", {}, BundleParts(), DIGEST)
+    monkeypatch.setattr(by_identity, "_run_sigstore", asked)
+    outcome = by_identity._verify_at_signing_time(b"", b"", {}, BundleParts(), DIGEST)
     assert (outcome.state, "several time-stamps" in outcome.detail) == (EvidenceState.UNSUPPORTED, True)
 
 
 @pytest.mark.parametrize("end", ["never", 7, "2026-13-01T00:00:00Z"])
 def test_a_party_whose_dates_cannot_be_read_is_not_in_force(end: object) -> None:
     when = datetime(2026, 6, 1, tzinfo=UTC)
-    assert not by_identity._in_force({"validFor": {"end": end}}, when)
-    assert by_identity._in_force({"validFor": {"end": "2026-06-02T00:00:00"}}, when)
-    assert by_identity._in_force({"publicKey": {"validFor": 7}}, when)
+    assert not by_identity._is_valid_at({"validFor": {"end": end}}, when)
+    assert by_identity._is_valid_at({"validFor": {"end": "2026-06-02T00:00:00"}}, when)
+    assert by_identity._is_valid_at({"publicKey": {"validFor": 7}}, when)

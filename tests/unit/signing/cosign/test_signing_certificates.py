@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from lockwarden.core.signing.cosign.certificates import named_signer
+from lockwarden.core.signing.cosign.certificates import read_certificate_identity
 from lockwarden.core.signing.cosign.strict_json import EvidenceError
 
 
@@ -26,7 +26,7 @@ from lockwarden.core.signing.cosign.strict_json import EvidenceError
 )
 def test_identities_of_other_kinds_are_read(subject: x509.GeneralName, name: str) -> None:
     der = SigstoreWorld(subject=subject).leaf.public_bytes(Encoding.DER)
-    assert named_signer(der).subject == name
+    assert read_certificate_identity(der).subject == name
 
 
 USER_NAME = x509.ObjectIdentifier("1.3.6.1.4.1.57264.1.7")
@@ -47,7 +47,7 @@ def test_names_of_other_kinds_are_malformed(subject: x509.GeneralName) -> None:
     """S42."""
     der = SigstoreWorld(subject=subject).leaf.public_bytes(Encoding.DER)
     with pytest.raises(EvidenceError):
-        named_signer(der)
+        read_certificate_identity(der)
 
 
 def test_a_certificate_without_exactly_one_identity_is_malformed() -> None:
@@ -61,10 +61,10 @@ def test_a_certificate_without_exactly_one_identity_is_malformed() -> None:
 
     two: list[x509.GeneralName] = [x509.RFC822Name("a@example.test"), x509.RFC822Name("b@example.test")]
     with pytest.raises(EvidenceError, match="names 2 identities"):
-        named_signer(made(two))
+        read_certificate_identity(made(two))
 
 
 def test_a_long_text_of_an_extension_is_read() -> None:
     long = f"https://git.example.test/{'x' * 200}"
     world = SigstoreWorld(extensions={8: ISSUER, 12: long, 14: REF})
-    assert named_signer(world.leaf.public_bytes(Encoding.DER)).source_repository == long
+    assert read_certificate_identity(world.leaf.public_bytes(Encoding.DER)).source_repository == long

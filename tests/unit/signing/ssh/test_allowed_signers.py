@@ -12,11 +12,11 @@ from msgspec.structs import replace
 from lockwarden.core.signing.ssh.allowed_signers import (
     MAX_BYTES,
     AllowedSigners,
-    matches,
+    matches_patterns,
     read_allowed_signers,
 )
 from lockwarden.core.signing.ssh.errors import MalformedError
-from lockwarden.core.signing.ssh.ssh_keys import read_key
+from lockwarden.core.signing.ssh.ssh_keys import parse_ssh_key
 
 ED, OTHER = ed25519(), ed25519(bytes(32))
 OURS = f'namespaces="{NAMESPACE}"'
@@ -28,21 +28,21 @@ def read(text: str) -> AllowedSigners:
 
 def test_a_line_names_signers_and_a_key() -> None:
     found = read(f"# ours\n\n  ada@example.test,*@ops.example.test {OURS} {ED.public} Ada's laptop\r\n")
-    assert found.void == ()
-    (signer,) = found.of(read_key(ED.blob))
+    assert found.ignored == ()
+    (signer,) = found.find_by_key(parse_ssh_key(ED.blob))
     assert signer.line == 3
-    assert signer.names("ada@example.test")
-    assert signer.names("bob@ops.example.test")
-    assert not signer.names("bob@example.test")
-    assert signer.serves(NAMESPACE)
-    assert not signer.serves("git")
-    assert found.of(read_key(OTHER.blob)) == ()
+    assert signer.matches_principal("ada@example.test")
+    assert signer.matches_principal("bob@ops.example.test")
+    assert not signer.matches_principal("bob@example.test")
+    assert signer.allows_namespace(NAMESPACE)
+    assert not signer.allows_namespace("git")
+    assert found.find_by_key(parse_ssh_key(OTHER.blob)) == ()
 
 
 def test_a_line_without_namespaces_serves_nothing() -> None:
     (signer,) = read(f"ada@example.test {ED.public}").signers
-    assert not signer.serves(NAMESPACE)
-    assert not signer.serves("git")
+    assert not signer.allows_namespace(NAMESPACE)
+    assert not signer.allows_namespace("git")
 
 
 def test_principals_can_stand_in_quotation_marks() -> None:
@@ -62,13 +62,13 @@ def test_a_line_says_from_when_to_when() -> None:
 def test_it_holds_at_both_of_its_ends() -> None:
     (signer,) = read(f'a {OURS},valid-after="20260101Z",valid-before="20270101Z" {ED.public}').signers
     first, last, second = datetime(2026, 1, 1, tzinfo=UTC), datetime(2027, 1, 1, tzinfo=UTC), timedelta(seconds=1)
-    assert not signer.begins_later(first)
-    assert signer.begins_later(first - second)
-    assert not signer.has_ended(last)
-    assert signer.has_ended(last + second)
+    assert not signer.is_not_yet_valid(first)
+    assert signer.is_not_yet_valid(first - second)
+    assert not signer.has_expired(last)
+    assert signer.has_expired(last + second)
     (always,) = read(f"a {OURS} {ED.public}").signers
-    assert not always.begins_later(first)
-    assert not always.has_ended(last)
+    assert not always.is_not_yet_valid(first)
+    assert not always.has_expired(last)
 
 
 def test_without_a_zone_this_machines_is_meant() -> None:
@@ -104,7 +104,7 @@ def test_without_a_zone_this_machines_is_meant() -> None:
 def test_a_line_that_is_not_understood_lets_nothing_count_and_is_told(line: str, why: str) -> None:
     found = read(f"b {OURS} {OTHER.public}\n{line}\n")
     assert [signer.line for signer in found.signers] == [1]
-    ((number, told),) = [(void_line.line, void_line.why) for void_line in found.void]
+    ((number, told),) = [(void_line.line, void_line.reason) for void_line in found.ignored]
     assert number == 2
     assert any(part in told for part in why.split("|")), told
 
@@ -137,8 +137,8 @@ def test_what_is_no_list_is_refused() -> None:
     ],
 )
 def test_patterns_are_those_of_openssh(text: str, patterns: tuple[str, ...], is_meant: bool) -> None:
-    assert matches(text, patterns) is is_meant
+    assert matches_patterns(text, patterns) is is_meant
 
 
 def test_no_pattern_takes_long() -> None:
-    assert not matches("a" * 5_000, ("*a" * 40 + "b",))
+    assert not matches_patterns("a" * 5_000, ("*a" * 40 + "b",))

@@ -22,7 +22,7 @@ def test_the_worked_values_hold() -> None:
     text = OURS.over(DOCUMENT)
     assert text.split("\n")[1] == WORKED
     assert is_good_minisign(read_minisign_signature(text), DOCUMENT, KEY)
-    assert KEY.number == "0706050403020100"
+    assert KEY.display_id == "0706050403020100"
 
 
 @pytest.mark.parametrize("hashed", [True, False])

@@ -24,9 +24,9 @@ from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
-from lockwarden.core.signing.ssh.ssh_keys import read_key, read_key_words
+from lockwarden.core.signing.ssh.ssh_keys import parse_ssh_key, parse_ssh_key_fields
 from lockwarden.core.signing.ssh.ssh_signature import read_ssh_blob, read_ssh_signature
-from lockwarden.core.signing.ssh.verification import is_good_ssh, touched
+from lockwarden.core.signing.ssh.verification import has_user_presence, is_good_ssh
 
 DOCUMENT = b"hello\n"
 KINDS = pytest.mark.parametrize("signer", every_kind(), ids=lambda each: each.name)
@@ -50,7 +50,7 @@ def test_a_signature_of_each_kind_is_good_over_its_document_and_over_no_other(si
     assert (read.namespace, read.key.fingerprint) == (NAMESPACE, signer.fingerprint)
     assert is_good_ssh(read, DOCUMENT)
     assert not is_good_ssh(read, b"hallo\n")
-    assert touched(read)
+    assert has_user_presence(read)
 
 
 @KINDS
@@ -63,13 +63,13 @@ def test_a_signature_is_good_for_its_own_namespace_only(signer: Signer) -> None:
 def test_the_key_that_it_names_is_the_key_that_counts() -> None:
     for signer, other in ((ed25519(), ed25519(bytes(32))), (ecdsa("nistp256"), ecdsa("nistp256"))):
         read = read_ssh_signature(signer.over(DOCUMENT))
-        assert not is_good_ssh(replace(read, key=read_key(other.blob)), DOCUMENT)
+        assert not is_good_ssh(replace(read, key=parse_ssh_key(other.blob)), DOCUMENT)
 
 
 def test_a_security_key_that_nobody_touched_says_so() -> None:
     read = read_ssh_signature(security_key("sk-ssh-ed25519@openssh.com", flags=0).over(DOCUMENT))
     assert is_good_ssh(read, DOCUMENT)
-    assert not touched(read)
+    assert not has_user_presence(read)
 
 
 ED = ed25519()
@@ -131,7 +131,7 @@ CURVE = ecdsa("nistp256")
 )
 def test_a_key_is_a_point_of_the_curve_that_it_names(blob: bytes, why: str) -> None:
     with pytest.raises(MalformedError, match=why):
-        read_key(blob)
+        parse_ssh_key(blob)
 
 
 @table(
@@ -172,9 +172,9 @@ def test_a_checkout_may_convert_the_ends_of_lines() -> None:
 
 def test_a_key_in_a_file_is_of_the_type_that_is_written_before_it() -> None:
     kind, blob = ED.public.split()
-    assert read_key_words(kind, blob).fingerprint == ED.fingerprint
+    assert parse_ssh_key_fields(kind, blob).fingerprint == ED.fingerprint
     with pytest.raises(MalformedError, match="is called ssh-rsa"):
-        read_key_words("ssh-rsa", blob)
+        parse_ssh_key_fields("ssh-rsa", blob)
 
 
 def test_ssh_keygen_signs_and_is_never_asked_who_signed() -> None:

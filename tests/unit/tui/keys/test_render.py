@@ -15,24 +15,30 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer, key_uses, why_no_key
+from lockwarden.core.review.signers.key_use import (
+    KeyUse,
+    SignedByKey,
+    UnknownIssuer,
+    collect_key_uses,
+    explain_missing_key,
+)
 from lockwarden.core.review.signers.trusted_keys import is_distrusted
 from lockwarden.core.values.signing_keys import KeySeen, KeyState, SignatureState
 from lockwarden.tui.keys.render import (
-    Keyless,
-    key_detail,
-    key_row,
-    keyless_detail,
-    keyless_row,
-    unknown_issuer_detail,
-    unknown_issuer_row,
+    KeylessRelease,
+    render_key_detail,
+    render_key_row,
+    render_keyless_detail,
+    render_keyless_row,
+    render_unknown_issuer_detail,
+    render_unknown_issuer_row,
 )
 
 SUBKEY = "5B" * 20
 GROUPED = "6A1B 5E0C 9D27 F384 AA10 B7C3 FCAC 6356 9E8F 3F24"
 EXPIRED = replace(key(), state=KeyState.EXPIRED, expires=datetime(2025, 12, 31, tzinfo=UTC))
 REVOKED = replace(key(), state=KeyState.REVOKED)
-POLICY = held().standards.policy
+POLICY = held().context.policy
 
 
 def signing(state: SignatureState = SignatureState.GOOD, **changes: Any) -> SignedByKey:
@@ -52,11 +58,11 @@ def signing(state: SignatureState = SignatureState.GOOD, **changes: Any) -> Sign
 
 
 def told(seen: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, others: tuple[KeyUse, ...] = ()) -> str:
-    return key_detail(KeyUse(key=seen, signings=signings), others, policy, 100).plain
+    return render_key_detail(KeyUse(key=seen, signings=signings), others, policy, 100).plain
 
 
 def row(seen: KeySeen, *signings: SignedByKey, policy: Policy = NO_POLICY, width: int = 42) -> list[str]:
-    shown = key_row(KeyUse(key=seen, signings=signings), policy, width).plain
+    shown = render_key_row(KeyUse(key=seen, signings=signings), policy, width).plain
     return [line.rstrip() for line in shown.split("\n")]
 
 
@@ -215,42 +221,42 @@ def test_an_unknown_issuer_is_told_beside_the_keys_that_were_offered() -> None:
         issuers=(NAMESAKE,),
         offered=(FINGERPRINT,),
     )
-    text = unknown_issuer_detail(stranger, 100).plain
+    text = render_unknown_issuer_detail(stranger, 100).plain
 
     assert "✗ SHA256SUMS of acme/kiln 2.2.0 at direct is signed by a key that the registry does not offer" in text
     assert "signature says      0B5E 7C9F" in text
     assert f"registry offers     {GROUPED}" in text
-    assert "registry offers     none" in unknown_issuer_detail(replace(stranger, offered=()), 100).plain
-    assert unknown_issuer_row(stranger, 40).plain == "✗ unknown issuer\n  B2C3D4E5F6071829  acme/kiln"
+    assert "registry offers     none" in render_unknown_issuer_detail(replace(stranger, offered=()), 100).plain
+    assert render_unknown_issuer_row(stranger, 40).plain == "✗ unknown issuer\n  B2C3D4E5F6071829  acme/kiln"
 
 
 def test_a_release_without_a_key_says_why() -> None:
-    (answer,) = keyless(held().provider(KILN_UP.address).audit).source_answers  # type: ignore[arg-type]
-    found = Keyless(name="acme/kiln 2.3.0", why=why_no_key(answer))
+    (answer,) = keyless(held().get_provider(KILN_UP.address).audit).source_answers  # type: ignore[arg-type]
+    found = KeylessRelease(name="acme/kiln 2.3.0", reason=explain_missing_key(answer))
 
-    assert "No key for acme/kiln 2.3.0: the registry offers none" in keyless_detail(found, 100).plain
-    assert keyless_row(found, 40).plain == "– no key\n  acme/kiln 2.3.0"
+    assert "No key for acme/kiln 2.3.0: the registry offers none" in render_keyless_detail(found, 100).plain
+    assert render_keyless_row(found, 40).plain == "– no key\n  acme/kiln 2.3.0"
 
 
 def test_of_a_release_that_a_registry_did_not_answer_for_no_key_is_known() -> None:
-    silent = Keyless(
+    silent = KeylessRelease(
         name="acme/kiln 2.3.0",
-        why="no answer, the name acme.test cannot be resolved",
+        reason="no answer, the name acme.test cannot be resolved",
         outcome=Outcome.NO_ANSWER,
         hint="check the name",
     )
-    told = keyless_detail(silent, 100).plain
+    told = render_keyless_detail(silent, 100).plain
 
     assert "? No key known for acme/kiln 2.3.0: no answer, the name" in told
     assert "whether anybody signed it is not known; check the name" in told
     assert "nobody" not in told
-    assert keyless_row(silent, 40).plain == "? no key known\n  acme/kiln 2.3.0"
+    assert render_keyless_row(silent, 40).plain == "? no key known\n  acme/kiln 2.3.0"
 
 
 @pytest.mark.parametrize("width", [16, 24, 40, 63, 64, 120])
 def test_no_line_is_longer_than_the_width_it_is_told_for(width: int) -> None:
     audits = [provider.audit for provider in held().providers if provider.audit is not None]
-    uses = key_uses(audits)
+    uses = collect_key_uses(audits)
     for use in uses:
-        for content in (key_row(use, POLICY, width), key_detail(use, uses, POLICY, width)):
+        for content in (render_key_row(use, POLICY, width), render_key_detail(use, uses, POLICY, width)):
             assert max(line.cell_length for line in content.split("\n")) <= width

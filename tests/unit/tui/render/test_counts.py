@@ -11,7 +11,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.tui.render.counts import Form, counts_of, forms
+from lockwarden.tui.render.counts import Counts, build_count_variants, build_counts
 from lockwarden.tui.state.filters import matches_provider, parse_filter
 
 POLICY_CHANGED = Problem(
@@ -19,12 +19,12 @@ POLICY_CHANGED = Problem(
 )
 
 
-def texts(form: Form) -> list[str]:
+def texts(form: Counts) -> list[str]:
     return [count.text for count in form]
 
 
 def test_changes_and_alarms_are_counted_by_provider_before_the_verdicts() -> None:
-    assert texts(counts_of(held())) == [
+    assert texts(build_counts(held())) == [
         "✗ 1 signing key changed",
         "✗ 1 hashes swapped",
         "✗ 9 unexplained",
@@ -39,7 +39,7 @@ def test_changes_and_alarms_are_counted_by_provider_before_the_verdicts() -> Non
 
 
 def test_without_a_base_the_verdicts_are_counted_alone_beside_what_objects() -> None:
-    assert texts(counts_of(review_of(audited()))) == [
+    assert texts(build_counts(review_of(audited()))) == [
         "✗ 1 disowned",
         "✗ 1 unexplained",
         "✗ 1 other bytes",
@@ -51,19 +51,19 @@ def test_without_a_base_the_verdicts_are_counted_alone_beside_what_objects() -> 
 
 
 def test_what_is_not_audited_yet_is_waiting() -> None:
-    assert texts(counts_of(review_of(begun()))) == ["… 6 waiting"]
+    assert texts(build_counts(review_of(begun()))) == ["… 6 waiting"]
 
 
 def test_an_approved_finding_is_counted_apart() -> None:
-    told = texts(counts_of(held(keeper(approvals=record(ANVIL, MADE_UP)))))
+    told = texts(build_counts(held(keeper(approvals=record(ANVIL, MADE_UP)))))
 
     assert "✗ 8 unexplained" in told
     assert "✓ 1 approved" in told
 
 
 def test_what_no_provider_is_to_blame_for_is_counted_too() -> None:
-    told = texts(counts_of(held(keeper(problems=(POLICY_CHANGED,)))))
-    warned = texts(counts_of(held(keeper(problems=(replace(POLICY_CHANGED, severity=Severity.WARNING),)))))
+    told = texts(build_counts(held(keeper(problems=(POLICY_CHANGED,)))))
+    warned = texts(build_counts(held(keeper(problems=(replace(POLICY_CHANGED, severity=Severity.WARNING),)))))
 
     assert "✗ 1 approvals changed" in told
     assert "▲ 1 approvals changed" in warned
@@ -72,8 +72,8 @@ def test_what_no_provider_is_to_blame_for_is_counted_too() -> None:
 def test_each_count_of_providers_filters_by_what_it_counts() -> None:
     review = held()
     shown = {
-        count.word: {p.address for p in review.providers if matches_provider(parse_filter(count.filter), p)}
-        for count in counts_of(review)
+        count.label: {p.address for p in review.providers if matches_provider(parse_filter(count.filter), p)}
+        for count in build_counts(review)
         if count.filter.startswith("problem:")
     }
 
@@ -86,8 +86,8 @@ def test_each_count_of_providers_filters_by_what_it_counts() -> None:
     }
 
 
-def every_form(review: Review) -> tuple[Form, ...]:
-    return forms(counts_of(review))
+def every_form(review: Review) -> tuple[Counts, ...]:
+    return build_count_variants(build_counts(review))
 
 
 def test_forms_get_shorter_and_the_loudest_count_is_in_all_of_them() -> None:
@@ -108,7 +108,7 @@ def test_several_providers_that_are_gone_are_told_in_the_plural() -> None:
     two = replace(lock_file, providers=(*lock_file.providers, replace(lock_file.providers[0], address=LENS.address)))
     gone = replace(held().lock_file, providers=held().lock_file.providers[1:])
     review = Review.start(
-        gone, settings=held().settings, platforms=(), standards=keeper(bases={BASE: two}).standards(gone, base=BASE)
+        gone, settings=held().settings, platforms=(), context=keeper(bases={BASE: two}).load_context(gone, base=BASE)
     )
 
-    assert "− 2 providers removed" in texts(counts_of(review))
+    assert "− 2 providers removed" in texts(build_counts(review))

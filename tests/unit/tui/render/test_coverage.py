@@ -9,23 +9,23 @@ from fakes.sessions import audited, begun, review_of
 from textual.content import Content
 
 from lockwarden.core.coverage.outcomes import Installability
-from lockwarden.core.review.editing.write_warnings import matrix_of
-from lockwarden.tui.render.coverage import STANDINGS, overview, render_matrix
-from lockwarden.tui.render.text import lines
+from lockwarden.core.review.editing.write_warnings import build_provider_matrix
+from lockwarden.tui.render.coverage import COVERAGE_INDICATORS, render_coverage_overview, render_matrix
+from lockwarden.tui.render.text import join_lines
 
 REVIEW = review_of(audited())
 
 
 def text_of(name: str, width: int = 100) -> str:
     provider = next(each for each in REVIEW.providers if each.address.type == name)
-    matrix = matrix_of(REVIEW, provider, provider.entry)
+    matrix = build_provider_matrix(REVIEW, provider, provider.entry)
     assert matrix is not None
-    return lines(*render_matrix(matrix, width)).plain
+    return join_lines(*render_matrix(matrix, width)).plain
 
 
 def test_every_standing_has_a_glyph_of_its_own() -> None:
-    assert set(STANDINGS) == set(Installability)
-    assert len({look.glyph for look in STANDINGS.values()}) == len(Installability)
+    assert set(COVERAGE_INDICATORS) == set(Installability)
+    assert len({look.glyph for look in COVERAGE_INDICATORS.values()}) == len(Installability)
 
 
 def test_sources_stand_beside_each_other_with_a_line_for_each_platform() -> None:
@@ -53,18 +53,20 @@ def test_cells_with_one_reason_are_told_together_with_one_remedy() -> None:
 
 
 def test_the_overview_counts_providers_by_their_worst() -> None:
-    matrices = [matrix_of(REVIEW, provider, provider.entry) for provider in REVIEW.providers]
-    waiting = [matrix_of(review_of(begun()), provider, provider.entry) for provider in review_of(begun()).providers]
+    matrices = [build_provider_matrix(REVIEW, provider, provider.entry) for provider in REVIEW.providers]
+    waiting = [
+        build_provider_matrix(review_of(begun()), provider, provider.entry) for provider in review_of(begun()).providers
+    ]
 
-    assert lines(*overview(matrices, 200)).plain.startswith("6 providers: ✗ ")
-    assert lines(*overview(waiting, 200)).plain == "6 providers: … 6 not audited yet"
+    assert join_lines(*render_coverage_overview(matrices, 200)).plain.startswith("6 providers: ✗ ")
+    assert join_lines(*render_coverage_overview(waiting, 200)).plain == "6 providers: … 6 not audited yet"
 
 
 @pytest.mark.parametrize("width", [16, 34, 60, 80, 140])
 def test_no_line_is_longer_than_the_width_it_is_told_for(width: int) -> None:
     for provider in REVIEW.providers:
-        matrix = matrix_of(REVIEW, provider, provider.entry)
+        matrix = build_provider_matrix(REVIEW, provider, provider.entry)
         assert matrix is not None
-        content: list[Content] = [*render_matrix(matrix, width), *overview([matrix, None], width)]
+        content: list[Content] = [*render_matrix(matrix, width), *render_coverage_overview([matrix, None], width)]
         assert max(line.cell_length for line in content) <= width
     assert every_verdict().audits

@@ -13,11 +13,11 @@ from rich.traceback import Traceback
 
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.tui.render.crash_report import MAX_LINES, fault_in_words, lost_decisions
+from lockwarden.tui.render.crash_report import MAX_LINES, describe_lost_decisions, summarize_traceback
 from lockwarden.tui.state import placeholders, session
-from lockwarden.tui.state.files import begun
+from lockwarden.tui.state.files import create_files
 
-SUSPECT = HashKey.of(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def printed(error: Exception) -> str:
@@ -31,7 +31,7 @@ def printed(error: Exception) -> str:
 
 
 def test_of_a_traceback_only_the_error_and_its_place_are_told() -> None:
-    told = fault_in_words(printed(ValueError("a fault")))
+    told = summarize_traceback(printed(ValueError("a fault")))
 
     assert told.endswith("ValueError: a fault")
     assert "test_unfinished.py:" in told
@@ -39,27 +39,27 @@ def test_of_a_traceback_only_the_error_and_its_place_are_told() -> None:
 
 
 def test_a_text_without_boxes_is_told_as_it_is() -> None:
-    assert fault_in_words("the terminal is gone\n") == "the terminal is gone"
-    assert fault_in_words("") == ""
+    assert summarize_traceback("the terminal is gone\n") == "the terminal is gone"
+    assert summarize_traceback("") == ""
 
 
 def test_decisions_that_were_not_written_are_named_up_to_a_limit() -> None:
     now = decided(audited(), (SUSPECT, Decision.DROP))
-    one = begun([Path("a")], now)
-    many = begun([Path(str(number)) for number in range(MAX_LINES + 2)], now)
+    one = create_files([Path("a")], now)
+    many = create_files([Path(str(number)) for number in range(MAX_LINES + 2)], now)
 
-    assert list(lost_decisions(one)) == [f"drop {PLANTED.text} of {EDGE.address} 2.0.0 in a"]
-    assert list(lost_decisions(begun([Path("a")], audited()))) == []
-    assert len(list(lost_decisions(many))) == MAX_LINES + 1
-    assert list(lost_decisions(many))[-1] == "and 2 more"
+    assert list(describe_lost_decisions(one)) == [f"drop {PLANTED.text} of {EDGE.address} 2.0.0 in a"]
+    assert list(describe_lost_decisions(create_files([Path("a")], audited()))) == []
+    assert len(list(describe_lost_decisions(many))) == MAX_LINES + 1
+    assert list(describe_lost_decisions(many))[-1] == "and 2 more"
 
 
 def test_a_review_behind_a_failure_is_no_answer() -> None:
     fine = audited()
-    broken = session.with_placeholder(fine, placeholders.internal_fault(ValueError("a fault")))
+    broken = session.with_placeholder(fine, placeholders.build_crash_placeholder(ValueError("a fault")))
 
     assert fine.exit_code is ExitCode.FINDINGS
     assert broken.exit_code is ExitCode.UNUSABLE_INPUT
-    assert session.restarted(broken).exit_code is ExitCode.UNUSABLE_INPUT
+    assert session.restart_audit(broken).exit_code is ExitCode.UNUSABLE_INPUT
     assert replace(broken, placeholder=None).exit_code is ExitCode.FINDINGS
     assert replace(fine, review=None).exit_code is ExitCode.UNUSABLE_INPUT

@@ -6,15 +6,15 @@ from fakes.lock_files import EDGE, MADE_UP, PLANTED, RELAY
 from fakes.sessions import audited, review_of
 
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
-from lockwarden.tui.render.decisions import step_in_words
+from lockwarden.tui.render.decisions import describe_decision_step
 
 REVIEW = review_of(audited())
-SUSPECT, OTHER = HashKey.of(EDGE.address, PLANTED), HashKey.of(RELAY.address, MADE_UP)
+SUSPECT, OTHER = HashKey.from_hash(EDGE.address, PLANTED), HashKey.from_hash(RELAY.address, MADE_UP)
 NOTHING = Decisions()
 
 
 def told(*choices: tuple[HashKey, Decision]) -> str:
-    return step_in_words(NOTHING, NOTHING.decide(choices), REVIEW)
+    return describe_decision_step(NOTHING, NOTHING.decide(choices), REVIEW)
 
 
 def test_one_decision_names_its_hash_and_its_provider() -> None:
@@ -24,7 +24,7 @@ def test_one_decision_names_its_hash_and_its_provider() -> None:
 
 
 def test_several_are_counted_by_what_was_decided() -> None:
-    more = HashKey.of(EDGE.address, EDGE.manifest)
+    more = HashKey.from_hash(EDGE.address, EDGE.manifest)
 
     assert told((SUSPECT, Decision.DROP), (more, Decision.DROP)) == "drop 2 hashes of corp/edge"
     assert told((SUSPECT, Decision.DROP), (OTHER, Decision.KEEP)) == "keep 1 hash, drop 1 hash of 2 providers"

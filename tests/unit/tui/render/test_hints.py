@@ -22,20 +22,20 @@ from textual.content import Content
 from lockwarden.cli.main import lockwarden
 from lockwarden.core.bundles.model import ErrorRecord
 from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.reports.model.json_text import json_text
+from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.values.errors import InputError, NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint, join_hints
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.tui.keymap import BY_NAME
+from lockwarden.tui.keymap import BINDINGS_BY_ID
 from lockwarden.tui.render.hint_templates import TEMPLATES
-from lockwarden.tui.render.hints import KEYS, on_screen, use_keys, with_keys
-from lockwarden.tui.render.prose import advice
-from lockwarden.tui.render.reasons import problems, reasons
+from lockwarden.tui.render.hints import KEYS, expand_keys, render_hint_text, set_hint_keymap
+from lockwarden.tui.render.prose import render_hint
+from lockwarden.tui.render.reasons import render_provider_problems, render_reasons
 from lockwarden.tui.render.review import render_placeholder
-from lockwarden.tui.render.text import lines
-from lockwarden.tui.state.placeholders import unreadable
+from lockwarden.tui.render.text import join_lines
+from lockwarden.tui.state.placeholders import build_error_placeholder
 
 ROOT: Final = Path(__file__).parents[4]
 OPTIONS: Final = "|".join(
@@ -121,7 +121,7 @@ def test_every_hint_renders_without_its_cli_text() -> None:
             if isinstance(node, ast.Call) and is_hint(node) and len(node.args) == 2:
                 action = Action[ast.unparse(node.args[1]).removeprefix("Action.")]
                 arguments = {str(keyword.arg): f"<{keyword.arg}>" for keyword in node.keywords}
-                rendered = on_screen(Hint("CLI TEXT", action, **arguments))
+                rendered = render_hint_text(Hint("CLI TEXT", action, **arguments))
                 assert not re.search("CLI TEXT|⟨", rendered), action
                 assert all(value in rendered for value in arguments.values()), action
                 used.add(action)
@@ -130,11 +130,11 @@ def test_every_hint_renders_without_its_cli_text() -> None:
 
 def test_plain_text_is_never_rewritten() -> None:
     text = "the server says: give it more time with --timeout ⟨write⟩"
-    assert on_screen(text) == on_screen(Hint(text)) == text
+    assert render_hint_text(text) == render_hint_text(Hint(text)) == text
 
 
 def test_arguments_are_not_expanded() -> None:
-    assert "⟨write⟩{name}" in on_screen(Hint("text", Action.UNSET_VARIABLE, name="⟨write⟩{name}"))
+    assert "⟨write⟩{name}" in render_hint_text(Hint("text", Action.UNSET_VARIABLE, name="⟨write⟩{name}"))
 
 
 HINT: Final = Hint("give it more time with --timeout", Action.RAISE_TIMEOUT)
@@ -143,51 +143,53 @@ HINT: Final = Hint("give it more time with --timeout", Action.RAISE_TIMEOUT)
 def test_action_survives_concatenation_and_copying() -> None:
     joined = join_hints(["first", "", "(" + HINT + ")", "first"])
     assert joined == f"first; ({HINT})"
-    assert on_screen(joined) == on_screen(deepcopy(joined)) == f"first; ({on_screen(HINT)})"
+    assert render_hint_text(joined) == render_hint_text(deepcopy(joined)) == f"first; ({render_hint_text(HINT)})"
 
 
 def test_hint_is_serialised_as_cli_text() -> None:
-    assert json.loads(json_text({"hint": HINT})) == {"hint": "give it more time with --timeout"}
+    assert json.loads(format_json({"hint": HINT})) == {"hint": "give it more time with --timeout"}
     error = NoAnswerError("timeout", stage=Stage.PACKAGE, hint=HINT)
-    assert json.loads(msgspec.json.encode(ErrorRecord.of(error, error.message, error.hint)))["hint"] == HINT
+    assert json.loads(msgspec.json.encode(ErrorRecord.from_error(error, error.message, error.hint)))["hint"] == HINT
     with pytest.raises(TypeError):
-        json_text({"hint": object()})
+        format_json({"hint": object()})
 
 
 def told_by_a_problem() -> Iterable[Content]:
     problem = Problem(code=ProblemCode.AUDIT_OUT_OF_TIME, severity=Severity.WARNING, message=HINT, hint=HINT)
     made = review([h1("a")], Audit(address=ADDRESS, version=VERSION, source_answers=(), problems=(problem,)))
-    return problems(made.providers[0], 200)
+    return render_provider_problems(made.providers[0], 200)
 
 
 def told_by_a_reason() -> Iterable[Content]:
     (row,) = review([zh("a")]).providers[0].rows
-    return reasons(replace(row, reasons=(Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=HINT),)), 200, whole=True)
+    return render_reasons(
+        replace(row, reasons=(Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=HINT),)), 200, wrap=True
+    )
 
 
 def told_in_the_place_of_a_review() -> Iterable[Content]:
-    return [render_placeholder(unreadable(InputError(HINT, hint=HINT)), 200)]
+    return [render_placeholder(build_error_placeholder(InputError(HINT, hint=HINT)), 200)]
 
 
 @pytest.mark.parametrize(
     "tell",
-    [told_by_a_problem, told_by_a_reason, told_in_the_place_of_a_review, lambda: advice(HINT, 200)],
+    [told_by_a_problem, told_by_a_reason, told_in_the_place_of_a_review, lambda: render_hint(HINT, 200)],
 )
 def test_wherever_it_is_shown_it_names_the_key(tell: object) -> None:
     assert callable(tell)
-    shown = lines(*tell()).plain
-    assert on_screen(HINT) in shown
+    shown = join_lines(*tell()).plain
+    assert render_hint_text(HINT) in shown
     assert HINT not in shown
 
 
 @pytest.mark.parametrize(("binding", "key"), [("ctrl+r, f5", "^r"), ("plus", "+"), ("backslash", "\\"), ("{", "{")])
 def test_hints_name_the_configured_key(binding: str, key: str) -> None:
     context = copy_context()
-    context.run(use_keys, {"review.ask_again": binding})
-    assert context.run(on_screen, HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", key)
-    assert context.run(with_keys, "⟨sources⟩ ⟨no key⟩") == "s ⟨no key⟩"
-    assert on_screen(HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", "r")
+    context.run(set_hint_keymap, {"review.ask_again": binding})
+    assert context.run(render_hint_text, HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", key)
+    assert context.run(expand_keys, "⟨sources⟩ ⟨no key⟩") == "s ⟨no key⟩"
+    assert render_hint_text(HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", "r")
 
 
 def test_the_keys_that_advice_names_are_those_of_the_bindings() -> None:
-    assert {name: BY_NAME[name].key for name, _ in KEYS.values()} == dict(KEYS.values())
+    assert {name: BINDINGS_BY_ID[name].key for name, _ in KEYS.values()} == dict(KEYS.values())

@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from textual.content import Content
 
-from lockwarden.tui.render.prose import hanging
+from lockwarden.tui.render.prose import wrap_hanging
 
 TEXTS = st.text(alphabet="ab.c   “→é漢\t", max_size=60) | st.text(alphabet="abc   “→", max_size=60)
 
@@ -16,7 +16,7 @@ def test_sentences_wrap_as_textual_wraps_them(text: str, width: int, style: str)
     body = Content.styled(text, style)
     wrapped = [body] if body.cell_length <= width and "\t" not in text else body.wrap(width)
     expected = [part for line in wrapped for part in _fitting(line.rstrip(), width)]
-    found = list(hanging(Content(""), body, width))
+    found = list(wrap_hanging(Content(""), body, width))
     assert [content.plain for content in found] == [content.plain for content in expected]
     assert all(content.is_same(other) for content, other in zip(found, expected, strict=True))
 

@@ -6,15 +6,15 @@ import pytest
 from rich.cells import cell_len
 
 from lockwarden.tui.render.text import (
-    MAX_SHOWN,
-    cells,
-    lines,
-    plain,
-    reveal,
+    MAX_DISPLAY_LENGTH,
+    escape_controls,
+    join_lines,
+    join_spaced,
+    measure_width,
+    render_plain,
     shorten,
     shorten_hash,
     shorten_start,
-    spaced,
 )
 
 
@@ -35,20 +35,20 @@ from lockwarden.tui.render.text import (
     ],
 )
 def test_what_cannot_be_seen_or_would_act_is_spelled_out(value: str, shown: str) -> None:
-    assert reveal(value) == shown
+    assert escape_controls(value) == shown
 
 
 def test_markup_stays_text() -> None:
     value = "[@click=app.quit]x[/] [/nothing]"
 
-    assert plain(value, "$text-error").plain == value
-    assert len(plain(value, "$text-error").spans) == 1
+    assert render_plain(value, "$text-error").plain == value
+    assert len(render_plain(value, "$text-error").spans) == 1
 
 
 def test_a_very_long_value_is_cut_and_says_by_how_much() -> None:
-    shown = plain("x" * (MAX_SHOWN + 7)).plain
+    shown = render_plain("x" * (MAX_DISPLAY_LENGTH + 7)).plain
 
-    assert shown == "x" * MAX_SHOWN + "… (7 more characters)"
+    assert shown == "x" * MAX_DISPLAY_LENGTH + "… (7 more characters)"
 
 
 @pytest.mark.parametrize("width", range(12))
@@ -79,11 +79,11 @@ def test_a_hash_of_wide_letters_is_cut_at_its_end() -> None:
 
 
 def test_cells_count_what_is_shown() -> None:
-    assert cells("東京") == 4
-    assert cells("\u202e") == len("<U+202E>")
+    assert measure_width("東京") == 4
+    assert measure_width("\u202e") == len("<U+202E>")
 
 
 def test_rows_and_parts_are_joined() -> None:
-    assert lines(plain("a"), plain("b")).plain == "a\nb"
-    assert spaced(plain("a"), plain(""), plain("b")).plain == "a  b"
-    assert spaced(plain("a"), plain("b"), gap=1).plain == "a b"
+    assert join_lines(render_plain("a"), render_plain("b")).plain == "a\nb"
+    assert join_spaced(render_plain("a"), render_plain(""), render_plain("b")).plain == "a  b"
+    assert join_spaced(render_plain("a"), render_plain("b"), gap=1).plain == "a b"

@@ -10,7 +10,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.clients import ClientSettings
-from lockwarden.tui.state.filters import Filter, matches_provider, matches_row, parse_filter, what_there_is
+from lockwarden.tui.state.filters import Filter, explain_unmatched_value, matches_provider, matches_row, parse_filter
 
 
 def review(*, audited: bool = True) -> Review:
@@ -28,7 +28,7 @@ def shown(text: str, provider: ProviderReview) -> list[str]:
 
 def test_an_empty_filter_hides_nothing() -> None:
     assert not parse_filter("  ").active
-    provider = review().provider(EDGE.address)
+    provider = review().get_provider(EDGE.address)
     assert len(shown("", provider)) == len(provider.rows)
 
 
@@ -68,15 +68,15 @@ def test_a_property_without_a_value_says_what_one_looks_like(name: str) -> None:
 
 
 def test_a_colon_after_another_word_is_text() -> None:
-    assert parse_filter("zh:AB").words == ("zh:ab",)
+    assert parse_filter("zh:AB").terms == ("zh:ab",)
 
 
 def test_no_more_than_a_few_dozen_words_are_read() -> None:
-    assert len(parse_filter("x " * 1000).words) == 32
+    assert len(parse_filter("x " * 1000).terms) == 32
 
 
 def test_properties_must_all_hold_and_their_values_are_alternatives() -> None:
-    provider = review().provider(EDGE.address)
+    provider = review().get_provider(EDGE.address)
 
     assert shown("verdict:disowned", provider) == [PLANTED.text]
     assert set(shown("platform:linux_amd64", provider)) == {EDGE.zh("linux_amd64").text, EDGE.h1("linux_amd64").text}
@@ -86,7 +86,7 @@ def test_properties_must_all_hold_and_their_values_are_alternatives() -> None:
 
 
 def test_a_key_matches_any_part_of_its_fingerprint() -> None:
-    provider = review().provider(EDGE.address)
+    provider = review().get_provider(EDGE.address)
 
     assert EDGE.zh("linux_amd64").text in shown("key:3f24", provider)
     assert EDGE.zh("linux_amd64").text in shown("key:6A1B5E0C", provider)
@@ -95,7 +95,7 @@ def test_a_key_matches_any_part_of_its_fingerprint() -> None:
 
 
 def test_words_look_at_hash_platform_provider_and_signer() -> None:
-    provider = review().provider(EDGE.address)
+    provider = review().get_provider(EDGE.address)
 
     assert len(shown("corp/edge", provider)) == len(provider.rows)
     assert shown(PLANTED.text[:12].upper(), provider) == [PLANTED.text]
@@ -106,17 +106,17 @@ def test_words_look_at_hash_platform_provider_and_signer() -> None:
 def test_a_provider_is_listed_for_its_rows_or_for_its_name() -> None:
     waiting, audited = review(audited=False), review()
 
-    assert matches_provider(parse_filter("verdict:disowned"), audited.provider(EDGE.address))
-    assert not matches_provider(parse_filter("verdict:disowned"), audited.provider(RELAY.address))
-    assert not matches_provider(parse_filter("verdict:unchecked"), waiting.provider(EDGE.address))
-    assert matches_provider(parse_filter("corp"), waiting.provider(EDGE.address))
-    assert not matches_provider(parse_filter("corp"), waiting.provider(RELAY.address))
-    assert matches_provider(Filter(), waiting.provider(RELAY.address))
+    assert matches_provider(parse_filter("verdict:disowned"), audited.get_provider(EDGE.address))
+    assert not matches_provider(parse_filter("verdict:disowned"), audited.get_provider(RELAY.address))
+    assert not matches_provider(parse_filter("verdict:unchecked"), waiting.get_provider(EDGE.address))
+    assert matches_provider(parse_filter("corp"), waiting.get_provider(EDGE.address))
+    assert not matches_provider(parse_filter("corp"), waiting.get_provider(RELAY.address))
+    assert matches_provider(Filter(), waiting.get_provider(RELAY.address))
 
 
 def test_changes_and_problems_narrow_by_what_the_change_did_and_by_what_objects_or_warns() -> None:
     changed = held()
-    gauge, kiln, signal = (changed.provider(release.address) for release in (GAUGE, KILN, SIGNAL))
+    gauge, kiln, signal = (changed.get_provider(release.address) for release in (GAUGE, KILN, SIGNAL))
 
     assert shown("change:in", gauge) == [NOBODYS.text]
     assert shown("change:out", gauge) == [GAUGE.h1("linux_amd64").text]
@@ -137,12 +137,12 @@ def test_a_property_that_means_nothing_says_so(text: str, problem: str) -> None:
 
 
 def test_a_finding_that_a_record_accepts_is_approved_and_nothing_else() -> None:
-    anvil = held(keeper(approvals=record(ANVIL, MADE_UP))).provider(ANVIL.address)
+    anvil = held(keeper(approvals=record(ANVIL, MADE_UP))).get_provider(ANVIL.address)
 
     assert shown("verdict:approved", anvil) == [MADE_UP.text]
     assert shown("verdict:unexplained", anvil) == []
     assert shown("verdict:unexplained,approved", anvil) == [MADE_UP.text]
-    assert shown("verdict:approved", held().provider(ANVIL.address)) == []
+    assert shown("verdict:approved", held().get_provider(ANVIL.address)) == []
 
 
 def test_a_count_is_chosen_while_the_filter_shows_nothing_but_what_it_counts() -> None:
@@ -157,7 +157,7 @@ def test_a_count_is_chosen_while_the_filter_shows_nothing_but_what_it_counts() -
 
 
 def test_a_word_with_an_exclamation_mark_hides_what_it_would_show() -> None:
-    provider = review().provider(EDGE.address)
+    provider = review().get_provider(EDGE.address)
     everything = [row.hash.text for row in provider.rows]
 
     for text in ("verdict:confirmed", "platform:linux_amd64", "zh:", "verdict:new,disowned"):
@@ -172,7 +172,7 @@ def test_a_word_with_an_exclamation_mark_hides_what_it_would_show() -> None:
 
 
 def test_what_is_hidden_by_a_word_is_not_listed_as_a_provider() -> None:
-    edge, relay = (review().provider(release.address) for release in (EDGE, RELAY))
+    edge, relay = (review().get_provider(release.address) for release in (EDGE, RELAY))
 
     chosen = parse_filter(f"!{EDGE.address.type}")
     assert (matches_provider(chosen, edge), matches_provider(chosen, relay)) == (False, True)
@@ -182,8 +182,8 @@ def test_what_is_hidden_by_a_word_is_not_listed_as_a_provider() -> None:
 def test_what_waits_is_found_while_it_does() -> None:
     chosen = parse_filter("is:waiting")
 
-    assert matches_provider(chosen, review(audited=False).provider(EDGE.address))
-    assert not matches_provider(chosen, review().provider(EDGE.address))
+    assert matches_provider(chosen, review(audited=False).get_provider(EDGE.address))
+    assert not matches_provider(chosen, review().get_provider(EDGE.address))
     assert chosen.is_within(parse_filter("is:waiting"))
     assert "is: there is waiting" in parse_filter("is:late").problem
 
@@ -198,7 +198,7 @@ def test_a_property_that_does_not_exist_is_named_with_those_that_do(text: str) -
 
 @pytest.mark.parametrize("text", ["https://mirror.example.test/", "example.test:8443/acme", "md5:abc"])
 def test_what_only_looks_like_a_property_is_text(text: str) -> None:
-    assert parse_filter(text).words == (text,)
+    assert parse_filter(text).terms == (text,)
     assert not parse_filter(text).problem
 
 
@@ -213,5 +213,5 @@ def test_what_only_looks_like_a_property_is_text(text: str) -> None:
     ],
 )
 def test_a_value_that_nothing_has_is_named_with_those_that_there_are(text: str, told: str) -> None:
-    assert what_there_is(parse_filter(text), review().providers).startswith(told)
-    assert bool(what_there_is(parse_filter(text), review().providers)) is bool(told)
+    assert explain_unmatched_value(parse_filter(text), review().providers).startswith(told)
+    assert bool(explain_unmatched_value(parse_filter(text), review().providers)) is bool(told)

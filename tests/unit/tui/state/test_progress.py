@@ -53,26 +53,26 @@ def test_at_first_every_provider_waits() -> None:
     progress = BEGUN
 
     assert (progress.total, progress.done, progress.running) == (2, 0, True)
-    assert progress.of(EDGE.address).summary == "waiting"
+    assert progress.get_provider(EDGE.address).summary == "waiting"
     assert progress.summary == "0/2 providers"
 
 
 def test_each_provider_tells_what_it_is_doing_and_how_far_it_is() -> None:
     progress = fold(BEGUN, [LOOKUP])
-    assert progress.of(EDGE.address).summary == "asking direct"
+    assert progress.get_provider(EDGE.address).summary == "asking direct"
 
     progress = fold(progress, [received(500, 1000)])
-    assert progress.of(EDGE.address).summary == "linux_amd64 50%"
+    assert progress.get_provider(EDGE.address).summary == "linux_amd64 50%"
 
     progress = fold(progress, [received(2000, 1000)])
-    assert progress.of(EDGE.address).summary == "linux_amd64 100%"
+    assert progress.get_provider(EDGE.address).summary == "linux_amd64 100%"
 
     progress = fold(progress, [received(2000, None)])
-    assert progress.of(EDGE.address).summary == "linux_amd64 2.0 kB"
+    assert progress.get_provider(EDGE.address).summary == "linux_amd64 2.0 kB"
 
     progress = fold(progress, [checked(), checked()])
-    assert progress.of(EDGE.address).summary == "2 packages looked at"
-    assert progress.of(RELAY.address).summary == "waiting"
+    assert progress.get_provider(EDGE.address).summary == "2 packages looked at"
+    assert progress.get_provider(RELAY.address).summary == "waiting"
 
 
 def test_results_and_retries_are_counted() -> None:

@@ -17,11 +17,11 @@ from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session
 
 WORLD = every_verdict()
-SUSPECT = HashKey.of(EDGE.address, PLANTED)
+SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def test_a_lock_file_without_providers_has_a_face_that_says_what_to_do() -> None:
-    now = session.opened(Session(sources=SOURCES, platforms=AUTO), parse(HEADER.encode(), path="x.hcl"), SETTINGS)
+    now = session.start_review(Session(sources=SOURCES, platforms=AUTO), parse(HEADER.encode(), path="x.hcl"), SETTINGS)
 
     assert now.placeholder is not None
     assert "locks no provider" in now.placeholder.title
@@ -33,25 +33,25 @@ def test_events_fill_the_review_and_the_progress() -> None:
 
     assert now.progress.phase is Phase.FINISHED
     assert review_of(now).counts[Verdict.DISOWNED] == 1
-    assert not any(provider.waiting for provider in review_of(now).providers)
+    assert not any(provider.is_pending for provider in review_of(now).providers)
 
 
 def test_starting_anew_forgets_what_was_found_and_keeps_what_was_decided() -> None:
-    now = session.restarted(decided(audited(), (SUSPECT, Decision.DROP)))
+    now = session.restart_audit(decided(audited(), (SUSPECT, Decision.DROP)))
 
-    assert all(provider.waiting for provider in review_of(now).providers)
-    assert review_of(now).decisions.of(SUSPECT) is Decision.DROP
+    assert all(provider.is_pending for provider in review_of(now).providers)
+    assert review_of(now).decisions.get(SUSPECT) is Decision.DROP
     assert now.progress.running
-    assert session.restarted(Session(sources=SOURCES, platforms=AUTO)).review is None
+    assert session.restart_audit(Session(sources=SOURCES, platforms=AUTO)).review is None
 
 
 def test_an_audit_that_failed_says_why_until_the_next_one() -> None:
     failure = ToolError("gpg is missing", hint="install it")
-    now = session.ended(audited(), Phase.FAILED, failure)
+    now = session.end_audit(audited(), Phase.FAILED, failure)
 
     assert now.failure is failure
     assert now.progress.phase is Phase.FAILED
-    assert session.restarted(now).failure is None
+    assert session.restart_audit(now).failure is None
 
 
 def test_only_decisions_that_change_the_file_would_be_lost() -> None:
@@ -67,20 +67,22 @@ def test_only_decisions_that_change_the_file_would_be_lost() -> None:
 def test_deciding_without_a_review_changes_nothing() -> None:
     empty = Session(sources=SOURCES, platforms=AUTO)
 
-    assert session.decided(empty, Decisions()) is empty
+    assert session.apply_decisions(empty, Decisions()) is empty
 
 
 def test_after_writing_the_audits_stay_and_what_was_written_is_done_with() -> None:
-    new = HashKey.of(NULL.address, NULL.zh("linux_arm64"))
-    stays = HashKey.of(RELAY.address, next(r.hash for r in review_of(audited()).provider(RELAY.address).rows))
+    new = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))
+    stays = HashKey.from_hash(
+        RELAY.address, next(r.hash for r in review_of(audited()).get_provider(RELAY.address).rows)
+    )
     before = decided(audited(), (SUSPECT, Decision.DROP), (new, Decision.ADD), (stays, Decision.KEEP))
-    lock_file = parse(review_of(before).next_lock_file(SECOND_READER), path="x.hcl")
-    after = review_of(session.written(before, lock_file, SETTINGS))
+    lock_file = parse(review_of(before).render_lock_file(SECOND_READER), path="x.hcl")
+    after = review_of(session.apply_write(before, lock_file, SETTINGS))
 
-    verdicts = {row.hash.text: row.verdict for row in after.provider(NULL.address).rows}
+    verdicts = {row.hash.text: row.verdict for row in after.get_provider(NULL.address).rows}
     assert verdicts[new.hash] is Verdict.CONFIRMED
-    assert PLANTED not in {row.hash for row in after.provider(EDGE.address).rows}
-    assert dict(after.decisions.made) == {stays: Decision.KEEP}
+    assert PLANTED not in {row.hash for row in after.get_provider(EDGE.address).rows}
+    assert dict(after.decisions.current) == {stays: Decision.KEEP}
     assert not after.decisions.past
     assert not after.changes
 
@@ -88,16 +90,16 @@ def test_after_writing_the_audits_stay_and_what_was_written_is_done_with() -> No
 def test_after_writing_an_audit_of_another_version_does_not_count() -> None:
     before = audited()
     text = WORLD.data.replace(b'version     = "0.9.1"', b'version     = "0.9.2"')
-    after = review_of(session.written(before, parse(text, path="x.hcl"), SETTINGS))
+    after = review_of(session.apply_write(before, parse(text, path="x.hcl"), SETTINGS))
 
-    assert after.provider(RELAY.address).waiting
-    assert not after.provider(EDGE.address).waiting
+    assert after.get_provider(RELAY.address).is_pending
+    assert not after.get_provider(EDGE.address).is_pending
 
 
 def test_with_every_platform_the_packages_of_all_of_them_are_wanted() -> None:
-    every = replace(begun(), platforms=PlatformChoice(wanted=frozenset({LINUX}), every=True))
-    wide = review_of(heard(every, *EVENTS)).provider(EDGE.address)
-    narrow = review_of(audited()).provider(EDGE.address)
+    every = replace(begun(), platforms=PlatformChoice(requested=frozenset({LINUX}), all_platforms=True))
+    wide = review_of(heard(every, *EVENTS)).get_provider(EDGE.address)
+    narrow = review_of(audited()).get_provider(EDGE.address)
 
     assert wide.counts[Verdict.NEW] >= narrow.counts[Verdict.NEW]
     assert review_of(heard(every, *EVENTS)).platforms == {LINUX}
@@ -108,4 +110,4 @@ def test_another_choice_replaces_only_what_is_given() -> None:
 
     assert session.with_choice(now, None, None) == now
     assert session.with_choice(now, SOURCES[:1], None).sources == SOURCES[:1]
-    assert session.with_choice(now, None, PlatformChoice(wanted=frozenset())).platforms.wanted == frozenset()
+    assert session.with_choice(now, None, PlatformChoice(requested=frozenset())).platforms.requested == frozenset()

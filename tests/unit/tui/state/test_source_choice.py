@@ -16,8 +16,8 @@ from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.tui.sources.source_lines import source_lines
-from lockwarden.tui.state.source_choice import PlatformMode, SourceChoice, known_platforms
+from lockwarden.tui.sources.source_lines import build_source_lines
+from lockwarden.tui.state.source_choice import PlatformMode, SourceChoice, list_platform_options
 
 MAC = Platform("darwin", "arm64")
 ODD = Platform("plan9", "mips")
@@ -36,15 +36,15 @@ def review() -> Review:
     ("choice", "mode"),
     [
         (AUTO, PlatformMode.AUTO),
-        (PlatformChoice(wanted=frozenset({LINUX})), PlatformMode.CURRENT),
-        (PlatformChoice(wanted=frozenset({LINUX}), every=True), PlatformMode.ALL),
-        (PlatformChoice(wanted=frozenset({LINUX, MAC})), PlatformMode.CHOSEN),
-        (PlatformChoice(wanted=frozenset({MAC})), PlatformMode.CHOSEN),
-        (PlatformChoice(wanted=frozenset({LINUX, MAC}), explain=True), PlatformMode.AUTO),
+        (PlatformChoice(requested=frozenset({LINUX})), PlatformMode.CURRENT),
+        (PlatformChoice(requested=frozenset({LINUX}), all_platforms=True), PlatformMode.ALL),
+        (PlatformChoice(requested=frozenset({LINUX, MAC})), PlatformMode.CHOSEN),
+        (PlatformChoice(requested=frozenset({MAC})), PlatformMode.CHOSEN),
+        (PlatformChoice(requested=frozenset({LINUX, MAC}), explain=True), PlatformMode.AUTO),
     ],
 )
 def test_a_draft_begins_with_what_runs_now_and_would_run_it_again(choice: PlatformChoice, mode: PlatformMode) -> None:
-    draft = SourceChoice.of(SOURCES, choice, LINUX)
+    draft = SourceChoice.from_current(SOURCES, choice, LINUX)
 
     assert draft.mode is mode
     assert draft.choice == choice
@@ -52,15 +52,15 @@ def test_a_draft_begins_with_what_runs_now_and_would_run_it_again(choice: Platfo
 
 
 def test_platforms_that_auto_always_looks_at_come_back_with_it() -> None:
-    draft = SourceChoice.of(SOURCES, PlatformChoice(wanted=frozenset({LINUX, MAC}), explain=True), LINUX)
+    draft = SourceChoice.from_current(SOURCES, PlatformChoice(requested=frozenset({LINUX, MAC}), explain=True), LINUX)
     there_and_back = draft.with_mode(PlatformMode.CURRENT).with_mode(PlatformMode.AUTO)
 
-    assert draft.with_mode(PlatformMode.CURRENT).choice == PlatformChoice(wanted=frozenset({LINUX}))
-    assert there_and_back.choice.wanted == {LINUX, MAC}
+    assert draft.with_mode(PlatformMode.CURRENT).choice == PlatformChoice(requested=frozenset({LINUX}))
+    assert there_and_back.choice.requested == {LINUX, MAC}
 
 
 def test_sources_are_added_once_and_removed() -> None:
-    draft = SourceChoice.of(SOURCES, AUTO, LINUX)
+    draft = SourceChoice.from_current(SOURCES, AUTO, LINUX)
 
     assert draft.with_source(FOLDER).sources == (*SOURCES, FOLDER)
     assert draft.with_source(SOURCES[0]) is draft
@@ -68,40 +68,42 @@ def test_sources_are_added_once_and_removed() -> None:
 
 
 def test_a_draft_that_cannot_be_run_says_what_is_missing() -> None:
-    draft = SourceChoice.of((), AUTO, LINUX)
-    chosen = SourceChoice.of(SOURCES, AUTO, LINUX).with_mode(PlatformMode.CHOSEN)
+    draft = SourceChoice.from_current((), AUTO, LINUX)
+    chosen = SourceChoice.from_current(SOURCES, AUTO, LINUX).with_mode(PlatformMode.CHOSEN)
 
     assert draft.problem == "add at least one source"
-    assert chosen.with_chosen([]).problem == "choose at least one platform"
-    assert not chosen.with_chosen([ODD]).problem
+    assert chosen.with_platforms([]).problem == "choose at least one platform"
+    assert not chosen.with_platforms([ODD]).problem
 
 
 def test_known_platforms_are_the_usual_ones_and_those_that_a_source_named() -> None:
-    draft = replace(SourceChoice.of(SOURCES, AUTO, LINUX), chosen=frozenset({ODD}))
+    draft = replace(SourceChoice.from_current(SOURCES, AUTO, LINUX), selected_platforms=frozenset({ODD}))
 
-    assert known_platforms(None, draft)[0] == LINUX
-    assert known_platforms(None, draft)[-1] == ODD
-    assert MAC in known_platforms(review(), SourceChoice.of(SOURCES, AUTO, LINUX))
+    assert list_platform_options(None, draft)[0] == LINUX
+    assert list_platform_options(None, draft)[-1] == ODD
+    assert MAC in list_platform_options(review(), SourceChoice.from_current(SOURCES, AUTO, LINUX))
 
 
 def test_each_source_tells_what_it_said_last() -> None:
-    draft = SourceChoice.of(SOURCES, AUTO, LINUX).with_source(FOLDER)
-    direct, mirror, folder = source_lines(draft, SOURCES, review())
+    draft = SourceChoice.from_current(SOURCES, AUTO, LINUX).with_source(FOLDER)
+    direct, mirror, folder = build_source_lines(draft, SOURCES, review())
 
-    assert direct.said == "answered for 6 providers"
-    assert mirror.said == "3 answered, 2 not there, 1 no answer: the connection was reset"
-    assert folder.said == "not asked yet"
-    assert {line.said for line in source_lines(draft, SOURCES, None)} == {"not asked yet"}
+    assert direct.status == "answered for 6 providers"
+    assert mirror.status == "3 answered, 2 not there, 1 no answer: the connection was reset"
+    assert folder.status == "not asked yet"
+    assert {line.status for line in build_source_lines(draft, SOURCES, None)} == {"not asked yet"}
 
 
 def test_a_source_that_was_removed_and_added_again_keeps_what_it_said() -> None:
-    draft = SourceChoice.of(SOURCES, AUTO, LINUX).without_source(SOURCES[0]).with_source(SOURCES[0])
+    draft = SourceChoice.from_current(SOURCES, AUTO, LINUX).without_source(SOURCES[0]).with_source(SOURCES[0])
 
-    assert [line.said for line in source_lines(draft, SOURCES, review())][1] == "answered for 6 providers"
+    assert [line.status for line in build_source_lines(draft, SOURCES, review())][1] == "answered for 6 providers"
 
 
 def test_without_a_configuration_no_source_says_whom_it_serves() -> None:
-    lines = source_lines(SourceChoice.of(SOURCES, AUTO, LINUX), SOURCES, review(), review().providers[0].address)
+    lines = build_source_lines(
+        SourceChoice.from_current(SOURCES, AUTO, LINUX), SOURCES, review(), review().providers[0].address
+    )
     assert {(line.configured, line.serves) for line in lines} == {("", None)}
 
 
@@ -115,14 +117,14 @@ def test_a_configured_source_says_for_whom_it_is_and_where_that_stands() -> None
             exclude=(ProviderPattern.parse(str(address)),),
         ),
     )
-    draft = SourceChoice.of((SOURCES[0], mirror), AUTO, LINUX)
-    direct, folder = source_lines(draft, (), None, address)
+    draft = SourceChoice.from_current((SOURCES[0], mirror), AUTO, LINUX)
+    direct, folder = build_source_lines(draft, (), None, address)
     assert (direct.configured, direct.serves) == ("", True)
     assert folder.configured == f"for all providers but not {address}, /home/me/.tofurc:2"
     assert folder.serves is False
     other = review().providers[1].address
-    assert [line.serves for line in source_lines(draft, (), None, other)] == [True, True]
-    assert [line.serves for line in source_lines(draft, (), None, None)] == [None, None]
+    assert [line.serves for line in build_source_lines(draft, (), None, other)] == [True, True]
+    assert [line.serves for line in build_source_lines(draft, (), None, None)] == [None, None]
 
 
 def test_what_the_audit_did_counts_more_than_the_patterns() -> None:
@@ -131,5 +133,7 @@ def test_what_the_audit_did_counts_more_than_the_patterns() -> None:
     assert audit is not None
     audited = replace(audit, source_answers=audit.source_answers[:1])
     now = review().with_audit(audited)
-    lines = source_lines(SourceChoice.of((SOURCES[0], mirror), AUTO, LINUX), (SOURCES[0], mirror), now, audited.address)
+    lines = build_source_lines(
+        SourceChoice.from_current((SOURCES[0], mirror), AUTO, LINUX), (SOURCES[0], mirror), now, audited.address
+    )
     assert [line.serves for line in lines] == [True, False]

@@ -6,7 +6,7 @@ from fakes.lock_files import CLOUD, EDGE, MADE_UP, NULL, PLANTED, RANDOM, RELAY,
 from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import HashKey
-from lockwarden.core.review.editing.stale_rows import keys_of, row_of
+from lockwarden.core.review.editing.stale_rows import build_hash_keys, find_hash_row
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.tui.state import review_state as state
@@ -28,7 +28,7 @@ def audited() -> Review:
 
 
 def begun(review: Review) -> ReviewState:
-    return state.arranged(ReviewState(), review)
+    return state.sort_providers(ReviewState(), review)
 
 
 def test_before_the_audit_providers_stand_by_name() -> None:
@@ -43,13 +43,13 @@ def test_after_the_audit_the_worst_stands_first_and_is_selected() -> None:
     assert now.order[0] == EDGE.address
     assert now.order == (EDGE.address, RELAY.address, CLOUD.address, NULL.address, RANDOM.address, TIME.address)
     assert now.provider == EDGE.address
-    assert now.hash == HashKey.of(EDGE.address, PLANTED)
+    assert now.hash == HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def test_what_a_person_selected_stays_selected_when_the_audit_ends() -> None:
     before = state.with_provider(begun(waiting()), waiting(), TIME.address)
     chosen = before.hash
-    after = state.arranged(before, audited())
+    after = state.sort_providers(before, audited())
 
     assert after.order != before.order
     assert (after.provider, after.hash) == (TIME.address, chosen)
@@ -59,14 +59,14 @@ def test_the_order_does_not_change_while_results_arrive() -> None:
     before = begun(waiting())
     review = waiting().with_audit(WORLD.audits[4])
 
-    assert state.settled(before, review).order == before.order
+    assert state.ensure_selection(before, review).order == before.order
 
 
 def test_the_selected_hash_stays_when_its_rows_settle() -> None:
     review = waiting()
     before = state.with_provider(begun(review), review, EDGE.address)
-    before = state.with_hash(before, review, HashKey.of(EDGE.address, EDGE.h1("darwin_arm64")))
-    after = state.settled(before, audited())
+    before = state.with_hash(before, review, HashKey.from_hash(EDGE.address, EDGE.h1("darwin_arm64")))
+    after = state.ensure_selection(before, audited())
 
     assert after.hash == before.hash
 
@@ -75,12 +75,12 @@ def test_a_hash_that_is_gone_gives_way_to_the_first_row() -> None:
     review = audited()
     here = replace(begun(review), touched=True, hash=HashKey(str(EDGE.address), "zh:gone"))
 
-    assert state.settled(here, review).hash == HashKey.of(EDGE.address, PLANTED)
+    assert state.ensure_selection(here, review).hash == HashKey.from_hash(EDGE.address, PLANTED)
 
 
 def test_selecting_the_same_provider_again_keeps_the_hash() -> None:
     review = audited()
-    here = state.with_hash(begun(review), review, HashKey.of(EDGE.address, EDGE.manifest))
+    here = state.with_hash(begun(review), review, HashKey.from_hash(EDGE.address, EDGE.manifest))
 
     assert state.with_provider(here, review, EDGE.address).hash == here.hash
     assert state.with_provider(here, review, TIME.address).hash != here.hash
@@ -91,91 +91,93 @@ def test_a_filter_that_lets_nothing_through_selects_nothing() -> None:
     here = state.with_filter(begun(review), review, parse_filter("nonsense"))
 
     assert (here.provider, here.hash) == (None, None)
-    assert state.selected_provider(here, review) is None
-    assert state.selected_row(here, review) is None
-    assert state.visible_providers(here, review) == ()
-    assert state.marked(here, review) == ()
+    assert state.get_selected_provider(here, review) is None
+    assert state.get_selected_row(here, review) is None
+    assert state.get_visible_providers(here, review) == ()
+    assert state.get_marked_keys(here, review) == ()
 
 
 def test_a_filter_narrows_providers_and_rows() -> None:
     review = audited()
     here = state.with_filter(begun(review), review, parse_filter("verdict:unexplained"))
 
-    assert [provider.address for provider in state.visible_providers(here, review)] == [RELAY.address]
-    assert here.hash == HashKey.of(RELAY.address, MADE_UP)
-    rows = state.visible_rows(here, review.provider(RELAY.address))
+    assert [provider.address for provider in state.get_visible_providers(here, review)] == [RELAY.address]
+    assert here.hash == HashKey.from_hash(RELAY.address, MADE_UP)
+    rows = state.get_visible_rows(here, review.get_provider(RELAY.address))
     assert [row.hash for row in rows] == [MADE_UP]
 
 
 def test_the_state_without_a_review_selects_nothing() -> None:
     review = audited()
 
-    assert state.selected_provider(ReviewState(), review) is None
-    assert state.selected_row(ReviewState(), review) is None
+    assert state.get_selected_provider(ReviewState(), review) is None
+    assert state.get_selected_row(ReviewState(), review) is None
 
 
 def test_a_row_is_found_by_its_key_alone() -> None:
-    provider = audited().provider(EDGE.address)
+    provider = audited().get_provider(EDGE.address)
 
-    assert row_of(provider, HashKey.of(EDGE.address, PLANTED)) is not None
-    assert row_of(provider, HashKey.of(TIME.address, PLANTED)) is None
-    assert row_of(provider, HashKey.of(EDGE.address, MADE_UP)) is None
+    assert find_hash_row(provider, HashKey.from_hash(EDGE.address, PLANTED)) is not None
+    assert find_hash_row(provider, HashKey.from_hash(TIME.address, PLANTED)) is None
+    assert find_hash_row(provider, HashKey.from_hash(EDGE.address, MADE_UP)) is None
 
 
 def test_a_mark_covers_everything_between_it_and_the_selection_in_both_directions() -> None:
     review = audited()
-    keys = keys_of(review.provider(EDGE.address), review.provider(EDGE.address).rows)
-    here = state.with_mark(state.with_hash(begun(review), review, keys[4]))
+    keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
+    here = state.toggle_mark(state.with_hash(begun(review), review, keys[4]))
 
-    assert state.marked(here, review) == (keys[4],)
-    assert state.marked(state.with_hash(here, review, keys[6]), review) == keys[4:7]
-    assert state.marked(state.with_hash(here, review, keys[1]), review) == keys[1:5]
-    assert state.marked(state.with_mark(here), review) == ()
+    assert state.get_marked_keys(here, review) == (keys[4],)
+    assert state.get_marked_keys(state.with_hash(here, review, keys[6]), review) == keys[4:7]
+    assert state.get_marked_keys(state.with_hash(here, review, keys[1]), review) == keys[1:5]
+    assert state.get_marked_keys(state.toggle_mark(here), review) == ()
 
 
 def test_rows_that_came_between_marked_ones_are_not_marked_by_moving_on() -> None:
     before, after = waiting(), audited()
-    first, *_, last = keys_of(before.provider(EDGE.address), before.provider(EDGE.address).rows)
+    first, *_, last = build_hash_keys(before.get_provider(EDGE.address), before.get_provider(EDGE.address).rows)
     here = state.with_hash(state.with_provider(begun(before), before, EDGE.address), before, first)
-    here = state.with_hash(state.with_mark(here), before, last)
+    here = state.with_hash(state.toggle_mark(here), before, last)
     marks = here.marks
-    rows = keys_of(after.provider(EDGE.address), after.provider(EDGE.address).rows)
-    here = state.settled(here, after)
+    rows = build_hash_keys(after.get_provider(EDGE.address), after.get_provider(EDGE.address).rows)
+    here = state.ensure_selection(here, after)
 
     assert set(rows) > marks
-    assert set(state.marked(here, after)) == marks
+    assert set(state.get_marked_keys(here, after)) == marks
     at = rows.index(last)
     on = rows[at + 1] if at + 1 < len(rows) else rows[at - 1]
-    assert set(state.marked(state.with_hash(here, after, on), after)) <= marks | {on}
+    assert set(state.get_marked_keys(state.with_hash(here, after, on), after)) <= marks | {on}
 
 
 def test_moving_back_gives_up_what_was_passed() -> None:
     review = audited()
-    keys = keys_of(review.provider(EDGE.address), review.provider(EDGE.address).rows)
-    here = state.with_mark(state.with_hash(begun(review), review, keys[2]))
+    keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
+    here = state.toggle_mark(state.with_hash(begun(review), review, keys[2]))
     there = state.with_hash(state.with_hash(here, review, keys[6]), review, keys[3])
 
-    assert state.marked(there, review) == keys[2:4]
-    assert state.marked(state.with_hash(there, review, keys[0]), review) == keys[:3]
+    assert state.get_marked_keys(there, review) == keys[2:4]
+    assert state.get_marked_keys(state.with_hash(there, review, keys[0]), review) == keys[:3]
 
 
 def test_a_range_ends_when_the_cursor_is_put_elsewhere() -> None:
     review = audited()
-    keys = keys_of(review.provider(EDGE.address), review.provider(EDGE.address).rows)
-    here = state.with_mark(state.with_hash(begun(review), review, keys[2]))
-    gone = state.settled(replace(here, hash=HashKey(str(EDGE.address), "zh:gone")), review)
+    keys = build_hash_keys(review.get_provider(EDGE.address), review.get_provider(EDGE.address).rows)
+    here = state.toggle_mark(state.with_hash(begun(review), review, keys[2]))
+    gone = state.ensure_selection(replace(here, hash=HashKey(str(EDGE.address), "zh:gone")), review)
 
-    assert (gone.anchor, state.marked(gone, review)) == (None, ())
+    assert (gone.anchor, state.get_marked_keys(gone, review)) == (None, ())
     assert state.with_hash(here, review, HashKey("x", "zh:y")).marks == {keys[2]}
 
 
 def test_a_mark_ends_with_its_provider_and_when_it_is_filtered_away() -> None:
     review = audited()
-    here = state.with_mark(begun(review))
+    here = state.toggle_mark(begun(review))
 
     assert state.with_provider(here, review, TIME.address).anchor is None
     assert state.with_filter(here, review, parse_filter("verdict:new")).anchor is None
-    assert state.marked(state.settled(replace(here, anchor=HashKey("x", "zh:y")), review), review) == ()
+    assert (
+        state.get_marked_keys(state.ensure_selection(replace(here, anchor=HashKey("x", "zh:y")), review), review) == ()
+    )
 
 
 def test_the_why_pane_goes_on_speaking_of_what_was_looked_at() -> None:
@@ -192,8 +194,8 @@ def test_findings_are_visited_in_order_and_around() -> None:
     first = state.with_next_finding(here, review, step=1)
     second = state.with_next_finding(first, review, step=1)
 
-    assert first.hash == HashKey.of(EDGE.address, PLANTED)
-    assert second.hash == HashKey.of(RELAY.address, MADE_UP)
+    assert first.hash == HashKey.from_hash(EDGE.address, PLANTED)
+    assert second.hash == HashKey.from_hash(RELAY.address, MADE_UP)
     assert (second.provider, second.pane) == (RELAY.address, Pane.HASHES)
     assert state.with_next_finding(second, review, step=1).hash == first.hash
     assert state.with_next_finding(second, review, step=-1).hash == first.hash
@@ -222,5 +224,5 @@ def test_findings_are_looked_for_from_outside_of_what_is_shown() -> None:
     review = audited()
     lost = replace(begun(review), provider=None, hash=None)
 
-    assert state.with_next_finding(lost, review, step=1).hash == HashKey.of(EDGE.address, PLANTED)
-    assert state.with_next_finding(lost, review, step=-1).hash == HashKey.of(RELAY.address, MADE_UP)
+    assert state.with_next_finding(lost, review, step=1).hash == HashKey.from_hash(EDGE.address, PLANTED)
+    assert state.with_next_finding(lost, review, step=-1).hash == HashKey.from_hash(RELAY.address, MADE_UP)

@@ -15,24 +15,24 @@ from textual.style import Style
 from textual.visual import Visual
 from textual.widget import Widget
 
-from lockwarden.tui.render.text import plain
+from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.theme import THEMES
-from lockwarden.tui.widgets.drawing import Drawing
+from lockwarden.tui.widgets.drawing import StripRenderer
 
 _WIDTH: Final = 20
 _HOSTILE: Final = "a\x1b[31mb\u202ec\u200bd\te"
 _CONTENTS: Final = (
     Content(""),
     Content("plain"),
-    plain(_HOSTILE, "$text-error"),
-    plain("漢字かな交じり文章です", "$text-warning bold"),  # wider than the room
-    plain("漢字", "$text-warning bold") + Content(" and "),
+    render_plain(_HOSTILE, "$text-error"),
+    render_plain("漢字かな交じり文章です", "$text-warning bold"),  # wider than the room
+    render_plain("漢字", "$text-warning bold") + Content(" and "),
     Content.assemble(("✗ bad", "$text-error"), "  ", ("quiet", "$text-muted bold"), " x"),
     Content("exactly twenty cells"),
     Content("words that are longer than the room is"),
     Content("one\n\ntwo").stylize("$text-accent", 1, 6),
     Content("with\ta tab"),
-    plain("https://a.test/", "$text-muted").stylize(Style(link="https://a.test/"), 0, 8),
+    render_plain("https://a.test/", "$text-muted").stylize(Style(link="https://a.test/"), 0, 8),
     Content("pressed").stylize(Style.from_meta({"@click": "app.bell"})),
     Content("counted").stylize(Style.from_meta({"filter": "is:waiting"})).stylize("reverse", 2, 4),
 )
@@ -62,14 +62,14 @@ def test_a_line_looks_as_textual_would_have_drawn_it(theme: str) -> None:
         app = _Shown()
         async with app.run_test():
             widget = app.query_one("#drawn", Widget)
-            drawing = Drawing(widget, widget._get_style)
+            drawing = StripRenderer(widget, widget._get_style)
             for now in ("lockwarden-dark", theme):  # what was worked out for one theme is not taken for another
                 app.theme = now
                 for selected in ({}, {widget: Selection(Offset(1, 0), Offset(4, 0))}):
                     app.screen.selections = selected
                     for style in (widget.visual_style, widget.visual_style + Style(bold=True, reverse=True)):
                         for content in _CONTENTS:
-                            told = drawing.strips(content, style, _WIDTH, 3)
+                            told = drawing.render_strips(content, style, _WIDTH, 3)
                             meant = Visual.to_strips(widget, content, _WIDTH, 3, style, pad=True)
                             assert _look(told) == _look(meant)
                             assert [strip.cell_length for strip in told] == [strip.cell_length for strip in meant]
