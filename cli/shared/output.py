@@ -14,7 +14,7 @@ from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.user_settings import UserSettings
-    from lockwarden.core.reports.model.result import RunResult, SkippedPaths
+    from lockwarden.core.reports.model.result import SkippedPaths
     from lockwarden.core.reports.text.styling import Page
     from lockwarden.core.values.terminals import ColourMode, GlyphSet, OutputTarget
     from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -38,7 +38,7 @@ def write_stdout(text: str) -> None:
     _write(sys.stdout, text)
 
 
-def print_styled(text: str, _result: RunResult | None = None) -> None:
+def print_styled(text: str) -> None:
     """Write text to stdout with the colours, wrapping and glyphs that it supports.
 
     Raises OSError like `write_stdout`.

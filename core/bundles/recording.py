@@ -96,7 +96,7 @@ class Recorder:
         self,
         url: str,
         stage: Stage,
-        fetch: Callable[[], Awaitable[InspectedPackage]],  # noqa: ARG002
+        fetch: Callable[[], Awaitable[InspectedPackage]],
     ) -> InspectedPackage:
         try:
             package = await fetch()

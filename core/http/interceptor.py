@@ -95,7 +95,7 @@ class _PassThrough:
         self,
         url: str,
         stage: Stage,
-        fetch: Callable[[], Awaitable[InspectedPackage]],  # noqa: ARG002
+        fetch: Callable[[], Awaitable[InspectedPackage]],
     ) -> InspectedPackage:
         return await fetch()
 
