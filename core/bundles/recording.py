@@ -95,7 +95,7 @@ class Recorder:
     async def get_package(
         self,
         url: str,
-        stage: Stage,
+        stage: Stage,  # noqa: ARG002
         fetch: Callable[[], Awaitable[InspectedPackage]],
     ) -> InspectedPackage:
         try:

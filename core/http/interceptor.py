@@ -93,8 +93,8 @@ class _PassThrough:
 
     async def get_package(
         self,
-        url: str,
-        stage: Stage,
+        url: str,  # noqa: ARG002
+        stage: Stage,  # noqa: ARG002
         fetch: Callable[[], Awaitable[InspectedPackage]],
     ) -> InspectedPackage:
         return await fetch()
