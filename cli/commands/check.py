@@ -76,7 +76,9 @@ def run_check_command(
     show_rereleases = explain is not None or (verbose and not formats.isdisjoint({"text", "json"}))
     rereleases = _find_rereleases(result, options, runtime, journal) if show_rereleases else ()
     if explain is None:
-        output = render_report(result, form, verbose=verbose, quiet=quiet, rereleases=rereleases)
+        output = render_report(
+            result, form, verbose=verbose, quiet=quiet, rereleases=rereleases, omit_load_problems=True
+        )
     else:
         output = _render_explanation(result, explain, form, rereleases)
     if form == "text":
@@ -94,7 +96,13 @@ def _print_load_problems(loaded: LoadedFiles) -> None:
 
 
 def render_report(
-    result: RunResult, form: str, *, verbose: bool, quiet: bool = False, rereleases: Sequence[Rerelease] = ()
+    result: RunResult,
+    form: str,
+    *,
+    verbose: bool,
+    quiet: bool = False,
+    rereleases: Sequence[Rerelease] = (),
+    omit_load_problems: bool = False,
 ) -> str:
     """Render the report, importing only the requested renderer."""
     match form:
@@ -125,7 +133,9 @@ def render_report(
 
             return render_junit(result)
         case _:
-            return render_text_report(result, every_hash=verbose, quiet=quiet, rereleases=rereleases)
+            return render_text_report(
+                result, every_hash=verbose, quiet=quiet, rereleases=rereleases, omit_load_problems=omit_load_problems
+            )
 
 
 def _resolve_parent(path: str) -> str:

@@ -59,7 +59,7 @@ def run_lock(
     result = replace(result, run=replace(result.run, left_out=loaded.skipped))
     for file in result.files:
         _print_update(file, diff=diff)
-    print_styled(render_text_report(result.run, exit_code=result.exit_code))
+    print_styled(render_text_report(result.run, exit_code=result.exit_code, omit_load_problems=True))
     for file in result.files:
         _print_missing_platforms(file)
         _print_unmatched_mirrors(file)

@@ -11,7 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.audits import run_audits
-from lockwarden.cli.shared.output import print_diagnostic, print_skipped_paths, write_stdout
+from lockwarden.cli.shared.output import print_diagnostic, print_file_problems, print_skipped_paths, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
@@ -113,9 +113,7 @@ def _find_conflicts(
             seen.add(real)
         except LockFileError as error:
             file.path, file.problems = error.path, convert_lock_file_error(error)
-            for problem in file.problems:
-                location = "lockwarden" if problem.line is None else f"{error.path}:{problem.line}"
-                print_diagnostic(problem.message, hint=problem.hint, prefix=f"{location}: {problem.severity}: ")
+            print_file_problems(file.path, file.problems)
         yield file
 
 

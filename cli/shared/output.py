@@ -14,7 +14,7 @@ from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.user_settings import UserSettings
-    from lockwarden.core.reports.model.result import SkippedPaths
+    from lockwarden.core.reports.model.result import FileProblem, SkippedPaths
     from lockwarden.core.reports.text.styling import Page
     from lockwarden.core.values.terminals import ColourMode, GlyphSet, OutputTarget
     from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -131,11 +131,11 @@ def _write(stream: TextIO | None, text: str) -> None:
             raise
 
 
-def print_diagnostic(message: str, *, hint: str = "", prefix: str = "lockwarden: error: ") -> None:
-    """Write a message and an optional hint to stderr."""
+def print_diagnostic(message: str, *, hint: str = "", prefix: str = "lockwarden: error: ", excerpt: str = "") -> None:
+    """Write a message, with an optional source excerpt and hint, to stderr."""
     from lockwarden.core.values.terminals import GlyphSet, convert_to_ascii
 
-    lines = [f"{prefix}{message}", *([f"  hint: {hint}"] if hint else [])]
+    lines = [f"{prefix}{message}", *([excerpt] if excerpt else []), *([f"  hint: {hint}"] if hint else [])]
     text = "".join(f"{escape_log_line(line)}\n" for line in lines)
     escaped_prefix = escape_log_line(prefix)
     if is_stderr_colored() and text.startswith(escaped_prefix):
@@ -168,11 +168,20 @@ def is_interactive() -> bool:
 def print_load_errors(loaded: Iterable[LoadedLockFile]) -> None:
     """Print the problems of unreadable lock files to stderr."""
     for file in loaded:
-        if file.lock_file is not None:
-            continue
-        for problem in file.problems:
-            location = "lockwarden" if problem.line is None else f"{file.path}:{problem.line}"
-            print_diagnostic(problem.message, hint=problem.hint, prefix=f"{location}: {problem.severity}: ")
+        if file.lock_file is None:
+            print_file_problems(file.path, file.problems)
+
+
+def print_file_problems(path: str, problems: Iterable[FileProblem]) -> None:
+    """Print each problem to stderr with its location, code and source line."""
+    for problem in problems:
+        location = "lockwarden" if problem.line is None else f"{path}:{problem.line}"
+        print_diagnostic(
+            f"{problem.message} [{problem.code}]",
+            hint=problem.hint,
+            prefix=f"{location}: {problem.severity}: ",
+            excerpt=f"  {problem.line} | {problem.source_line}" if problem.source_line else "",
+        )
 
 
 def print_skipped_paths(left_out: Iterable[SkippedPaths]) -> None:

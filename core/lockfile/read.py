@@ -29,6 +29,7 @@ _HEADER_SIZE: Final = 4096
 """The number of leading characters to search for the header comment."""
 _HEADER_BYTES: Final = 4 * _HEADER_SIZE
 _CONFLICT: Final = LazyPattern(r"^(?:<{7}|\|{7}|={7}|>{7})(?=[ \t\r\n]|\Z)", re.MULTILINE)
+_PROVIDER_BLOCK: Final = LazyPattern(r'^provider "[^"/\n]*/', re.MULTILINE)
 _MAX_LISTED_MARKERS: Final = 12
 _BYTE_ORDER_MARK: Final = "\ufeff"
 _REPEATED: Final = LockFileSummary.DUPLICATE_PROVIDER_LOCK
@@ -66,7 +67,7 @@ def parse_repeated(
     checked = validate_providers(tree.body, collector, client=client)
     conflict = _find_merge_conflict(text, lines) if tree.problems else None
     if conflict is not None:
-        _raise_for_errors([conflict], path)
+        _raise_for_errors([conflict], path, text)
     if (wrong_file := _check_file_type(tree.body.blocks, lines)) is not None:
         _raise_for_errors([wrong_file], path)
     validation = (diagnostic for diagnostic in collector.diagnostics if not allowed or diagnostic.summary != _REPEATED)
@@ -74,7 +75,7 @@ def parse_repeated(
     if not any(diagnostic.severity is Severity.ERROR for diagnostic in diagnostics):
         mismatch = cross_check_parse(text, tree, second_reader)
         diagnostics += [] if mismatch is None else [mismatch]
-    _raise_for_errors(diagnostics, path)
+    _raise_for_errors(diagnostics, path, text)
     lock_file = LockFile(
         path=path,
         data=data,
@@ -152,13 +153,15 @@ def _build_diagnostic(problem: LockFileSyntaxProblem, lines: Lines) -> Diagnosti
     )
 
 
-def _raise_for_errors(diagnostics: list[Diagnostic], path: str) -> None:
+def _raise_for_errors(diagnostics: list[Diagnostic], path: str, text: str = "") -> None:
     errors = sorted(
         (diagnostic for diagnostic in diagnostics if diagnostic.severity is Severity.ERROR),
         key=lambda diagnostic: diagnostic.line,
     )
     if errors:
-        raise LockFileInvalidError(path=path, diagnostics=tuple(errors))
+        # A wrong path or a symlink may lead to a file with secrets, so only lock files are quoted.
+        quotable = text if _PROVIDER_BLOCK.search(text) else ""
+        raise LockFileInvalidError(path=path, diagnostics=tuple(errors), text=quotable)
 
 
 def _collect_format_notes(text: str) -> list[Diagnostic]:

@@ -120,11 +120,13 @@ class LockFileError(InputError):
 class LockFileInvalidError(LockFileError):
     """The lock file is invalid or failed the parser cross-check. `diagnostics` lists every problem."""
 
-    def __init__(self, *, path: str, diagnostics: tuple[Diagnostic, ...]) -> None:
+    def __init__(self, *, path: str, diagnostics: tuple[Diagnostic, ...], text: str = "") -> None:
+        """`text` is the content that the line numbers refer to, if it may be quoted."""
         first, remaining = diagnostics[0], len(diagnostics) - 1
         suffix = f" (and {remaining} more problem{'s'[: remaining != 1]})" if remaining else ""
         super().__init__(f"{path}:{first.line}: {first.message}{suffix}", path=path, hint=first.hint)
         self.diagnostics = diagnostics
+        self.text = text
 
 
 class LockFileEditError(LockwardenError):

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.summaries import LockFileSummary
+from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.result import FileProblem, SkippedPaths
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
@@ -265,7 +266,11 @@ def _build_failed_result(error: LockFileError) -> LoadedLockFile:
 def convert_lock_file_error(error: LockFileError) -> tuple[FileProblem, ...]:
     """Convert an error to problems, with line numbers where known."""
     if isinstance(error, LockFileInvalidError):
-        return tuple(map(_convert_diagnostic, error.diagnostics))
+        lines = error.text.split("\n", max(diagnostic.line for diagnostic in error.diagnostics))
+        return tuple(
+            _convert_diagnostic(diagnostic, "".join(lines[diagnostic.line - 1 : diagnostic.line]))
+            for diagnostic in error.diagnostics
+        )
     return (
         FileProblem(
             code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=error.message, hint=error.hint
@@ -281,11 +286,12 @@ def check_hash_limit(files: Iterable[LoadedLockFile]) -> None:
             counter.add(file.lock_file)
 
 
-def _convert_diagnostic(diagnostic: Diagnostic) -> FileProblem:
+def _convert_diagnostic(diagnostic: Diagnostic, source_line: str = "") -> FileProblem:
     return FileProblem(
         code=LockFileSummary(diagnostic.summary).code,
         severity=Severity(diagnostic.severity.value),
         message=diagnostic.message,
         hint=diagnostic.hint or (_REGENERATE_HINT if diagnostic.severity.value == Severity.ERROR else ""),
         line=diagnostic.line,
+        source_line=shorten_source_line(source_line),
     )

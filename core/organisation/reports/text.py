@@ -21,6 +21,7 @@ from lockwarden.core.organisation.reports.rows import SEVERITY_SIGNS, Organisati
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding
 from lockwarden.core.reports.model.configuration_lines import format_configuration_line
 from lockwarden.core.reports.model.limits import join_within_limit, truncate_lines
+from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.values.printable import escape_log_line
 from lockwarden.core.values.severity import Severity
@@ -33,7 +34,7 @@ _UNLISTED_STATUSES: Final = frozenset({RepositoryStatus.GOOD, RepositoryStatus.E
 
 def render_organisation_text(tables: OrganisationTables) -> str:
     result = tables.result
-    lines = [f"{format_overall_status(result)}: {format_totals(tables)}", format_status_counts(tables)]
+    lines: list[str] = []
     for title, section in (
         ("Repositories", _format_repositories(tables)),
         ("Findings", _format_findings(tables, Severity.ERROR)),
@@ -45,11 +46,13 @@ def render_organisation_text(tables: OrganisationTables) -> str:
         ("Used by one repository only", _format_single_user_providers(result)),
     ):
         section_lines = list(section)
-        lines += ["", title, *(f"  {line}" for line in section_lines)] if section_lines else []
-    lines += ["", f"Policy: {describe_policies(result)}"]
+        lines += [title, *(f"  {line}" for line in section_lines), ""] if section_lines else []
+    footer = [f"Policy: {describe_policies(result)}"]
     if result.run.configuration is not None:
-        lines.append(format_configuration_line(result.run.configuration))
-    return join_within_limit(map(escape_log_line, lines), MAX_SIZE)
+        footer.append(format_configuration_line(result.run.configuration))
+    footer.append(f"Repositories by result ({format_status_counts(tables)})")
+    footer.append(f"{format_overall_status(result)}: {format_totals(tables)}")
+    return join_within_limit(map(escape_log_line, lines), MAX_SIZE) + join_escaped(footer)
 
 
 def _format_repositories(tables: OrganisationTables) -> Iterator[str]:

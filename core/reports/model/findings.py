@@ -211,6 +211,7 @@ def _convert_problem(problem: Problem | FileProblem, line: int | None = None) ->
         lines=(f"→ {problem.hint}",) if problem.hint else (),
         hint=problem.hint,
         line=problem.line if isinstance(problem, FileProblem) else line,
+        source_line=problem.source_line if isinstance(problem, FileProblem) else "",
         cause=problem.cause if isinstance(problem, Problem) else None,
     )
 

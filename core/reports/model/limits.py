@@ -12,6 +12,7 @@ from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.values.hints import encode_hint
 
 Bounded = TypeVar("Bounded")
+_MAX_SOURCE_LENGTH: Final = 200
 MAX_JSON_SIZE: Final = 50_000_000
 """Bytes of a JSON report as written, including indentation."""
 _PROVIDER_ITEM_DEPTH: Final = 6
@@ -100,6 +101,12 @@ def fit_json(render: Callable[[int], tuple[str, int]], limit: int, on_omitted: C
     if omitted and on_omitted is not None:
         on_omitted(omitted)
     return text
+
+
+def shorten_source_line(line: str) -> str:
+    """Prepare a line of a file for quoting in a diagnostic."""
+    start = line[: _MAX_SOURCE_LENGTH + 1].expandtabs(4)
+    return f"{start[:_MAX_SOURCE_LENGTH]}…" if len(start) > _MAX_SOURCE_LENGTH else start.rstrip()
 
 
 def join_within_limit(lines: Iterable[str], limit: int) -> str:

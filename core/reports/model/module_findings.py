@@ -86,8 +86,11 @@ def _iter_listing_findings(listing: ModuleListing) -> Iterator[LocatedModuleFind
 def iter_call_findings(listed: ListedCall) -> Iterator[LocatedModuleFinding]:
     call = listed.call
     source = redact_source(call.source) if call.source else ""
+    # Rebuilt from the redacted address, because the line in the file may contain credentials.
+    attribute = '"source":' if call.path.endswith(".json") else "source ="
+    source_line = f'  {attribute} "{source}"' if source else ""
     for module_finding in collect_call_findings(listed):
-        finding = _convert_finding(module_finding, call.line, f"source {source}" if source else "")
+        finding = _convert_finding(module_finding, call.line, f"source {source}" if source else "", source_line)
         yield LocatedModuleFinding(path=call.path, finding=finding, name=format_call_name(listed), source=source)
 
 
@@ -100,7 +103,7 @@ def iter_module_lock_findings(lock: LockReview) -> Iterator[LocatedModuleFinding
         )
 
 
-def _convert_finding(finding: ModuleFinding, line: int, source: str) -> Finding:
+def _convert_finding(finding: ModuleFinding, line: int, source: str, source_line: str = "") -> Finding:
     return Finding(
         code=finding.code,
         severity=finding.severity,
@@ -108,6 +111,7 @@ def _convert_finding(finding: ModuleFinding, line: int, source: str) -> Finding:
         lines=(*([source] if source else []), f"→ {finding.hint}"),
         hint=finding.hint,
         line=line or None,
+        source_line=source_line,
     )
 
 

@@ -43,7 +43,7 @@ class ReportDiagnostic(Struct, frozen=True, kw_only=True):
     notes: tuple[str, ...] = ()
     hints: tuple[str, ...] = ()
     from_loading: bool = False
-    """Commands print these to stderr before the audit starts, so the text report does not repeat them."""
+    """Commands print these to stderr before the audit starts, so the text on stdout does not repeat them."""
 
     @property
     def label(self) -> str:

@@ -36,6 +36,8 @@ class FileProblem(Struct, frozen=True, kw_only=True):
     hint: str = ""
     line: int | None = None
     """The 1-based line number, if there is one."""
+    source_line: str = ""
+    """The text of that line, if the file could not be parsed."""
 
 
 class FileResult(Struct, frozen=True, kw_only=True):

@@ -13,7 +13,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding, collect_run_findings
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames, summarize_names
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
-from lockwarden.core.reports.model.limits import truncate_text
+from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
@@ -24,7 +24,6 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _MAX_EXAMPLES: Final = 3
-_MAX_SOURCE_LENGTH: Final = 200
 _HASH_MESSAGES: Final = {
     ProblemCode.DISOWNED: "not in the signed checksums",
     ProblemCode.UNEXPLAINED: "not confirmed by any accepted source",
@@ -103,7 +102,7 @@ def _iter_module_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:
             code=finding.code,
             message=f"{located.release}: {finding.message}" if located.name else finding.message,
             locations=(Location(located.path, finding.line, finding.source_line),),
-            notes=(f"source: {located.source}",) if located.source else (),
+            notes=(f"source: {located.source}",) if located.source and not finding.source_line else (),
             hints=(finding.hint,) if finding.hint else (),
         )
 
@@ -156,7 +155,7 @@ class _DiagnosticBuilder:
         line, source = located.finding.line, located.finding.source_line
         if line is not None and not source:
             source = b"".join(self._lines.get(located.path, [])[line - 1 : line]).decode("utf-8", "surrogateescape")
-        return Location(located.path, line, truncate_text(source.rstrip().expandtabs(4), _MAX_SOURCE_LENGTH))
+        return Location(located.path, line, shorten_source_line(source))
 
     def _name_ambiguous_hashes(self, hashes: Sequence[LocatedFinding]) -> Iterator[str]:
         """Name the hashes that their source line does not identify, as in a one-line list."""

@@ -28,12 +28,21 @@ def render_text_report(
     quiet: bool = False,
     rereleases: Sequence[Rerelease] = (),
     exit_code: ExitCode | None = None,
+    omit_load_problems: bool = False,
 ) -> StyledText:
-    """Render a run as text. `every_hash` selects the verbose report. See `build_report` for the other options."""
+    """Render a run as text. `every_hash` selects the verbose report. See `build_report` for the other options.
+
+    Set `omit_load_problems` if unreadable and skipped files were already reported on stderr.
+    """
     report = build_report(result, verbose=every_hash, quiet=quiet, rereleases=rereleases, exit_code=exit_code)
+    diagnostics = [
+        diagnostic for diagnostic in report.diagnostics if not (omit_load_problems and diagnostic.from_loading)
+    ]
     conclusion = report.conclusion
     last_line = Line(conclusion.text, f"{conclusion.label}:", (*SYMBOL_STYLES[conclusion.mark], Style.BOLD))
-    return StyledText.from_blocks((*_truncate(_render_body(report)), *map(Line, report.context), last_line))
+    return StyledText.from_blocks(
+        (*_truncate(_render_body(report, diagnostics)), *map(Line, report.context), last_line)
+    )
 
 
 def join_escaped(lines: Iterable[str]) -> str:
@@ -52,10 +61,10 @@ def _truncate(blocks: Iterator[Line | Table]) -> Iterator[Line | Table]:
         yield block
 
 
-def _render_body(report: Report) -> Iterator[Line | Table]:
+def _render_body(report: Report, diagnostics: Iterable[ReportDiagnostic]) -> Iterator[Line | Table]:
     for paragraph in (
         *map(_render_section, report.overview),
-        *(_render_diagnostic(diagnostic) for diagnostic in report.diagnostics if not diagnostic.from_loading),
+        *map(_render_diagnostic, diagnostics),
         *map(_render_section, report.details),
     ):
         yield from paragraph
