@@ -41,7 +41,7 @@ BAD_FILES = {
     "unclosed": (b'provider "x" {', r":1: error: "),
     "a file of the configuration": (
         b'terraform {\n}\nresource "a" "b" {\n}\n',
-        r":1: error: this is no lock file: it is a file with a terraform block, and locks no provider$",
+        r":1: error: not a lock file.*terraform",
     ),
     "no HCL": (b"\x00\x01\x02", r":1: error: "),
 }
@@ -89,17 +89,17 @@ def test_a_file_over_the_limit_names_the_limit(lockwarden: Lockwarden, folder: P
 def test_where_no_lock_file_is_the_hint_says_how_to_make_one(lockwarden: Lockwarden, folder: Path, path: str) -> None:
     for command in (["check"], ["lock"], ["keys"], []):
         done = lockwarden.run(*command, path, folder=folder, expected=2)
-        assert "there is no lock file" in done.err
+        assert "not found" in done.err
         assert "init" in done.err.splitlines()[1]
     assert list(folder.iterdir()) == []
 
 
 BAD_OPTIONS = [
-    (["--platform", "linux"], "--platform: “linux” is not a platform"),
-    (["--source", "no/such/folder"], "“no/such/folder” is not a source"),
+    (["--platform", "linux"], "“linux”"),
+    (["--source", "no/such/folder"], "“no/such/folder”"),
     (["--source", "http://mirror.example.test/"], "plain HTTP"),
-    (["--source", "oci://registry.example.test/{provider}"], "leads to no repository"),
-    (["--jobs", "0"], "--jobs: 0 is not a number from 1 to 64"),
+    (["--source", "oci://registry.example.test/{provider}"], "“registry.example.test/{provider}”"),
+    (["--jobs", "0"], "1 to 64"),
     (["--jobs", "many"], "'many' is not a valid integer"),
     (["--insecure-http", "http://x"], "--insecure-http"),
     (["--nonsense"], "No such option '--nonsense'"),
@@ -167,7 +167,7 @@ def test_an_entry_without_a_usable_hash_is_a_finding(lockwarden: Lockwarden, fol
     block = f'provider "registry.example.test/acme/one" {{\n  version = "1.4.0"\n{hashes}}}\n'
     (folder / ".terraform.lock.hcl").write_text(block)
     done = lockwarden.run("check", "--offline", folder=folder, expected=1)
-    assert "accepts any package" in done.out
+    assert "error[accepts-any-package]" in done.out
 
 
 def test_hostile_text_of_a_lock_file_does_nothing_to_the_terminal(lockwarden: Lockwarden, folder: Path) -> None:

@@ -10,7 +10,7 @@ import pytest
 from builders.three_providers import MIRROR, PLATFORMS, ThreeProviders, another_package
 from end_to_end.configuring import MakeLockFile
 from servers.https import Breakage, Broken, HttpsServer, Respond, of_world
-from servers.installed import HELD_AGAINST_NOTHING, Lockwarden
+from servers.installed import Lockwarden
 from servers.terraform import Workspace
 
 from lockwarden.demo.world import Response, World
@@ -49,10 +49,7 @@ def test_an_honest_file_is_confirmed_without_an_option_by_three_packages_a_provi
     assert len(fetched) == len(set(fetched)) == 9
     assert done.report["exit_code"] == 0
     done = lockwarden.run("check", folder=complete.folder, expected=0)
-    answer, held, configuration = done.out.splitlines()
-    assert answer == ".terraform.lock.hcl: Nothing to object to: 18 confirmed"
-    assert held == HELD_AGAINST_NOTHING
-    assert configuration.startswith("Configuration: ")
+    assert done.out.splitlines()[-1] == "Passed: 18 hashes confirmed against registry.example.test (no policy)."
     assert done.err == ""
 
 
@@ -97,7 +94,7 @@ def test_a_registry_that_is_down_confirms_nothing(
     for name in ("one", "two", "three"):
         assert set(done.verdicts(name).values()) == {"unchecked"}
     text = lockwarden.run("check", folder=complete.folder, expected=3).out
-    assert text.startswith(".terraform.lock.hcl: Not everything was checked: 18 unchecked")
+    assert text.splitlines()[-1].startswith("Incomplete: 1 warning. 0 of 18 hashes confirmed")
 
 
 def _from_the_mirror_alone(world: World, answer: Response) -> Respond:
@@ -169,10 +166,8 @@ def test_several_files_end_with_the_worst_and_share_what_was_asked(
     swap(complete, "zh:", MADE_UP_ZH + '",\n    "zh:')
     served.journal.clear()
     done = lockwarden.run("check", complete.folder, other, other / "none", folder=other, expected=2)
-    assert [line.partition(": ")[2].split(":")[0] for line in done.out.splitlines()[:3]] == [
-        "Cannot be read",
-        "Do not commit yet",
-        "Nothing to object to",
-    ]
+    assert [line[0] for line in done.out.splitlines()[:3]] == ["✗", "✗", "✓"]
+    assert "[lock-file-unreadable]" in done.out
+    assert done.out.count("error[disowned]") == 1
     paths = [request.path for request in served.journal.requests if request.path.endswith(".zip")]
     assert len(paths) == len(set(paths))

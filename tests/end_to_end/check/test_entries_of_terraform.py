@@ -60,13 +60,14 @@ def test_a_lock_file_of_terraforms_is_judged_as_opentofu_reads_it_where_that_is_
         ("entry-read-as-opentofus", "warning"),
         ("entry-read-as-opentofus", "error"),
     ]
-    readonly = "with -lockfile=readonly init fails"
+    readonly = "-lockfile=readonly"
     assert [each["outcome"] for each in new["coverage"] if each["platform"] == "linux_amd64"] == ["accepts anything"]
     assert all(readonly in each["reason"] for each in (*old["coverage"], *new["coverage"]))
 
     done = run(lockwarden, "lock", "--client", "opentofu", *ON_LINUX, folder=workspace)
     assert done.code == 0
-    assert f"{NEW} 1.4.0, as OpenTofu takes the entry for {OLD}; init -lockfile=readonly fails until" in done.out
+    (migrated,) = (line for line in done.out.splitlines() if NEW in line and OLD in line)
+    assert readonly in migrated
     after = lock_file.read_text()
     head, blocks = before.split("\n\n", 1)
     new_block, old_block = after.removeprefix(head + "\n\n").split("\n\n", 1)

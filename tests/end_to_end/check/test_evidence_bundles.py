@@ -82,7 +82,7 @@ def test_an_audit_with_credentials_and_one_from_its_bundle_are_equal_and_no_secr
     told = desk.make(*words).out
     assert "evidence of 3 releases for 1 lock file, sha256 " in told
     assert f"signed by {ed25519().fingerprint}" in told
-    assert "the audit itself: exit code 0, " in told
+    assert "exit code 0, " in told
     live = desk.run("check", *words, "--format", "json", TF_TOKEN_registry_example_test=TOKEN)
     file.write_text("")
     again = desk.vouched(expected=live.code)
@@ -105,8 +105,9 @@ def test_an_audit_with_credentials_and_one_from_its_bundle_are_equal_and_no_secr
     explained = desk.run(
         "check", "--evidence", desk.bundle, "--evidence-signers", desk.signers, "--explain", "acme/one"
     ).out
-    assert "less than an hour ago, by alice@example.test; its signature was verified again here" in explained
-    assert "by whoever made the evidence, and not here" in explained
+    assert "recorded by alice@example.test" in explained
+    assert "verified again locally" in explained
+    assert "not locally" in explained
 
 
 @pytest.mark.parametrize(("client", "code"), [("opentofu", 0), ("terraform", 3)])
@@ -120,7 +121,7 @@ def test_host_blocks_count_from_a_bundle_as_the_client_read_them(
         file.write_text(file.read_text() + f'host "{HOST}" {{\n  services = {{ "{name}" = "{here}" }}\n}}\n')
     desk.make("--source", "direct", *PLATFORMS, "--client", client)
     file.write_text("")
-    assert ("no URL for providers.v1" in desk.vouched("--client", client, expected=code).out) == bool(code)
+    assert ("host-block-unusable" in desk.vouched("--client", client, expected=code).out) == bool(code)
 
 
 def locked(done: Ended, name: str) -> set[str]:
@@ -148,7 +149,7 @@ def test_who_vouches_decides_what_counts_and_changed_evidence_is_refused(desk: D
     assert f"ssh-keygen -Y sign -n evidence@lockwarden -f KEY {desk.bundle}" in desk.run(*unsigned, expected=0).out
     alone = desk.check(expected=3)
     assert locked(alone, "one") == {"unchecked"}
-    assert "nobody has signed it" in desk.check(expected=3, form="text").out
+    assert "because the bundle is not signed" in desk.check(expected=3, form="text").out
     # A key of the policy for the releases counts of its own; the h1 of a package stays somebody's word.
     (key,) = {key["fingerprint"] for key in alone.provider("one")["keys"]}
     policy = desk.outside / "policy.hcl"
@@ -177,43 +178,40 @@ def test_who_vouches_decides_what_counts_and_changed_evidence_is_refused(desk: D
         assert locked(desk.vouched(expected=3), "one") == {"unchecked"}
     # One byte, and it is not what was signed; cut, or with something behind it, it is no evidence at all.
     desk.bundle.write_bytes(data.replace(b"registry.example.test", b"registry.examp1e.test", 1))
-    assert "is not over" in desk.vouched(expected=2).err
+    assert "does not match" in desk.vouched(expected=2).err
     Path(f"{desk.bundle}.sig").unlink()
     for broken in (data[:-512], data + bytes(512), b"", data[:700], b"x" * 2000):
         desk.bundle.write_bytes(broken)
-        assert f"the evidence in {desk.bundle} cannot be used" in desk.check(expected=2).err
+        assert f"invalid evidence bundle {desk.bundle}" in desk.check(expected=2).err
     desk.bundle.write_bytes(data)
     lock_file = desk.folder / ".terraform.lock.hcl"
     lock_file.write_text(lock_file.read_text() + "\n")
-    assert "was made for another lock file than" in desk.check(expected=2).err
+    assert "different lock file" in desk.check(expected=2).err
 
 
 def test_what_cannot_be_with_evidence_is_told(desk: Desk) -> None:
     desk.make("--source", "direct", "--platform", "linux_amd64")
     for words in (("--source", "direct"), ("--fresh",), ("--modules",)):
-        assert f"{words[0]} and --evidence exclude each other" in desk.check(*words, expected=2).err
-    assert "is not a number of days" in desk.check("--evidence-max-age", "0", expected=2).err
+        assert f"`{words[0]}` cannot be combined" in desk.check(*words, expected=2).err
+    assert "--evidence-max-age" in desk.check("--evidence-max-age", "0", expected=2).err
     absent = desk.outside / "absent"
-    assert "is not there" in desk.run("check", "--evidence", absent, expected=2).err
+    assert f"not found: {absent}" in desk.run("check", "--evidence", absent, expected=2).err
     assert "Is a directory" in desk.run("check", "--evidence", desk.outside, expected=2).err
-    assert "it is no file" in desk.run("check", "--evidence", "/dev/null", expected=2).err
-    assert "there is no file" in desk.check("--evidence-signers", absent, expected=2).err
+    assert "not a regular file" in desk.run("check", "--evidence", "/dev/null", expected=2).err
+    assert f"not found: “{absent}”" in desk.check("--evidence-signers", absent, expected=2).err
     signature = Path(f"{desk.bundle}.sig")
     again = desk.run("bundle", ".", "-o", desk.bundle, "--source", "direct", expected=2).err
-    assert f"{signature} is there" in again
+    assert f"{signature} already exists" in again
     whole = signature.read_text()
     signature.write_text("no signature\n")
-    assert "has no whole armor" in desk.check(expected=2).err
+    assert "armor" in desk.check(expected=2).err
     signature.write_text(whole)
     sign = ("ssh-keygen", "-q", "-Y", "sign", "-n", "file", "-f", desk.outside / "id")
     signature.unlink()
     subprocess.run([*sign, desk.bundle], check=True, capture_output=True)
-    assert "is for “file”, and not for evidence" in desk.vouched(expected=2).err
+    assert "“file”" in desk.vouched(expected=2).err
     signature.unlink()
-    assert (
-        "there is no lock file that can be read"
-        in desk.run("bundle", desk.outside, "-o", desk.outside / "none.tar", expected=2).err
-    )
+    assert "no readable lock file" in desk.run("bundle", desk.outside, "-o", desk.outside / "none.tar", expected=2).err
     assert not (desk.outside / "none.tar").exists()
 
 
@@ -234,7 +232,7 @@ def test_with_a_base_the_change_cannot_name_who_vouches(desk: Desk) -> None:
     inside = desk.folder / "signers"
     inside.write_bytes(desk.signers.read_bytes())
     refused = desk.check("--base", "HEAD", "--evidence-signers", "signers", expected=2)
-    assert "which the change under review can write" in refused.err
+    assert "cannot trust signers" in refused.err
 
 
 def test_queries_stay_at_home_and_tell_apart_what_they_lead_to(

@@ -13,7 +13,7 @@ import pytest
 from builders.three_providers import MIRROR, ThreeProviders, another_package
 from end_to_end.pull_requests import PullRequest, lock_text
 from servers.https import HttpsServer, of_world
-from servers.installed import HELD_AGAINST_NOTHING, Ended, Lockwarden
+from servers.installed import Ended, Lockwarden
 
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.demo.keys import KeyMaker
@@ -34,15 +34,14 @@ def h1_of(providers: ThreeProviders, platform: str = "linux_amd64") -> str:
     return providers.releases[0].packages[platform].h1
 
 
-def answer(done: Ended) -> str:
-    """All that is said before what it was held against, which is nothing, and the configuration."""
-    told, _, rest = done.out.partition(f"\n{HELD_AGAINST_NOTHING}\nConfiguration: ")
-    assert rest.count("\n") == 1
-    return told
+def assert_unchanged(done: Ended) -> None:
+    assert "3 providers unchanged" in done.out
+    assert "[change-" not in done.out
+    assert done.out.splitlines()[-1].startswith("Passed: 18 hashes confirmed")
 
 
-def test_without_a_change_there_is_nothing_to_object_to(change: PullRequest) -> None:
-    assert answer(change.check(expected=0)) == f"{LOCK}: Nothing to object to: 18 confirmed"
+def test_unchanged_lock_file_passes(change: PullRequest) -> None:
+    assert_unchanged(change.check(expected=0))
 
 
 class TestOneSwappedHash:
@@ -51,15 +50,14 @@ class TestOneSwappedHash:
         change.swap(h1_of(three_providers), PLANTED)
         return change
 
-    def test_every_report_of_one_run_says_it_first(self, swapped: PullRequest, tmp_path: Path) -> None:
+    def test_swap_is_the_first_error_in_every_format(self, swapped: PullRequest, tmp_path: Path) -> None:
         wanted = {form: tmp_path / f"report.{form}" for form in ("sarif", "junit", "markdown", "json")}
         done = swapped.check(*(f"--report={form}:{path}" for form, path in wanted.items()), expected=1)
-        first = done.out.splitlines()[0]
-        assert first.startswith(f"{LOCK}: Do not commit yet: hashes swapped in ")
-        assert "acme/one 1.4.0" in first
-        first = wanted["markdown"].read_text().splitlines()[0]
-        assert "Do not commit yet" in first
-        assert "hashes swapped" in first
+        for text in (done.out, wanted["markdown"].read_text()):
+            first = next(line for line in text.splitlines() if "error[" in line)
+            assert "error[change-hashes-swapped]" in first
+            assert "acme/one 1.4.0" in first
+            assert "Failed" in text.splitlines()[-1]
         report = Ended(code=1, out=wanted["json"].read_text(), err="").report
         assert list(report)[:3] == ["schema", "answer", "loudest"]
         assert "change-hashes-swapped" in json.dumps(report["loudest"])
@@ -89,7 +87,7 @@ def test_a_lock_file_that_loses_every_hash_is_protection_removed(change: PullReq
     start = text.index("  hashes = [")
     end = text.index("  ]\n", start) + len("  ]\n")
     change.lock_file.write_text(text[:start] + text[end:])
-    assert "protection removed" in change.check(expected=1).out.splitlines()[0]
+    assert "error[change-protection-removed]" in change.check(expected=1).out
 
 
 def test_a_new_lock_file_is_told_as_new(change: PullRequest, three_providers: ThreeProviders) -> None:
@@ -118,7 +116,7 @@ def test_what_the_base_became_after_this_branch_left_it_is_no_change_of_this_bra
     change.write({LOCK: lock_text(three_providers.releases[1:])})
     change.commit("main locks one provider less")
     change.git("switch", "--quiet", "topic")
-    assert answer(change.check(base="main", expected=0)) == f"{LOCK}: Nothing to object to: 18 confirmed"
+    assert_unchanged(change.check(base="main", expected=0))
 
 
 class TestBadBases:
@@ -134,7 +132,7 @@ class TestBadBases:
         outside.mkdir()
         (outside / LOCK).write_text(change.lock_file.read_text())
         done = lockwarden.run("check", "--base", "HEAD", folder=outside, expected=2)
-        assert "no git repository" in done.err
+        assert "not in a Git repository" in done.err
 
     def test_a_shallow_clone_says_how_to_fetch_the_base(self, change: PullRequest, tmp_path: Path) -> None:
         change.write({"README": "more\n"})
@@ -142,7 +140,7 @@ class TestBadBases:
         change.git("clone", "--quiet", "--depth=1", f"file://{change.folder}", str(tmp_path / "shallow"))
         shallow = PullRequest(folder=tmp_path / "shallow", lockwarden=change.lockwarden)
         done = shallow.check(base="HEAD~1", expected=2)
-        assert "depth" in done.err
+        assert "git fetch --deepen" in done.err
 
 
 class TestPolicy:
@@ -167,9 +165,9 @@ class TestPolicy:
     ) -> None:
         change.write({".lockwarden.hcl": self.pinned(three_providers.key.fingerprint)})
         told = change.check(expected=0).out
-        assert "note: this change adds the policy .lockwarden.hcl" in told
-        assert "it would end with exit code 0, too" in told
-        assert "Held against: no policy; no approvals; proposed, and not counted: .lockwarden.hcl (working tree" in told
+        assert "note[policy-proposed]" in told
+        assert "exit code would be 0" in told
+        assert "not applied: .lockwarden.hcl" in told
 
     def test_a_policy_out_of_its_reach_is_none(
         self, change: PullRequest, three_providers: ThreeProviders, tmp_path: Path
@@ -281,7 +279,8 @@ approval "registry.example.test/acme/one" {{
         clone = change.clone(tmp_path / "clone")
         clone.check(base="HEAD~1", expected=1)
         told = clone.check(expected=0).out
-        assert "approved by Ada Example" in told
+        assert "1 unexplained hash accepted by approval" in told
+        assert "approved by Ada Example" in clone.check("-v", expected=0).out
         other = PLANTED.replace(PLANTED[5], "A" if PLANTED[5] != "A" else "B", 1)
         clone.swap(PLANTED, other)
         clone.check(expected=1)
@@ -290,4 +289,4 @@ approval "registry.example.test/acme/one" {{
         change.swap("  hashes = [\n", f'  hashes = [\n    "{PLANTED}",\n')
         self.record(change, PLANTED, until="2026-01-01")
         told = change.check(base="", expected=1).out
-        assert "no longer counts" in told
+        assert "expired after 2026-01-01" in told

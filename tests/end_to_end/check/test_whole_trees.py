@@ -72,9 +72,9 @@ def test_the_same_version_with_other_hashes_is_drift_in_every_report_and_objects
     assert net["lacking"] == []
     text = lockwarden.run("check", "-r", folder=tree, expected=0).out
     count, lacks = len(most["hashes"]), len(most["lacking"])
-    assert f"1.4.0 with {count} hashes, lacks {lacks} that others have: app/blue/{NAME}, app/green/{NAME}" in text
+    assert f"1.4.0 with {count} hashes, {lacks} missing: app/blue/{NAME}, app/green/{NAME}" in text
     markdown = lockwarden.run("check", "-r", "--format", "markdown", folder=tree, expected=0).out
-    assert "Drift between the lock files" in markdown
+    assert "Drift between lock files" in markdown
 
 
 def test_lock_writes_every_file_of_the_tree_and_leaves_the_others_alone(tree: Path, lockwarden: Lockwarden) -> None:
@@ -90,20 +90,20 @@ def test_lock_writes_every_file_of_the_tree_and_leaves_the_others_alone(tree: Pa
 def test_one_planted_hash_fails_the_run_and_one_broken_file_stops_no_other(tree: Path, lockwarden: Lockwarden) -> None:
     swap(tree / "net" / NAME, "hashes = [\n", f'hashes = [\n    "{MADE_UP}",\n')
     done = lockwarden.run("check", "-r", folder=tree, expected=1)
-    assert "net/.terraform.lock.hcl: Do not commit yet" in done.out
+    assert f"✗ net/{NAME}" in done.out
     (tree / "app" / "blue" / NAME).write_text("provider {")
     done = lockwarden.run("check", "-r", folder=tree, expected=2)
-    assert f"app/blue/{NAME}: Cannot be read" in done.out
+    assert f"✗ app/blue/{NAME}" in done.out
     assert MADE_UP in done.out
 
 
 def test_a_tree_without_a_lock_file_says_so_with_a_hint(lockwarden: Lockwarden, tmp_path: Path) -> None:
     (tmp_path / "empty").mkdir()
     done = lockwarden.run("check", "-r", "empty", folder=tmp_path, expected=2)
-    assert "there is no lock file in empty or below it" in done.err
+    assert "no lock file found in empty" in done.err
     assert "init" in done.err
 
 
 def test_a_tree_of_which_git_ignores_every_lock_file_says_that(lockwarden: Lockwarden, tree: Path) -> None:
     done = lockwarden.run("lock", "-r", "scratch", folder=tree, expected=2)
-    assert "all lock files in scratch or below it are ignored by git" in done.err
+    assert "Git ignores every lock file in scratch" in done.err

@@ -89,7 +89,7 @@ def test_whoever_signs_is_told_of_letters_that_look_like_others(desk: Desk) -> N
     desk.approvals.write_text(host + namespace + hostile)
     code, out, err = desk.sign("--key", str(desk.key))
     assert code == 0, err
-    told = "    read it letter by letter: "
+    told = "    check for lookalike characters: "
     # Python's own codec says what the host is called in the DNS.
     in_ascii = b"xn--" + "r\u0435gistry".encode("punycode")
     assert f"{told}the host is {in_ascii.decode()}.example.test; \u0435 is CYRILLIC SMALL LETTER IE" in out
@@ -111,16 +111,16 @@ def test_nothing_is_signed_where_nobody_looks_at_it(desk: Desk) -> None:
     code, out, err = desk.sign("--key", str(desk.key), yes=False)
     assert (code, desk.signature.exists()) == (2, False)
     assert "h1:47DEQpj8HBSa" in out
-    assert "nobody is here" in err
+    assert "--yes" in err
     assert desk.approvals.read_text() == RECORD
 
 
 def test_gits_settings_name_the_key(desk: Desk) -> None:
     code, _, err = desk.sign()
     assert (code, desk.signature.exists()) == (2, False)
-    assert "neither --key nor git's user.signingkey" in err
+    assert "no signing key" in err
     desk.configure("[user]\n\tsigningkey = 0123456789ABCDEF\n")
-    assert "is no SSH key" in desk.sign()[2]
+    assert "gpg.format" in desk.sign()[2]
     desk.configure("[user]\n\tsigningkey = ~/id\n[gpg]\n\tformat = ssh\n")
     code, _, err = desk.sign()
     assert code == 0, err
@@ -149,22 +149,22 @@ def test_an_agent_signs_by_a_key_whose_public_half_is_named(desk: Desk, agent: s
         assert desk.is_signed()
     code, _, err = desk.sign("--key", ed25519().public)
     assert code == 2
-    assert "ssh-keygen did not sign" in err
+    assert "ssh-keygen failed" in err
 
 
 def test_what_is_missing_is_named(desk: Desk) -> None:
-    assert "there is no key" in desk.sign("--key", "nowhere")[2]
+    assert "not found: nowhere" in desk.sign("--key", "nowhere")[2]
     code, _, err = desk.sign("--key", str(desk.key), PATH=".:tools:/nonexistent")
     assert code == 2
     assert "not installed" in err
     desk.key.write_text("no key at all\n")
-    assert "ssh-keygen did not sign" in desk.sign("--key", str(desk.key))[2]
+    assert "ssh-keygen failed" in desk.sign("--key", str(desk.key))[2]
     assert not desk.signature.exists()
     assert desk.approvals.read_text() == RECORD
     desk.approvals.with_name("approvals.hcl.minisig").write_text("untrusted comment: \n")
     assert "a signature in another form" in desk.sign("--key", str(desk.key))[2]
     desk.approvals.unlink()
-    assert "there is nothing to sign" in desk.sign("--key", str(desk.key))[2]
+    assert "approvals.hcl does not exist" in desk.sign("--key", str(desk.key))[2]
 
 
 def test_nothing_is_written_through_a_link(desk: Desk, tmp_path: Path) -> None:
@@ -173,7 +173,7 @@ def test_nothing_is_written_through_a_link(desk: Desk, tmp_path: Path) -> None:
     desk.signature.symlink_to(target)
     code, _, err = desk.sign("--key", str(desk.key))
     assert code == 2
-    assert "symbolic link" in err
+    assert "symlink" in err
     assert target.read_text() == "mine\n"
 
 
@@ -192,7 +192,7 @@ def test_on_a_terminal_it_asks_and_nothing_is_signed_unless_the_answer_is_yes(
 ) -> None:
     words = ("approve-sign", "--key", desk.key)
     with in_terminal(words, folder=desk.folder, environment=desk.environ, forked=True) as terminal:
-        terminal.wait_for(b"Sign all of this?", seconds=PATIENCE)
+        terminal.wait_for(b"[y/N]", seconds=PATIENCE)
         assert b"h1:47DEQpj8HBSa" in terminal.shown
         terminal.press(answer)
         assert terminal.process.wait(timeout=PATIENCE) == code

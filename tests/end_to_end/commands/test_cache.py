@@ -87,7 +87,7 @@ def test_a_warm_run_asks_for_no_package_and_judges_the_same(
     assert {each["computed_on"] for each in computed(cold)} == {None}
     assert all(each["computed_on"].endswith("Z") for each in computed(warm))
     assert any(
-        "which were not fetched again" in reason
+        "cached" in reason
         for lock_file in warm.report["lock_files"]
         for provider in lock_file["providers"]
         for row in provider["hashes"]
@@ -155,24 +155,24 @@ class TestCommand:
         self, lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer
     ) -> None:
         empty = lockwarden.run("cache", folder=workspace.folder, expected=0)
-        assert empty.out.splitlines()[:3] == [str(folder(lockwarden)), "  packages  none", "  facts     none"]
+        assert empty.out.splitlines()[:3] == [str(folder(lockwarden)), "  packages  none", "  metadata  none"]
         check(lockwarden, workspace)
         lines = lockwarden.run("cache", folder=workspace.folder, expected=0).out.splitlines()
         assert lines[1].startswith("  packages  6 (")
-        assert lines[2].startswith("  facts     6 (")
+        assert lines[2].startswith("  metadata  6 (")
         assert lines[3].startswith("  releases  3 (")
         assert "cache.key" in lines[4]
 
         lines = lockwarden.run("cache", "--clear-packages", folder=workspace.folder, expected=0).out.splitlines()
         assert lines[1] == "  packages  none"
-        assert lines[2].startswith("  facts     6 (")
+        assert lines[2].startswith("  metadata  6 (")
         served.journal.clear()
         check(lockwarden, workspace)
         assert packages(asked(served)) == []
 
         (folder(lockwarden) / "packages" / "mine.txt").write_text("not the store's")
         lines = lockwarden.run("cache", "--clear", folder=workspace.folder, expected=0).out.splitlines()
-        assert lines[1:3] == ["  packages  none", "  facts     none"]
+        assert lines[1:3] == ["  packages  none", "  metadata  none"]
         assert [path.name for path in folder(lockwarden).rglob("*") if path.is_file()] == ["mine.txt"]
 
     def test_what_cannot_be_removed_is_said(self, lockwarden: Lockwarden, workspace: Workspace) -> None:

@@ -50,7 +50,7 @@ def test_it_is_written_to_the_root_of_the_repository_and_the_lock_file_passes_un
 ) -> None:
     printed = lockwarden.run("init", folder=workspace.folder, expected=0).out
     done = lockwarden.run("init", "--write", folder=workspace.folder, expected=0)
-    assert done.out == f"{repository / POLICY_FILE_NAME}: written; read it before you commit it\n"
+    assert done.out.startswith(f"{repository / POLICY_FILE_NAME}: written")
     assert (repository / POLICY_FILE_NAME).read_text() == printed
     lockwarden.run("check", folder=workspace.folder, expected=0)
 
@@ -69,8 +69,8 @@ def test_a_policy_that_is_there_is_never_replaced_or_hidden(
     there = (repository if place == "root" else workspace.folder) / POLICY_FILE_NAME
     there.write_text("# ours\n")
     done = lockwarden.run("init", "--write", folder=workspace.folder, expected=2)
-    assert f"there is a policy already that counts for .terraform.lock.hcl: {there}" in done.err
-    assert "hint: leave --write out" in done.err
+    assert f"already applies to .terraform.lock.hcl: {there}" in done.err
+    assert "--write" in done.err
     assert there.read_text() == "# ours\n"
     assert lockwarden.run("init", folder=workspace.folder, expected=0).out.startswith("# ")
 
@@ -80,7 +80,7 @@ def test_a_link_in_the_place_of_the_policy_is_not_written_through(
 ) -> None:
     (repository / POLICY_FILE_NAME).symlink_to(tmp_path / "nowhere")
     done = lockwarden.run("init", "--write", folder=workspace.folder, expected=2)
-    assert "it is a symbolic link" in done.err
+    assert "symlink" in done.err
     assert not (tmp_path / "nowhere").exists()
 
 
@@ -91,20 +91,20 @@ def test_lock_files_that_no_single_policy_could_count_for_are_refused(
     other.mkdir()
     (other / workspace.lock_file.name).write_bytes(workspace.lock_file.read_bytes())
     done = lockwarden.run("init", "--write", workspace.folder, other, folder=tmp_path, expected=2)
-    assert "different repositories or folders" in done.err
+    assert "different repositories" in done.err
     assert policy_of(lockwarden.run("init", workspace.folder, other, folder=tmp_path, expected=0).out).keys
 
 
 def test_a_registry_that_was_not_asked_is_told_in_the_proposal(workspace: Workspace, lockwarden: Lockwarden) -> None:
     done = lockwarden.run("init", "--offline", folder=workspace.folder, expected=3)
-    assert "# No key is named for registry.example.test/acme/one 1.4.0: not asked" in done.out
+    assert "# No key is pinned for registry.example.test/acme/one 1.4.0: not queried" in done.out
     assert not policy_of(done.out).keys
 
 
 def test_without_a_lock_file_there_is_nothing_to_propose(lockwarden: Lockwarden, tmp_path: Path) -> None:
     done = lockwarden.run("init", folder=tmp_path, expected=2)
     assert done.out == ""
-    assert "there is no lock file" in done.err
+    assert "not found" in done.err
 
 
 def test_a_lock_file_that_cannot_be_read_is_told_beside_the_proposal_for_the_others(

@@ -71,7 +71,7 @@ def test_lock_says_what_it_records_beyond_the_method_that_terraform_takes(
     taken, ours = other.lock_file.read_text(), workspace.lock_file.read_text()
     assert '"zh:' not in taken, "terraform takes the mirror, which has no signed list"
     assert '"zh:' in ours
-    assert "come from other methods; init takes mirror.example.test and records its alone" in done.out
+    assert "only those from mirror.example.test" in done.out
 
 
 def test_lock_leaves_a_file_alone_that_lacks_nothing(
@@ -91,7 +91,7 @@ def test_lock_keeps_a_planted_hash_and_ends_with_the_finding(workspace: Workspac
     workspace.lock_file.write_text(text.replace('    "zh:', f'    "{planted}",\n    "zh:', 1))
     done = lockwarden.run("lock", *ASKED, folder=workspace.folder, expected=1)
     assert planted in workspace.lock_file.read_text()
-    assert f"disowned {planted}" in done.out
+    assert planted in done.out.partition("error[disowned]")[2]
 
 
 def test_lock_writes_every_file_that_can_be_read(
@@ -136,7 +136,7 @@ def test_a_file_that_cannot_be_written_is_one_sentence_and_stays(
     [
         (["linux_amd46"], "linux_amd46", "did you mean linux_amd64?", 1),
         (["LINUX_amd64"], "LINUX_amd64", "did you mean linux_amd64?", 1),
-        (["linux_amd64", "plan9_mips"], "plan9_mips", "leave out the platform", 1),
+        (["linux_amd64", "plan9_mips"], "plan9_mips", "omit plan9_mips", 1),
     ],
 )
 def test_a_platform_that_could_not_be_locked_is_told_and_never_ends_well(
@@ -154,12 +154,12 @@ def test_a_platform_that_could_not_be_locked_is_told_and_never_ends_well(
 @pytest.mark.parametrize(
     ("options", "path", "status", "told"),
     [
-        (("--offline",), "", 0, "with --offline, nobody is asked over the network\n  hint: leave --offline out"),
-        ((), "/versions", 403, "requires authentication credentials (403 Forbidden)\n  hint: add a credentials block"),
-        ((), "/terraform.json", 404, "does not offer a provider registry\n  hint: check the host in the provider's"),
+        (("--offline",), "", 0, "without `--offline`"),
+        ((), "/versions", 403, "403 Forbidden\n  hint: add a `credentials` block"),
+        ((), "/terraform.json", 404, "does not offer a provider registry\n  hint: check the hostname"),
     ],
 )
-def test_what_nobody_could_say_of_a_platform_is_told_once_with_what_helps(
+def test_source_failure_is_reported_once_with_a_hint(
     workspace: Workspace,
     lockwarden: Lockwarden,
     https_server: HttpsServer,
@@ -178,10 +178,10 @@ def test_what_nobody_could_say_of_a_platform_is_told_once_with_what_helps(
     assert f"{three} could not be locked for linux_amd64: " in done.err
     assert told in done.err
     assert "is not locked" not in done.err
-    assert "leave out the platform" not in done.err
+    assert "hint: omit" not in done.err
 
 
-def test_a_platform_that_nobody_answered_for_is_no_platform_to_leave_out(
+def test_source_failure_does_not_suggest_omitting_the_platform(
     workspace: Workspace, lockwarden: Lockwarden, served: HttpsServer, three_providers: ThreeProviders
 ) -> None:
     world = three_providers.world()
@@ -193,8 +193,8 @@ def test_a_platform_that_nobody_answered_for_is_no_platform_to_leave_out(
     asked = ("--platform", "darwin_arm64", "--source", "direct")
     done = lockwarden.run("lock", *asked, folder=workspace.folder, expected=3)
     assert "locked for darwin_arm64: " in done.err
-    assert "SHA256SUMS.sig answered 403" in done.err
-    assert "leave out the platform" not in done.err
+    assert "SHA256SUMS.sig returned 403" in done.err
+    assert "hint: omit" not in done.err
 
 
 @pytest.mark.parametrize("source", ["direct", MIRROR])
@@ -203,9 +203,9 @@ def test_check_also_asks_whether_another_platform_was_meant(
 ) -> None:
     asked = ("--platform", "linux_amd46", "--platform", "plan9_mips", "--platform", "linux_386")
     done = lockwarden.run("check", *asked, "--source", source, folder=workspace.folder)
-    lines = done.out.splitlines()
-    told = {name: "\n".join(lines[at + 1] for at, line in enumerate(lines) if name in line) for name in asked[1::2]}
-    assert "did you mean linux_amd64? If not, " in told["linux_amd46"]
-    assert "→" in told["plan9_mips"]
-    assert "→" in told["linux_386"]
+    diagnostics = [block.partition("= help: ") for block in done.out.split("\n\n")]
+    told = {name: "".join(hint for message, _, hint in diagnostics if name in message) for name in asked[1::2]}
+    assert "did you mean linux_amd64?" in told["linux_amd46"], done.out
+    assert told["plan9_mips"]
+    assert told["linux_386"]
     assert "did you mean" not in told["plan9_mips"] + told["linux_386"]

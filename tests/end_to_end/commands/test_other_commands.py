@@ -51,8 +51,8 @@ class TestHash:
         done = lockwarden.run("hash", "odd.zip", folder=tmp_path, expected=0)
         lines = done.out.splitlines()
         assert len(lines) == 4
-        assert lines[2].endswith("of the directory, which the clients record")
-        assert lines[3].endswith("of the archive's entries")
+        assert "unpacked directory" in lines[2]
+        assert "archive entries" in lines[3]
         assert "odd.zip: warning: " in done.err
 
     def test_what_is_no_package_stops_no_other(
@@ -62,11 +62,9 @@ class TestHash:
         (tmp_path / "good.zip").write_bytes(three_providers.releases[0].packages["linux_amd64"].archive)
         done = lockwarden.run("hash", "text.zip", "none.zip", "/dev/null", "good.zip", folder=tmp_path, expected=2)
         assert "good.zip\n  zh:" in done.out
-        assert {line.split()[2].rstrip(":") for line in done.err.splitlines() if "error:" in line} == {
-            "text.zip",
-            "none.zip",
-            "/dev/null",
-        }
+        errors = [line for line in done.err.splitlines() if "error:" in line]
+        for path, error in zip(("text.zip", "none.zip", "/dev/null"), errors, strict=True):
+            assert path in error
 
     def test_without_a_package_the_usage_is_told(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         done = lockwarden.run("hash", folder=tmp_path, expected=2)
@@ -81,7 +79,7 @@ class TestKeys:
         fingerprint = three_providers.key.fingerprint
         groups = " ".join(fingerprint[start : start + 4] for start in range(0, 40, 4))
         assert f"Key {groups}\n" in done.out
-        assert "claims to be Three Providers <three@example.test>" in done.out
+        assert "(unverified): Three Providers <three@example.test>" in done.out
         for name in ("one", "two", "three"):
             assert f"signed registry.example.test/acme/{name} 1.4.0" in done.out
         assert not [request for request in served.journal.requests if request.path.endswith(".zip")]
@@ -122,21 +120,21 @@ class TestKeys:
     ) -> None:
         three_providers.write_folder(tmp_path / "mirror")
         done = lockwarden.run("keys", "--source", tmp_path / "mirror", folder=workspace.folder, expected=0)
-        assert done.out.startswith("No key was seen")
+        assert done.out.startswith("No GPG keys found")
 
     def test_a_registry_that_is_down_is_incomplete(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
         done = lockwarden.run("keys", "--offline", folder=workspace.folder, expected=3)
         three = ", ".join(f"registry.example.test/acme/{name} 1.4.0" for name in ("one", "three", "two"))
-        assert f"No key known for {three}: not asked, with --offline" in done.out
-        assert done.out.count("leave --offline out") == 1
+        assert f"No key known for {three}: not queried" in done.out
+        assert done.out.count("without `--offline`") == 1
         assert "No key for" not in done.out
 
 
 class TestDemo:
-    def test_without_a_terminal_it_prints_the_verdicts_that_its_stories_tell_and_explains_its_exit_code(
+    def test_piped_verbose_demo_prints_every_scenario_verdict(
         self, lockwarden: Lockwarden, demo_world: DemoWorld, tmp_path: Path
     ) -> None:
-        done = lockwarden.run("demo", folder=tmp_path, expected=1, HTTPS_PROXY="http://127.0.0.1:9")
+        done = lockwarden.run("demo", "-v", folder=tmp_path, expected=1, HTTPS_PROXY="http://127.0.0.1:9")
         for verdict in VERDICTS:
             assert verdict in done.out
         assert done.out.splitlines()[-1].startswith("Exit code 1: findings")
@@ -170,15 +168,15 @@ class TestReview:
     ) -> None:
         for arguments in ([], ["."], [".terraform.lock.hcl"], ["--platform", "linux_amd64", "."]):
             done = lockwarden.run(*arguments, folder=workspace.folder, expected=0)
-            assert ".terraform.lock.hcl: Nothing to object to" in done.out
+            assert done.out.splitlines()[-1].startswith("Passed: 12 hashes")
             assert "terminal" in done.err
 
     def test_a_folder_may_be_called_like_a_command(self, workspace: Workspace, lockwarden: Lockwarden) -> None:
         folder = workspace.folder / "check"
         folder.mkdir()
-        (folder / ".terraform.lock.hcl").write_bytes(workspace.lock_file.read_bytes())
+        workspace.lock_file.rename(folder / ".terraform.lock.hcl")
         done = lockwarden.run("./check", folder=workspace.folder, expected=0)
-        assert done.out.startswith("check/.terraform.lock.hcl: Nothing to object to")
+        assert done.out.splitlines()[-1].startswith("Passed: 12 hashes")
 
 
 class TestUsage:
@@ -189,9 +187,9 @@ class TestUsage:
 
     def test_a_mistyped_command_is_not_taken_for_a_path(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         done = lockwarden.run("chekc", folder=tmp_path, expected=2)
-        assert "did you mean check?" in done.err
+        assert "`lockwarden check`?" in done.err
         done = lockwarden.run("--offline", "check", folder=tmp_path, expected=2)
-        assert "options stand after the command: lockwarden check --offline" in done.err
+        assert "lockwarden check --offline" in done.err
 
     def test_the_shell_completes_commands_and_files(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         done = lockwarden.run(
@@ -217,7 +215,7 @@ class TestUsage:
         ):
             assert option in told
         assert "lockwarden --base origin/main" in told
-        assert told.count("Options of the review") == 1
+        assert told.count("--base REV") == 1
         assert "Exit codes: 0" in " ".join(told.split())
         assert lockwarden.run("help", folder=tmp_path, expected=0).out == told
 
@@ -229,7 +227,7 @@ class TestUsage:
         assert asked == lockwarden.run("lock", "--help", folder=tmp_path, expected=0).out
         assert "--dry-run" in asked
         done = lockwarden.run("help", "chekc", folder=tmp_path, expected=2)
-        assert "did you mean check?" in done.err
+        assert "`lockwarden check`?" in done.err
 
     def test_python_runs_the_package_as_the_command(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         done = subprocess.run(

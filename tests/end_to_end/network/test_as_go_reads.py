@@ -20,22 +20,21 @@ from servers.installed import Lockwarden
 from lockwarden.demo.world import Response
 
 ON_LINUX = ("--platform", "linux_amd64")
-NEVER_ASKED = "the clients ask no network mirror at this host: "
 
 
 @pytest.mark.parametrize(
     ("url", "said"),
     [
-        ("https://mirror.example.test/%zz/", "a network mirror must be at an https:// URL with a host name"),
-        ("https://mirror.example.test\\\\a/", "a network mirror must be at an https:// URL with a host name"),
-        ("https://[fe80::1%eth0]/", "a network mirror must be at an https:// URL with a host name"),
-        ("https://mirror.example.test/#%zz", "a network mirror must be at an https:// URL with a host name"),
-        ("https://[fe80::1%25eth0]/", f"{NEVER_ASKED}[fe80::1%25eth0] is an IPv6 address"),
-        ("https://[::1]/", f"{NEVER_ASKED}[::1] is an IPv6 address"),
-        ("https://mirror_x.example.test/", f"{NEVER_ASKED}“mirror_x.example.test” is not a hostname"),
-        ("https://ab--c.example.test/", f"{NEVER_ASKED}“ab--c.example.test” is not a hostname"),
-        ("https://mirror.example.test:/", f"{NEVER_ASKED}“mirror.example.test:” is not a hostname"),
-        ("https://mirror.example.test:99999/", f"{NEVER_ASKED}“mirror.example.test:99999” is not a hostname"),
+        ("https://mirror.example.test/%zz/", "must use https://"),
+        ("https://mirror.example.test\\\\a/", "must use https://"),
+        ("https://[fe80::1%eth0]/", "must use https://"),
+        ("https://mirror.example.test/#%zz", "must use https://"),
+        ("https://[fe80::1%25eth0]/", "[fe80::1%25eth0] is an IPv6 address"),
+        ("https://[::1]/", "[::1] is an IPv6 address"),
+        ("https://mirror_x.example.test/", "invalid hostname “mirror_x.example.test”"),
+        ("https://ab--c.example.test/", "invalid hostname “ab--c.example.test”"),
+        ("https://mirror.example.test:/", "invalid hostname “mirror.example.test:”"),
+        ("https://mirror.example.test:99999/", "invalid hostname “mirror.example.test:99999”"),
     ],
 )
 def test_a_mirrors_url_is_read_as_go_reads_it(
@@ -45,6 +44,7 @@ def test_a_mirrors_url_is_read_as_go_reads_it(
     done = run(lockwarden, "check", *ON_LINUX, folder=folder)
     assert done.code == 3
     assert said in done.out + done.err
+    assert ("[no-source]" if "https://" in said else "[mirror-host-unusable]") in done.out
     assert everything.journal.requests == ()
 
 
@@ -59,10 +59,7 @@ def test_a_mirror_at_a_host_that_no_client_can_ask_ends_init(
     assert (verdict["standing"], verdict["source"]) == ("fails", "mirror.example.test")
     assert {each["code"] for each in done.provider("one")["problems"]} == {"mirror-host-unusable"}
     assert {request.host for request in everything.journal.requests} == {HOST}
-    assert (
-        "both clients end where they want something of this network mirror"
-        in run(lockwarden, "config", folder=folder).out
-    )
+    assert "warning: Invalid network mirror hostname" in run(lockwarden, "config", folder=folder).out
 
 
 def test_bytes_behind_a_discovery_document_make_it_useless_as_for_the_clients(
@@ -79,7 +76,7 @@ def test_bytes_behind_a_discovery_document_make_it_useless_as_for_the_clients(
     assert done.code == 3
     assert set(done.verdicts("one").values()) == {"unchecked"}
     (problem, *_) = done.provider("one")["problems"]
-    assert "has something behind the end of its JSON value" in problem["message"]
+    assert "after the JSON value" in problem["message"]
 
 
 @pytest.mark.parametrize("document", ["/versions", "/download/linux/amd64"])

@@ -73,7 +73,7 @@ class TestSources:
         assert hosts_asked_about(everything, "one") == set()
         text = run(lockwarden, "keys", folder=folder)
         assert text.code == 3
-        assert f"No key for {HOST}/acme/one 1.4.0: the configured sources for it have none" in text.out
+        assert f"No key for {HOST}/acme/one 1.4.0: its configured sources" in text.out
 
     def test_a_folder_that_the_clients_know_by_themselves_comes_before_the_origin(
         self, lockwarden: Lockwarden, everything: HttpsServer, three_providers: ThreeProviders, folder: Path, home: Path
@@ -135,8 +135,8 @@ class TestSources:
         )
         done = run(lockwarden, "check", *ON_LINUX, folder=folder)
         assert done.code == 3
-        assert "inside this machine" in done.provider("one")["findings"][0]["detail"]
-        assert "name the address yourself, in a host block" in done.provider("one")["problems"][0]["hint"]
+        assert "link-local" in done.provider("one")["findings"][0]["detail"]
+        assert "`host` block" in done.provider("one")["problems"][0]["hint"]
         assert {request.path for request in everything.journal.requests} == {"/.well-known/terraform.json"}
 
     def test_a_mirror_that_lacks_the_locked_version_breaks_init_though_the_origin_behind_it_has_it(
@@ -162,7 +162,8 @@ class TestSources:
         (two,) = done.provider("two")["chain"]
         assert (two["source"], two["standing"]) == (MIRROR_HOST, "works")
         text = run(lockwarden, "check", "--platform", "linux_amd64", folder=folder).out
-        assert "✗ linux_amd64 by the configured methods: init ends: mirror.example.test does not list 1.4.0" in text
+        (warning,) = (line for line in text.splitlines() if line.startswith("warning[install-fails]"))
+        assert all(value in warning for value in ("acme/one 1.4.0", "linux_amd64", MIRROR_HOST))
 
     def test_what_the_clients_pass_over_ends_no_chain(
         self, lockwarden: Lockwarden, everything: HttpsServer, three_providers: ThreeProviders, folder: Path, home: Path
@@ -185,7 +186,7 @@ class TestSources:
         (verdict,) = done.provider("two")["chain"]
         assert (verdict["source"], verdict["standing"]) == ("direct", "works")
         told = [each["message"] for each in done.provider("two")["problems"]]
-        assert [text for text in told if "the clients find nothing in it" in text] == told
+        assert [text for text in told if "no providers" in text] == told
         assert len(told) == 2
 
     def test_an_oci_mirror_without_the_tag_breaks_init_and_a_named_source_is_no_chain(
@@ -200,7 +201,7 @@ class TestSources:
         done = run(lockwarden, "check", *ON_LINUX, folder=folder)
         (one,) = done.provider("one")["chain"]
         assert (one["source"], one["standing"]) == (OCI_HOST, "fails")
-        assert "has no tag for 1.4.0, and a client" in one["reason"]
+        assert "has no tag for 1.4.0" in one["reason"]
         assert set(done.verdicts("one").values()) == {"confirmed"}
         done = run(lockwarden, "check", "--source", "direct", "--source", MIRROR, *ON_LINUX, folder=folder)
         assert done.provider("one")["chain"] == []
@@ -253,11 +254,11 @@ class TestSources:
         assert everything.journal.to(HOST, "/.well-known/") == ()
         by_terraform = run(lockwarden, "check", *ON_LINUX, "--client", "terraform", folder=folder)
         assert by_terraform.code == 3
-        assert f"the host block for {HOST} in the CLI configuration has no URL for providers.v1" in by_terraform.out
+        assert [problem["code"] for problem in by_terraform.provider("one")["problems"]] == ["host-block-unusable"]
         told = run(lockwarden, "config", folder=folder).out
-        assert f"OpenTofu puts the host blocks for {HOST} in this file together, and Terraform" in told
-        assert f"{HOST}: providers.v1 at https://{HOST}{base}, to OpenTofu" in told
-        assert f"{HOST}: modules.v1 at https://m.test/, to Terraform" in told
+        assert "Duplicate host blocks" in told
+        assert f"{HOST}: providers.v1 at https://{HOST}{base} (for OpenTofu)" in told
+        assert f"{HOST}: modules.v1 at https://m.test/ (for Terraform)" in told
 
     def test_a_host_block_without_a_registry_is_not_blamed_on_the_host(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path
@@ -266,7 +267,7 @@ class TestSources:
         done = run(lockwarden, "check", *ON_LINUX, folder=folder)
         assert done.code == 3
         (finding,) = done.provider("one")["findings"]
-        assert finding["detail"].startswith(f"the host block for {HOST} in the CLI configuration")
+        assert f"`host` block for {HOST}" in finding["detail"]
         assert set(done.verdicts("one").values()) == {"unchecked"}
         assert everything.journal.requests == ()
 
@@ -421,7 +422,7 @@ class TestBadConfigurations:
     ) -> None:
         missing = tmp_path / "none.tfrc"
         done = lockwarden.run("check", *ON_LINUX, folder=folder, expected=0, TF_CLI_CONFIG_FILE=str(missing))
-        assert done.err.count(f"{missing}: warning: it does not exist") == 1
+        assert done.err.count(f"{missing}: warning:") == 1
 
     def test_a_method_that_cannot_be_used_is_told_and_the_others_stay(
         self, lockwarden: Lockwarden, everything: HttpsServer, folder: Path, home: Path

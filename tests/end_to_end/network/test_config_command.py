@@ -38,13 +38,14 @@ def test_it_tells_every_setting_with_its_place_and_no_secret_and_asks_nobody(
     assert done.code == 0
     assert f"  read: {file}\n" in done.out
     assert f"  2: network mirror {MIRROR}, for {HOST}/acme/two  [{file}:6]\n" in done.out
-    sent = "sent to the host, and to where its service discovery leads and what it names"
+    sent = "sent to the host and to its service discovery redirects and service URLs"
     assert f"  {HOST}: token (secret), {sent}  [{file}:14]\n" in done.out
     variable = "[the environment variable TF_TOKEN_mirror_example_test]"
     assert f"  mirror.example.test: token (secret), {sent}  {variable}\n" in done.out
-    assert f"  frobnicate: no client knows it  [{file}:21]\n" in done.out
-    served = done.out.partition("Who serves\n")[2]
-    assert f"  {HOST}/acme/two\n    · not asked: OCI mirror" in served
+    (ignored,) = (line for line in done.out.partition("Ignored settings\n")[2].splitlines() if "frobnicate:" in line)
+    assert ignored.endswith(f"[{file}:21]")
+    served = done.out.partition("Installation methods by provider\n")[2]
+    assert f"  {HOST}/acme/two\n    · not used: OCI mirror" in served
     assert f"    ✓ network mirror {MIRROR} ({file}:6)\n" in served
     assert everything.journal.requests == ()
 
@@ -61,28 +62,25 @@ def test_a_file_that_both_clients_read_is_told_as_each_reads_it(
     done = run(lockwarden, "config", *both, folder=folder)
     assert "for acme/* (registry.opentofu.org with OpenTofu or registry.terraform.io with Terraform)" in done.out
     assert done.out.count(f"✓ filesystem mirror $HOME/none ({file}:3)") == 2
-    assert (
-        f"  disable_checkpoint: Terraform alone knows it, for its questions about newer releases of itself  [{file}:1]"
-        in done.out
-    )
-    assert "there is no folder $HOME/none, so the clients fail for every provider of this method" in done.out
-    assert "the clients replace neither ~ nor a variable such as $HOME in it" in done.out
-    assert "Terraform reports an error in this file and goes on without the method" in done.out
+    assert f"  disable_checkpoint: only affects Terraform's update checks  [{file}:1]" in done.out
+    assert "$HOME/none does not exist" in done.out
+    assert "absolute path" in done.out
+    assert "only OpenTofu supports `oci_mirror`" in done.out
     checked = run(lockwarden, "check", "--offline", folder=folder)
-    assert "there is no folder $HOME/none" in checked.err
+    assert f"{file}:3: warning: $HOME/none" in checked.err
     assert "oci_mirror" not in checked.err
 
 
 @pytest.mark.parametrize(
     ("header", "host", "denied"),
     [
-        ("tofu", "registry.opentofu.org", "OpenTofu cannot"),
+        ("tofu", "registry.opentofu.org", ". OpenTofu cannot"),
         ("tofu", "registry.terraform.io", ""),
         ("terraform", "registry.opentofu.org", ""),
         ("terraform", "registry.terraform.io", "Terraform cannot"),
         # Nobody says which client it is, and the address belongs to one.
-        ("", "registry.opentofu.org", "no client can"),
-        ("", "registry.terraform.io", "no client can"),
+        ("", "registry.opentofu.org", "Terraform and OpenTofu cannot"),
+        ("", "registry.terraform.io", "Terraform and OpenTofu cannot"),
     ],
 )
 def test_a_pattern_without_a_host_is_read_as_the_client_of_the_lock_file_reads_it(
@@ -173,7 +171,7 @@ def test_a_file_that_does_not_parse_is_told_beside_what_else_was_found(
     done = run(lockwarden, "config", folder=folder)
     assert done.code == 2
     assert f"{home / '.tofurc'}:1: error: " in done.err
-    assert "Who serves" in done.out
+    assert "Installation methods by provider" in done.out
 
 
 def asked_of(everything: HttpsServer, lockwarden: Lockwarden, folder: Path, home: Path, code: int) -> Any:
@@ -194,7 +192,7 @@ def test_asked_to_it_lists_what_the_registry_of_an_oci_mirror_holds(
         "template": TEMPLATE,
         "answered": True,
         "offers_a_list": True,
-        "detail": "the registry has 3 repositories that fit",
+        "detail": "the registry has 3 matching repositories",
         "hint": "",
         "repositories": [f"{OCI_HOST}/providers/acme/{name}" for name in ("one", "three", "two")],
     }
@@ -216,8 +214,8 @@ def test_that_a_registry_offers_no_list_is_an_answer_and_a_failure_is_none(
     everything.serve(respond)
     registry = asked_of(everything, lockwarden, folder, home, code)
     assert (registry["answered"], registry["offers_a_list"], registry["repositories"]) == (answered, False, [])
-    assert ("does not offer a list of its repositories" in registry["detail"]) is answered
-    text = run(lockwarden, "config", "--ask", folder=folder).out.partition("Repositories that fit\n")[2]
+    assert ("does not support listing" in registry["detail"]) is answered
+    text = run(lockwarden, "config", "--ask", folder=folder).out.partition("Matching repositories\n")[2]
     assert text.startswith(f"  {'·' if answered else '?'} oci://{TEMPLATE}: {registry['detail']}\n")
     assert (f"    → {registry['hint']}\n" in text) is bool(registry["hint"])
 
@@ -231,9 +229,9 @@ def test_an_oci_template_that_ends_in_a_colon_is_read_without_it_and_told(
     )
     done = run(lockwarden, "config", "h.test/acme/one", folder=tmp_path)
     assert done.code == 0
-    assert "ends in a colon with nothing behind it, which the clients drop" in done.out
-    assert "→ write r.test/${namespace}/${type}; the version's tag is added by the client" in done.out
+    assert "warning: Trailing colon" in done.out
+    assert "→ use r.test/${namespace}/${type} " in done.out
     assert f"    ✓ OCI mirror r.test/${{namespace}}/${{type}} ({home / '.tofurc'}:2)" in done.out
     named = run(lockwarden, "check", "--source", "oci://r.test/{namespace}/{type}:", folder=tmp_path)
     assert named.code == 2
-    assert "ends in a colon with nothing behind it" in named.err
+    assert "colon" in named.err

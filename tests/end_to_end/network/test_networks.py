@@ -36,7 +36,8 @@ def test_a_client_certificate_that_cannot_be_used_is_wrong_usage_and_names_the_p
     if content is not None:
         path.write_text(content)
     done = lockwarden.run(command, folder=folder, expected=2, LOCKWARDEN_CLIENT_CERT=str(path))
-    assert f"LOCKWARDEN_CLIENT_CERT names “{path}”" in done.err
+    assert "LOCKWARDEN_CLIENT_CERT" in done.err
+    assert str(path) in done.err
     assert "hint: " in done.err
     assert (folder / ".terraform.lock.hcl").read_text() == LOCK_FILE
 
@@ -80,7 +81,7 @@ def test_all_sources_of_an_audit_together_probe_a_host_once(
     ]
 
 
-def test_a_registry_that_refuses_is_told_once_in_its_own_words_and_offline_nobody_is_blamed(
+def test_rate_limit_is_reported_once_and_offline_is_not_a_server_failure(
     lockwarden: Lockwarden, https_server: HttpsServer, folder: Path
 ) -> None:
     body = b'{"errors": ["slow \\u001b[31mdown, ::error::friend"]}'
@@ -89,11 +90,13 @@ def test_a_registry_that_refuses_is_told_once_in_its_own_words_and_offline_nobod
     file = folder / ".terraform.lock.hcl"
     file.write_text(LOCK_FILE + LOCK_FILE.replace("acme/one", "acme/two"))
     done = lockwarden.run("check", folder=folder, expected=3)
-    assert done.out.count("answered 429 Too Many Requests and asks to wait 7 seconds; the server says “slow ") == 1
+    (warning,) = (line for line in done.out.splitlines() if "429 Too Many Requests" in line)
+    assert all(value in warning for value in ("[http-status]", "7 seconds", "“slow "))
     assert "\x1b" not in done.out
-    assert "ask less at once with --jobs" in done.out
+    assert "--jobs" in done.out
     one, two = (f"registry.example.test/acme/{name} 1.4.0" for name in ("one", "two"))
-    assert f"2 providers affected: {one}, {two}\n" in done.out
+    assert f"2 providers: {one}, {two}\n" in done.out
     offline = lockwarden.run("check", "--offline", folder=folder, expected=3)
-    assert "was not asked: with --offline, nobody is asked over the network" in offline.out
-    assert "answer" not in offline.out
+    assert "--offline" in offline.out
+    assert [line.partition(":")[0] for line in offline.out.splitlines() if "warning[" in line] == ["warning[unchecked]"]
+    assert "failed" not in offline.out

@@ -44,24 +44,24 @@ def test_it_is_told_once_with_the_providers_and_the_files_that_wait_for_it(
     lockwarden.run("check", "--recursive", ".", *written, folder=tmp_path, expected=3, **AT_ONCE)
     for path in reports.values():
         text = path.read_text().replace("`", "")
-        told = [line for line in text.splitlines() if "could not be asked" in line]
+        told = [line for line in text.splitlines() if "request failed" in line]
         assert len(told) == 1, path
-        assert "3 providers affected: " in text
+        assert "3 providers" in text
     results = json.loads(reports["sarif"].read_text())["runs"][0]["results"]
     assert [result["level"] for result in results] == ["warning"]
     assert "1 hash unchecked, line 4" in results[0]["message"]["text"]
 
 
-def test_what_is_open_for_more_than_the_host_is_told_whole(
+def test_unchecked_hash_lists_both_failed_and_skipped_downloads(
     lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
     busy_for(".zip", three_providers, https_server)
     (tmp_path / ".terraform.lock.hcl").write_text(entry("one"))
     done = lockwarden.run("check", "--platform", "linux_amd64", folder=tmp_path, expected=3, **AT_ONCE)
-    _, _, open_ = done.out.partition("Not checked\n")
-    assert "? the package of linux_amd64 could not be had: registry.example.test answered 503" in open_
-    assert "? the package of darwin_arm64 was not downloaded" in open_
-    assert "→ downloading the package of darwin_arm64 or windows_amd64 may settle it; the server is over" in open_
+    notes = [line for line in done.out.splitlines() if "= note:" in line]
+    assert any("linux_amd64" in note and "503" in note for note in notes), done.out
+    assert any("darwin_arm64" in note and "not downloaded" in note for note in notes)
+    assert any("= help:" in line and "windows_amd64" in line for line in done.out.splitlines())
 
 
 def test_a_source_with_the_name_of_its_host_is_named_once(
@@ -70,14 +70,14 @@ def test_a_source_with_the_name_of_its_host_is_named_once(
     busy_for("index.json", three_providers, https_server)
     (tmp_path / ".terraform.lock.hcl").write_text("\n".join(map(entry, ("one", "two"))))
     done = lockwarden.run("check", "--source", MIRROR, folder=tmp_path, expected=3)
-    (warning,) = (line for line in done.out.splitlines() if line.startswith("  warning: "))
+    (warning,) = (line for line in done.out.splitlines() if line.startswith("warning[http-status]"))
     assert warning.count("mirror.example.test") == 1
-    assert "answered 503 Service Unavailable\n" in done.out
-    assert done.out.startswith(".terraform.lock.hcl: Not everything was checked: 2 unchecked, 1 warning\n")
+    assert "503 Service Unavailable" in warning
+    assert done.out.splitlines()[-1].startswith("Incomplete: ")
 
 
 @pytest.mark.parametrize("options", [("--offline",), ()], ids=["offline", "dead"])
-def test_nobody_is_told_to_be_no_signer_where_nobody_answered(
+def test_unreachable_provider_is_not_reported_as_unsigned(
     options: tuple[str, ...],
     lockwarden: Lockwarden,
     https_server: HttpsServer,
@@ -95,6 +95,6 @@ def test_nobody_is_told_to_be_no_signer_where_nobody_answered(
             "json": ("--format", "json"),
         }.items()
     }
-    assert all("unauthenticated" not in done.out for done in told.values())
-    assert "| - | not known | 1 unchecked |" in told["markdown"].out
+    assert not any(term in done.out for done in told.values() for term in ("unauthenticated", "unsigned", "not signed"))
+    assert "signature not verified" in told["markdown"].out
     assert told["json"].provider("one")["summary"] is None

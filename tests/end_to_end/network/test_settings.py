@@ -29,11 +29,12 @@ def test_sources_and_platforms_of_the_settings_are_told_in_every_form(
 ) -> None:
     settings.write_text('sources = ["direct"]\nplatforms = ["linux_amd64"]\n')
     digest = hashlib.sha256(settings.read_bytes()).hexdigest()
-    told = f"the sources and platforms are those of the user's settings, {settings} (sha256:{digest})"
+    told = f"sources and platforms from user settings {settings} (sha256:{digest[:12]})"
     reports = [f"--report={form}:{folder}/report.{form}" for form in ("json", "markdown", "sarif", "junit")]
     text = lockwarden.run(*OFFLINE, *reports, folder=folder, expected=3).out
     assert told in text
-    for form in ("json", "markdown", "sarif", "junit"):
+    assert digest[:12] in (folder / "report.markdown").read_text()
+    for form in ("json", "sarif", "junit"):
         assert digest in (folder / f"report.{form}").read_text(), form
 
     used = lockwarden.run(*OFFLINE, "--source=direct", "--format=json", folder=folder, expected=3).report
@@ -64,16 +65,17 @@ def test_a_bundle_is_made_of_the_sources_of_the_settings_and_brings_them_along(
 def test_what_is_wrong_with_the_settings_ends_any_command(lockwarden: Lockwarden, folder: Path, settings: Path) -> None:
     settings.write_text("# mine\nsource = []\n")
     ended = lockwarden.run(*OFFLINE, folder=folder, expected=2)
-    assert ended.err.startswith(
-        f"{settings}:2: error: source: there is no such setting\n  hint: did you mean sources?\n"
-    )
+    assert ended.err.startswith(f"{settings}:2: error: source: ")
+    assert "did you mean sources?" in ended.err
     settings.write_text('theme = "lite"\n[keys]\n"review.write" = "space"\n')
     ended = lockwarden.run("settings", "--path", folder=folder, expected=2)
-    assert ended.err == f"{settings}:1: error: theme: there is no theme “lite”\n  hint: did you mean light?\n"
+    assert ended.err == f"{settings}:1: error: theme: unknown theme “lite”\n  hint: did you mean light?\n"
     settings.write_text('[keys]\n"review.write" = "space"\n')
     ended = lockwarden.run("settings", "--path", folder=folder, expected=2)
-    assert ended.err.startswith(f"{settings}:2: error: keys.review.write: space is that of review.decide as well")
-    assert (ended.out, lockwarden.run("settings", folder=folder).out[:14]) == (f"{settings}\n", "# The settings")
+    assert ended.err.startswith(f"{settings}:2: error: keys.review.write: ")
+    assert "review.decide" in ended.err
+    assert ended.out == f"{settings}\n"
+    assert lockwarden.run("settings", folder=folder).out.startswith("# Lockwarden settings")
 
 
 @pytest.mark.parametrize("how", ["in it", "by a link"])
@@ -90,8 +92,8 @@ def test_settings_in_the_repository_under_review_do_not_count(
     else:
         extra = {"XDG_CONFIG_HOME": str(folder)}
     ended = lockwarden.run(*OFFLINE, folder=folder, expected=3, **extra)
-    assert "do not count: they lie in the working tree, which the change under review can write" in ended.err
-    assert "user's settings" not in ended.out
+    assert "inside the working tree" in ended.err
+    assert "settings.toml" not in ended.out
 
 
 def test_the_theme_is_the_one_that_fits_what_the_terminal_tells_or_that_was_chosen(

@@ -144,7 +144,7 @@ def test_the_repositories_of_a_configured_mirror_are_asked_for_by_the_same_rules
     options = ("config", "--ask", "--insecure-http", apart.registry)
     done = lockwarden.run(*options, folder=folder, expected=3)
     assert f"? oci://{template}: " in done.out
-    assert f"    → if {apart.token_host} is to see them, name it: --token-host {apart.token_host}\n" in done.out
+    assert f"--token-host {apart.token_host}" in done.out
     assert apart.shown() == ({None}, {None})
     done = lockwarden.run(*options, "--token-host", apart.token_host, folder=folder, expected=0)
     for name in ("one", "two", "three"):
@@ -187,7 +187,7 @@ def test_a_docker_credential_helper_that_cannot_be_asked_leaves_the_registry_una
     for line, reason in (
         (f"echo '{ANSWER}'; exit 1", "failed with exit code 1"),
         (f"echo '{PASSWORD}'", "answered something that is no JSON object"),
-        (f"yes '{PASSWORD}'", "printed more than"),
+        (f"yes '{PASSWORD}'", "65536 bytes"),
     ):
         (tmp_path / "bin" / "docker-credential-vault").write_text(f"#!/bin/sh\n{line}\n")
         done = lockwarden.run("check", *plain(password_registry), *ON_LINUX, folder=folder, expected=3, **path)

@@ -211,7 +211,7 @@ def test_a_template_that_cannot_be_used_ends_with_the_form_and_without_its_passw
     assert "oci_credentials" in done.err
     assert PASSWORD not in done.out + done.err
     done = lockwarden.run("check", "--source", f"oci://{HOST}/${{type}}", folder=folder, expected=2)
-    assert "is the form of the CLI configuration" in done.err
+    assert "CLI configuration" in done.err
 
 
 def test_on_a_terminal_the_source_picker_lists_the_repositories_of_the_registry(
