@@ -101,30 +101,30 @@ def test_a_file_without_records_accepts_nothing() -> None:
 
 
 MISTAKES: dict[str, tuple[str, int, str, str]] = {
-    "no HCL": ("approval {", 1, "never ends", "close it"),
-    "a misspelt block": (record().replace("approval", "aproval"), 1, "no block “aproval”", "did you mean approval?"),
-    "a misspelt setting": (record(untill='"2027-01-31"'), 10, "no setting “untill”", "did you mean until?"),
-    "no label": ('approval {\n  by = "x"\n}\n', 1, "one label, the address of the provider", ""),
-    "an address without its host": (record("acme/widget"), 1, "has no host", "registry.opentofu.org/acme/widget"),
-    "no address": (record("a/b/c/d"), 1, "is not a provider address", ""),
-    "no version": (record(version='"one"'), 2, "“one” is not a version", "1.2.3"),
-    "constraints as the version": (record(version='"~> 1.2"'), 2, "is not a version", ""),
-    "no hash": (record(hashes='["47DEQ"]'), 3, "is not a hash", "h1:"),
-    "a hash that is cut": (record(hashes='["h1:47DEQ"]'), 3, "can never match", "whole hash"),
-    "a hash of a scheme that no client knows": (record(hashes='["h9:x"]'), 3, "no client knows", "whole hash"),
-    "hashes as a text": (record(hashes=f'"{H1}"'), 3, "a list of texts", ""),
-    "an empty list of hashes": (record(hashes="[]"), 3, "is empty", "between the brackets"),
-    "a key ID": (record(signed_by='["89ABCDEF01234567"]'), 5, "is a key ID of 16 digits", "full fingerprint"),
-    "nobody": (record(by='" "'), 6, "“by” has an empty text", ""),
-    "a time without a zone": (record(at='"2026-11-28T05:00:00"'), 7, "is not a time", "in UTC"),
-    "a day as the time": (record(at='"2026-11-28"'), 7, "is not a time", "in UTC"),
-    "a time that never was": (record(at='"2026-02-30T05:00:00Z"'), 7, "is not a time", ""),
-    "a time before all times": (record(at='"0001-01-01T00:00:00+12:00"'), 7, "is not a time", ""),
-    "no reason": (record(reason='""'), 8, "“reason” has an empty text", ""),
-    "a time as the last day": (record(until='"2027-01-31T00:00:00Z"'), 9, "is not a day", "2027-01-31"),
-    "a week as the last day": (record(until='"2027-W05-1"'), 9, "is not a day", ""),
-    "a day that never comes": (record(until='"2027-02-29"'), 9, "is not a day", ""),
-    "an end before the beginning": (record(until='"2026-11-27"'), 9, "ends on 2026-11-27, before", "year"),
+    "no HCL": ("approval {", 1, "unclosed", "close"),
+    "a misspelt block": (record().replace("approval", "aproval"), 1, "“aproval”", "`approval`?"),
+    "a misspelt setting": (record(untill='"2027-01-31"'), 10, "“untill”", "`until`?"),
+    "no label": ('approval {\n  by = "x"\n}\n', 1, "label", ""),
+    "an address without its host": (record("acme/widget"), 1, "hostname", "registry.opentofu.org/acme/widget"),
+    "no address": (record("a/b/c/d"), 1, "“a/b/c/d”", ""),
+    "no version": (record(version='"one"'), 2, "“one” is not a valid version", "1.2.3"),
+    "constraints as the version": (record(version='"~> 1.2"'), 2, "is not a valid version", ""),
+    "no hash": (record(hashes='["47DEQ"]'), 3, "invalid hash", "h1:"),
+    "a hash that is cut": (record(hashes='["h1:47DEQ"]'), 3, "can never match", "full hash"),
+    "a hash of a scheme that no client knows": (record(hashes='["h9:x"]'), 3, "“h9”", "full hash"),
+    "hashes as a text": (record(hashes=f'"{H1}"'), 3, "list of strings", ""),
+    "an empty list of hashes": (record(hashes="[]"), 3, "empty list", "add"),
+    "a key ID": (record(signed_by='["89ABCDEF01234567"]'), 5, "key ID", "full fingerprint"),
+    "nobody": (record(by='" "'), 6, "“by”", ""),
+    "a time without a zone": (record(at='"2026-11-28T05:00:00"'), 7, "valid timestamp", "RFC 3339"),
+    "a day as the time": (record(at='"2026-11-28"'), 7, "valid timestamp", "RFC 3339"),
+    "a time that never was": (record(at='"2026-02-30T05:00:00Z"'), 7, "valid timestamp", ""),
+    "a time before all times": (record(at='"0001-01-01T00:00:00+12:00"'), 7, "valid timestamp", ""),
+    "no reason": (record(reason='""'), 8, "“reason”", ""),
+    "a time as the last day": (record(until='"2027-01-31T00:00:00Z"'), 9, "valid date", "2027-01-31"),
+    "a week as the last day": (record(until='"2027-W05-1"'), 9, "valid date", ""),
+    "a day that never comes": (record(until='"2027-02-29"'), 9, "valid date", ""),
+    "an end before the beginning": (record(until='"2026-11-27"'), 9, "2026-11-27", "until"),
 }
 
 
@@ -140,7 +140,7 @@ def test_a_mistake_is_told_with_its_line_and_what_to_do(text: str, line: int, me
 
 @table("name", ["version", "hashes", "verdict", "by", "at", "reason"])
 def test_a_record_without_a_needed_setting_is_refused(name: str) -> None:
-    with pytest.raises(ApprovalsError, match=f"needs the setting “{name}”"):
+    with pytest.raises(ApprovalsError, match=f"required argument “{name}”"):
         read(record(str(ADDRESS), **{name: None}))
 
 
@@ -172,16 +172,16 @@ def test_the_document_has_a_serial_number_and_says_who_signs_it() -> None:
 @table(
     ("block", "why"),
     [
-        ("document {\n}\n", "needs the setting “serial”"),
-        ("document {\n  serial = 0\n}\n", "not a whole number from 1"),
-        ("document {\n  serial = -1\n}\n", "not a whole number|Unexpected|not"),
-        ("document {\n  serial = 1e3\n}\n", "without quotation marks|not a whole number"),
-        ("document {\n  serial = 1000000000000000\n}\n", "not a whole number from 1"),
-        (f"document {{\n  serial = {'9' * 400}\n}}\n", "not a whole number from 1"),
-        ('document {\n  serial = "7"\n}\n', "a whole number without quotation marks, not a text"),
-        ('document {\n  serial = 7\n  signer = "a\\u202eb"\n}\n', "can be printed"),
-        (f'document {{\n  serial = 7\n  signer = "{"a" * 300}"\n}}\n', "at most 256 characters"),
-        ("document {\n  serial = 7\n}\ndocument {\n  serial = 8\n}\n", "on line 1 already"),
+        ("document {\n}\n", "required argument “serial”"),
+        ("document {\n  serial = 0\n}\n", "from 1"),
+        ("document {\n  serial = -1\n}\n", "from 1"),
+        ("document {\n  serial = 1e3\n}\n", "whole number"),
+        ("document {\n  serial = 1000000000000000\n}\n", "from 1"),
+        (f"document {{\n  serial = {'9' * 400}\n}}\n", "from 1"),
+        ('document {\n  serial = "7"\n}\n', "not a string"),
+        ('document {\n  serial = 7\n  signer = "a\\u202eb"\n}\n', "printable"),
+        (f'document {{\n  serial = 7\n  signer = "{"a" * 300}"\n}}\n', "256"),
+        ("document {\n  serial = 7\n}\ndocument {\n  serial = 8\n}\n", "line 1"),
         ('document "a" {\n  serial = 7\n}\n', "takes no label"),
     ],
 )
@@ -189,7 +189,7 @@ def test_a_document_that_is_not_understood_is_refused(block: str, why: str) -> N
     with pytest.raises(ApprovalsError) as refused:
         read(block + record())
     told = " ".join(diagnostic.message for diagnostic in refused.value.diagnostics)
-    assert any(part in told for part in why.split("|")), told
+    assert why in told
 
 
 def test_a_record_can_say_of_which_platform_its_hashes_are() -> None:
@@ -212,7 +212,7 @@ def test_a_record_can_say_of_which_platform_its_hashes_are() -> None:
 
 @table("platform", ["linux", "Linux_amd64", "linux_amd64_x", "l" * 300 + "_-"])
 def test_a_platform_is_written_as_the_clients_write_it(platform: str) -> None:
-    with pytest.raises(ApprovalsError, match="not a platform"):
+    with pytest.raises(ApprovalsError, match="invalid platform"):
         read(record(platform=f'"{platform}"'))
 
 

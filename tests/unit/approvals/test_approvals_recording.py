@@ -147,9 +147,9 @@ class TestHostilePlaces:
         elsewhere.mkdir()
         (elsewhere / "approvals.hcl").write_bytes(b"")
         (lock_file.parent / ".lockwarden").symlink_to(elsewhere)
-        with pytest.raises(ApprovalsError, match="its folder is a symbolic link"):
+        with pytest.raises(ApprovalsError, match="directory is a symlink"):
             read_approvals_file(lock_file, root=None)
-        with pytest.raises(SaveError, match="is a symbolic link"):
+        with pytest.raises(SaveError, match="symlink"):
             save_approvals(locate_approvals(lock_file, root=None), b"# x\n", before=NO_APPROVALS)
         assert (elsewhere / "approvals.hcl").read_bytes() == b""
 
@@ -164,13 +164,15 @@ class TestHostilePlaces:
                 path.mkdir()
             case _:
                 os.mkfifo(path)
-        with pytest.raises(ApprovalsError, match="it is") as caught:
+        with pytest.raises(
+            ApprovalsError, match={"link": "symlink", "folder": "directory", "pipe": "regular file"}[kind]
+        ) as caught:
             read_approvals_file(lock_file, root=None)
         assert caught.value.path == APPROVALS_FILE
 
     def test_a_file_in_the_place_of_the_folder_means_no_approvals_and_is_kept(self, lock_file: Path) -> None:
         (lock_file.parent / ".lockwarden").write_bytes(b"mine")
         assert read_approvals_file(lock_file, root=None) == NO_APPROVALS
-        with pytest.raises(SaveError, match="cannot be made"):
+        with pytest.raises(SaveError, match="cannot create"):
             save_approvals(locate_approvals(lock_file, root=None), b"# x\n", before=NO_APPROVALS)
         assert (lock_file.parent / ".lockwarden").read_bytes() == b"mine"

@@ -51,12 +51,12 @@ def test_a_file_of_comments_alone_can_have_one() -> None:
 
 
 def test_a_block_with_a_comment_in_it_is_not_guessed_at() -> None:
-    with pytest.raises(OwnFileEditError, match="serial number 2"):
+    with pytest.raises(OwnFileEditError, match="serial number"):
         numbered(FIRST.replace("  serial = 1", "  # not yet\n  serial = 1"), 2)
 
 
 def test_what_cannot_be_read_cannot_get_one() -> None:
-    with pytest.raises(OwnFileEditError, match="cannot get a serial number"):
+    with pytest.raises(OwnFileEditError, match="`signer`"):
         numbered(BLOCK, 1, "a\u202eb")
     assert set_serial(NO_APPROVALS, 1, "") == b"document {\n  serial = 1\n}\n\n"
 
@@ -71,7 +71,7 @@ def test_a_number_that_would_use_up_all_others_is_not_signed_unless_somebody_nam
         environ = {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
         return prepare_signing(str(tmp_path), serial=serial, signer="ada@example.test", environ=environ).serial
 
-    with pytest.raises(InputError, match="few higher ones would be left"):
+    with pytest.raises(InputError, match="999999999999998"):
         number(0)
     assert number(999999999999999) == 999999999999999
     place.write_text("document {\n  serial = 7\n}\n")

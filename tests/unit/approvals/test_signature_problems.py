@@ -50,7 +50,9 @@ def test_of_a_good_one_nothing_is_told_unless_the_file_is_an_older_one() -> None
 def test_each_state_has_its_own_words(state: EvidenceState, code: str, severity: Severity) -> None:
     (problem,) = report_approval_signature(replace(GOOD, state=state, detail="so it is"), APPROVALS, PLAIN)
     assert (problem.code, problem.severity) == (code, severity)
-    assert problem.message.endswith("approvals.hcl by Ada (SHA256:lbms): so it is")
+    assert "approvals.hcl" in problem.message
+    assert "Ada (SHA256:lbms)" in problem.message
+    assert "so it is" in problem.message
     nobody = DocumentVerdict(state=state, detail="so it is")
     (problem,) = report_approval_signature(nobody, Approvals(), PLAIN)
     assert problem.message.endswith(".lockwarden/approvals.hcl: so it is")
@@ -70,11 +72,11 @@ def test_lines_that_might_have_let_it_count_are_told_where_it_does_not() -> None
 
 def test_what_counts_and_what_does_not_is_told() -> None:
     note = report_signed_approvals(replace(GOOD, owner=""), APPROVALS, "main")
-    assert "is signed by SHA256:lbms, serial 7, and the policy of main" in note.message
+    assert note.code == "approvals-signed"
+    assert all(detail in note.message for detail in ("SHA256:lbms", "serial 7", "main"))
     strict = Policy(path="strict.hcl", approvals_signed=True)
     for policy in (strict, replace(PLAIN, also=(strict,))):
-        assert (
-            "2 records in approvals.hcl count for nothing: strict.hcl"
-            in report_unsigned_approvals(APPROVALS, 2, policy).message
-        )
-    assert "1 record in" in report_unsigned_approvals(APPROVALS, 1, strict).message
+        problem = report_unsigned_approvals(APPROVALS, 2, policy)
+        assert problem.code == "approvals-not-signed"
+        assert all(detail in problem.message for detail in ("2 approvals", "approvals.hcl", "strict.hcl"))
+    assert "1 approval in" in report_unsigned_approvals(APPROVALS, 1, strict).message

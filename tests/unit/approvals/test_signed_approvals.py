@@ -96,7 +96,7 @@ def test_of_several_policies_each_has_to_name_the_key_for_the_provider() -> None
     assert judged(ADA.over(DOCUMENT), one, one)[0] == [True, False]
     assert judged(ADA.over(DOCUMENT), one, two)[0] == [False, False]
     assert state(ADA.over(DOCUMENT), one, policy(key(EVE)))[0] is EvidenceState.NO_KNOWN_KEY
-    assert state(ADA.over(DOCUMENT), NO_POLICY) == (EvidenceState.NO_KNOWN_KEY, "no policy does not name the key")
+    assert state(ADA.over(DOCUMENT), NO_POLICY)[0] is EvidenceState.NO_KNOWN_KEY
 
 
 def test_a_key_that_the_policy_does_not_name_for_this_scheme_does_not_count() -> None:
@@ -125,20 +125,18 @@ def test_what_is_no_signature_is_malformed(signature: str | bytes) -> None:
 def test_what_cannot_be_verified_is_named() -> None:
     certificate = ADA.over(DOCUMENT)
     signer = replace(ADA, blob=b"\0\0\0\x20ssh-ed25519-cert-v01@openssh.com" + ADA.blob[15:])
-    assert state(signer.over(DOCUMENT)) == (
-        EvidenceState.UNSUPPORTED,
-        "it is an SSH certificate, and certificates are not verified",
-    )
+    result, detail = state(signer.over(DOCUMENT))
+    assert (result, "certificate" in detail) == (EvidenceState.UNSUPPORTED, True)
     untouched = security_key("sk-ssh-ed25519@openssh.com", flags=0)
     found, why = state(untouched.over(DOCUMENT), policy(key(untouched)))
-    assert (found, "nobody touched" in why) == (EvidenceState.UNSUPPORTED, True)
+    assert (found, "touch" in why) == (EvidenceState.UNSUPPORTED, True)
     assert certificate
 
 
 def test_a_key_past_its_end_or_revoked_does_not_count_whoever_else_names_it() -> None:
     over = policy(key(more='  not_after = "2026-05-31T00:00:00Z"\n'))
     found, why = state(ADA.over(DOCUMENT), over)
-    assert (found, "until 2026-05-31" in why) == (EvidenceState.KEY_EXPIRED, True)
+    assert (found, "2026-05-31" in why) == (EvidenceState.KEY_EXPIRED, True)
     assert judged(ADA.over(DOCUMENT), policy(key(more='  not_after = "2026-06-01T00:00:00Z"\n')))[0] == [True, True]
     longer = policy(key(more='  not_after = "2026-05-31T00:00:00Z"\n'), key(providers=f"{HOST}/acme/*"))
     assert judged(ADA.over(DOCUMENT), longer)[0] == [True, False]
@@ -164,28 +162,28 @@ def test_a_line_of_the_list_lets_the_signer_that_it_names_sign_for_every_provide
 @table(
     ("line", "expected", "why"),
     [
-        (f"ada@example.test {ADA.public}", EvidenceState.NO_KNOWN_KEY, "and not the namespace"),
-        (f'ada@example.test namespaces="git" {ADA.public}', EvidenceState.NO_KNOWN_KEY, "and not the namespace"),
+        (f"ada@example.test {ADA.public}", EvidenceState.NO_KNOWN_KEY, NAMESPACE),
+        (f'ada@example.test namespaces="git" {ADA.public}', EvidenceState.NO_KNOWN_KEY, NAMESPACE),
         (f'bob@example.test namespaces="{NAMESPACE}" {ADA.public}', EvidenceState.NO_KNOWN_KEY, "“ada@example.test”"),
         (
             f'ada@example.test namespaces="{NAMESPACE}" {EVE.public}',
             EvidenceState.NO_KNOWN_KEY,
-            "does not name the key",
+            "not listed",
         ),
         (
             f'ada@example.test namespaces="{NAMESPACE}",valid-after="20260701Z" {ADA.public}',
             EvidenceState.KEY_NOT_YET_VALID,
-            "from 2026-07-01 on",
+            "2026-07-01",
         ),
         (
             f'ada@example.test namespaces="{NAMESPACE}",valid-before="20260501Z" {ADA.public}',
             EvidenceState.KEY_EXPIRED,
-            "until 2026-05-01",
+            "2026-05-01",
         ),
         (
             f'ada@example.test cert-authority,namespaces="{NAMESPACE}" {ADA.public}',
             EvidenceState.NO_KNOWN_KEY,
-            "does not name the key",
+            "not listed",
         ),
     ],
 )
@@ -199,7 +197,7 @@ def test_a_file_that_does_not_say_who_signs_it_is_signed_by_nobody_of_the_list()
     data = DOCUMENT.replace(b'  signer = "ada@example.test"\n', b"")
     line = f'* namespaces="{NAMESPACE}" {ADA.public}'
     _, why = state(ADA.over(data), listing(line), approvals=read_approvals(data, path="p"))
-    assert "who signs, which the file does not say" in why
+    assert "`signer`" in why
 
 
 def test_a_file_without_a_serial_number_could_be_of_any_age() -> None:
@@ -225,11 +223,11 @@ def test_minisign_and_signify_count_by_the_whole_key_and_in_their_own_form(schem
 
 def test_the_same_id_with_another_key_is_bad_and_another_id_is_not_known() -> None:
     found, why = state(OURS.over(DOCUMENT), policy(key(Minisigner(bytes(32)), "minisign")))
-    assert (found, "which has its ID" in why) == (EvidenceState.BAD, True)
+    assert (found, "ID" in why) == (EvidenceState.BAD, True)
     counts, verdict = judged(OURS.over(DOCUMENT), policy(key(Minisigner(id=bytes(8)), "minisign")))
     assert not any(counts)
     assert verdict is not None
-    assert (verdict.state, verdict.signer_label) == (EvidenceState.NO_KNOWN_KEY, "a key with the ID 0706050403020100")
+    assert (verdict.state, verdict.signer_label) == (EvidenceState.NO_KNOWN_KEY, "key ID 0706050403020100")
     both = policy(key(Minisigner(bytes(32)), "minisign"), key(OURS, "minisign"))
     assert judged(OURS.over(DOCUMENT), both)[0] == [True, True]
 

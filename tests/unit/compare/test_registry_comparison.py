@@ -148,7 +148,7 @@ def test_a_registry_that_is_not_among_the_sources_was_not_asked() -> None:
     ]
     made = compare_registries(reviews[0], reviews[1], ADDRESS)
     for registry in (made.first, made.second):
-        assert (registry.outcome, registry.detail) == (Outcome.NOT_ASKED, "it is not among the sources")
+        assert (registry.outcome, registry.detail) == (Outcome.NOT_ASKED, "not a selected source")
         assert (registry.platforms, registry.signers, registry.zh) == (None, frozenset(), {})
     assert made.exit_code is ExitCode.INCOMPLETE
 

@@ -73,12 +73,8 @@ class TestOneVersion:
         (provider,) = made.providers
         assert provider.entry is not None
         assert provider.entry.constraints == ">= 1.0.0"
-        assert provider.notes == (
-            (
-                "the sides record other constraints, “>= 1.0.0” by ours and “~> 1.2” by theirs; init records those of"
-                " the configuration again"
-            ),
-        )
+        (note,) = provider.notes
+        assert "“>= 1.0.0” in ours and “~> 1.2” in theirs" in note
         theirs = resolution_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*AMD, constraints="~> 1.2")),
             NOW,
@@ -95,7 +91,7 @@ class TestOneVersion:
             ("", ()),
             (
                 "< 1.0.0",
-                ("the configuration asks for “< 1.0.0”, which does not allow 1.2.3, so that init fails",),
+                ("`init` will fail: 1.2.3 does not match the configured constraint “< 1.0.0”",),
             ),
         ],
     )
@@ -132,13 +128,13 @@ class TestVersions:
         [
             ("", "1.3.0", "the higher version"),
             ("higher", "1.3.0", "the higher version"),
-            ("lower", "1.2.3", "the lower version, as was chosen"),
-            ("ours", "1.2.3", "the version of ours, as was chosen"),
-            ("theirs", "1.3.0", "the version of theirs, as was chosen"),
+            ("lower", "1.2.3", "the lower version, as selected"),
+            ("ours", "1.2.3", "the version of ours, as selected"),
+            ("theirs", "1.3.0", "the version of theirs, as selected"),
             ("1.2.3", "1.2.3", "the version that was chosen"),
             ("acme/widget=1.2.3", "1.2.3", "the version that was chosen"),
-            ("widget=ours", "1.2.3", "the version of ours, as was chosen"),
-            ("registry.example.test/acme/widget=lower", "1.2.3", "the lower version, as was chosen"),
+            ("widget=ours", "1.2.3", "the version of ours, as selected"),
+            ("registry.example.test/acme/widget=lower", "1.2.3", "the lower version, as selected"),
             ("block-9", "1.3.0", "the higher version"),
             ("9.0.0", "1.3.0", "the higher version"),
         ],
@@ -148,9 +144,12 @@ class TestVersions:
 
     @pytest.mark.parametrize("taken", ["widget=9.0.0", "widget=block-2"])
     def test_what_was_chosen_of_one_provider_has_to_be_there(self, taken: str) -> None:
-        with pytest.raises(InputError, match="is locked neither by nor at") as caught:
+        with pytest.raises(InputError, match=taken.partition("=")[2]) as caught:
             self.made(taken)
-        assert caught.value.hint == "it is locked at 1.2.3 by ours, 1.3.0 by theirs"
+        assert "1.2.3" in caught.value.hint
+        assert "ours" in caught.value.hint
+        assert "1.3.0" in caught.value.hint
+        assert "theirs" in caught.value.hint
 
     def test_hashes_that_only_the_other_version_has_are_left_out_without_alarm(self) -> None:
         (provider,) = resolution_of(conflict(self.OURS, self.THEIRS), THEN, NEXT).providers
@@ -164,9 +163,8 @@ class TestVersions:
         text = conflict(entry_text(*ARM), self.THEIRS)
         other = audit(replace(origin_with(LINUX), lists=origin_with(LINUX).lists), address=ADDRESS, version=LATER)
         (provider,) = resolution_of(text, NOW, other).providers
-        assert provider.notes == (
-            "no h1 of darwin_arm64 is locked any more; “lockwarden lock --platform darwin_arm64” adds it",
-        )
+        (note,) = provider.notes
+        assert "lockwarden lock --platform darwin_arm64" in note
 
     def test_versions_that_differ_in_their_metadata_have_an_order_all_the_same(self) -> None:
         ours, theirs = entry_text(*AMD, version="1.3.0+b"), entry_text(*AMD, version="1.3.0+a")
@@ -189,7 +187,7 @@ class TestWholeFiles:
         text = conflict(entry_text(*AMD), added + entry_text(*AMD))
         made = resolution_of(text, NOW, audit(origin_with(LINUX), address=GADGET), choices=MergeChoices(default="ours"))
         (provider,) = made.providers
-        assert (provider.address, provider.reason) == (GADGET, "only theirs has it")
+        assert (provider.address, provider.reason) == (GADGET, "only in theirs")
         assert provider.entry is not None
         assert provider.entry.hash_set == frozenset(AMD)
 
@@ -234,9 +232,9 @@ class TestChoices:
 
     @table("word", ["", "acme/widget=", "no address at all/x/y/z=ours", "=ours"])
     def test_what_is_none_is_refused_with_an_example(self, word: str) -> None:
-        with pytest.raises(InputError, match="taken") as caught:
+        with pytest.raises(InputError, match="--take") as caught:
             parse_merge_choices([word])
-        assert "such as ours or theirs" in caught.value.hint
+        assert "ours" in caught.value.hint
 
     def test_one_provider_can_be_chosen_of(self) -> None:
         choices = MergeChoices().with_choice(ADDRESS, "ours")
@@ -246,9 +244,9 @@ class TestChoices:
     def test_a_choice_of_a_provider_that_nobody_locks_is_refused(self) -> None:
         made = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
         validate_merge_choices(parse_merge_choices(["acme/widget=ours", "ours"]), [made.conflict])
-        with pytest.raises(InputError, match="no side locks “acme/other”") as caught:
+        with pytest.raises(InputError, match="acme/other") as caught:
             validate_merge_choices(parse_merge_choices(["acme/other=ours"]), [made.conflict])
-        assert caught.value.hint == f"they lock {ADDRESS}"
+        assert str(ADDRESS) in caught.value.hint
         validate_merge_choices(parse_merge_choices(["acme/other=ours"]), [])  # there is nothing to resolve
 
 

@@ -34,24 +34,24 @@ def test_the_text_tells_the_sides_what_is_taken_what_is_left_out_and_the_differe
         f"{PATH}: conflict markers at lines 3-23",
         "  ours (HEAD): 1 provider",
         "  theirs (topic): 1 provider",
-        "  1 provider in conflict, 0 alike",
+        "  1 provider in conflict, 0 identical",
         "",
         "registry.example.test/acme/widget",
         "  ours 1.2.3, line 5: ✗ 1 unexplained, ✓ 2 confirmed",
         "  theirs 1.2.3 (~> 1.2), line 15: ✓ 2 confirmed",
         "  → 1.2.3, the only version: 4 confirmed hashes",
     ]
-    assert told[9] == f"    left out: ✗ unexplained {STRANGE} (line 8, platform unknown), of ours"
+    assert told[9] == f"    omitted: ✗ unexplained {STRANGE} (line 8, platform unknown), from ours"
     assert "  -<<<<<<< HEAD" in told
-    assert told[-1] == "As resolved: Nothing to object to: 4 confirmed"
+    assert told[-1] == "After resolving: Passed: 4 confirmed"
 
 
 def test_the_text_says_of_what_nothing_can_be_written() -> None:
     told = list(render_resolution_text(resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW)))
-    assert told[0] == f"{PATH}: several blocks of one provider"
+    assert told[0] == f"{PATH}: duplicate provider blocks"
     assert "  block-2 1.2.3, line 11: no hash at all" in told
     assert "  ✗ 1.2.3, the only version: nothing of it is confirmed, so no entry can be made of it" in told
-    assert told[-1] == "Nothing can be written: nothing is confirmed of registry.example.test/acme/widget"
+    assert told[-1] == "Cannot write the lock file: no confirmed hash for registry.example.test/acme/widget"
 
 
 def test_many_conflicts_and_other_versions_are_counted() -> None:
@@ -61,8 +61,8 @@ def test_many_conflicts_and_other_versions_are_counted() -> None:
     made = resolved_of(text, NOW, replace(next_one, version=next_one.version.parse("1.3.0")))
     told = list(render_resolution_text(made))
     assert told[0].endswith(" and 2 more")
-    assert "    left out: 2 hashes of another version" in told
-    assert any(each.startswith("    · no h1 of darwin_arm64 is locked any more") for each in told)
+    assert "    omitted: 2 hashes of another version" in told
+    assert any(each.startswith("    · darwin_arm64 no longer has an h1 hash") for each in told)
 
 
 def test_json_has_all_of_it_and_its_schema_describes_it() -> None:

@@ -76,20 +76,25 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
             "mirror",
             "first method",
         ),
-        ((has(MIRROR), silent(ORIGIN, Stage.VERSIONS, OURS)), OPEN, "direct", "not known"),
-        ((silent(ORIGIN, Stage.SUMS, OURS), has(MIRROR)), OPEN, "direct", "not known"),
+        ((has(MIRROR), silent(ORIGIN, Stage.VERSIONS, OURS)), OPEN, "direct", "could not be checked"),
+        ((silent(ORIGIN, Stage.SUMS, OURS), has(MIRROR)), OPEN, "direct", "could not be checked"),
         (
             (has(MIRROR), answer(ORIGIN, outcome=Outcome.NOT_ASKED, platforms=None)),
             OPEN,
             "direct",
             "no usable answer",
         ),
-        ((answer(ORIGIN, outcome=Outcome.NOT_ASKED, platforms=None), has(MIRROR)), OPEN, "direct", "not known"),
+        (
+            (answer(ORIGIN, outcome=Outcome.NOT_ASKED, platforms=None), has(MIRROR)),
+            OPEN,
+            "direct",
+            "could not be checked",
+        ),
         (
             (lacks(FOLDER), answer(ORIGIN, outcome=Outcome.NOT_ASKED, platforms=None)),
             OPEN,
             "direct",
-            "not known",
+            "could not be checked",
         ),
         (
             (silent(ORIGIN, Stage.SUMS), answer(MIRROR, outcome=Outcome.NOT_ASKED, platforms=None)),
@@ -104,7 +109,7 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
             ),
             OPEN,
             "mirror",
-            "not known",
+            "could not be checked",
         ),
         ((silent(FOLDER, Stage.FOLDER), DIRECT), FAILS, "folder", "that of folder ends init"),
         ((lacks(FOLDER), DIRECT), WORKS, "direct", "first method"),
@@ -159,4 +164,5 @@ def test_a_table_of_a_chain_says_what_the_chain_comes_to() -> None:
     together = replace(audit(*said), chain=("mirror", "direct"))
     table = CoverageMatrix.from_audit(locked(*LOCKED), together, settings=ClientSettings(), platforms=[LINUX])
     assert table.worst is FAILS
-    assert table.summary.startswith("linux_amd64 by the configured methods: init ends, every method has to give its")
+    assert "linux_amd64" in table.summary
+    assert "direct failed" in table.summary

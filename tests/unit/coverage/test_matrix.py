@@ -56,16 +56,16 @@ def test_rows_are_platforms_by_popularity_and_columns_sources_in_their_order() -
 def test_when_all_is_well_it_says_so() -> None:
     table = matrix(origin_with(*EVERY), mirror(*EVERY), hashes=hashes_of(*EVERY))
     assert table.worst is Installability.WORKS
-    assert table.summary == "init would work on every platform asked, from every source"
+    assert table.summary == "`init` would succeed for all checked platforms and sources"
 
 
 def test_a_cache_that_is_passed_over_takes_nothing_from_that() -> None:
     cached = answer(CACHE, packages=[folder("something else")], platforms=[LINUX])
     table = matrix(origin_with(LINUX), cached, hashes=hashes_of(LINUX), platforms=(LINUX,))
-    assert table.summary == "init would work on every platform asked, from every source"
+    assert table.summary == "`init` would succeed for all checked platforms and sources"
     assert table.worst is Installability.WORKS
     only = matrix(cached, hashes=hashes_of(LINUX), platforms=(LINUX,))
-    assert only.summary == "no source that packages are installed from is among those asked"
+    assert only.summary == "`init` would not install from any of the checked sources"
     assert only.worst is Installability.UNUSED
 
 
@@ -75,32 +75,32 @@ def test_every_kind_of_trouble_is_named_with_its_place_the_worst_first() -> None
     table = matrix(*said, hashes=(zh("linux_amd64"),), platforms=(LINUX, DARWIN))
     assert table.worst is Installability.FAILS
     assert table.summary == (
-        "init would fail on darwin_arm64 from mirror and folder; would take any package on linux_amd64 from folder; "
-        "init would have to add an h1 on linux_amd64 from direct and mirror; not known for darwin_arm64 from direct"
+        "`init` would fail on darwin_arm64 from mirror and folder; "
+        "`init` would accept any package on linux_amd64 from folder; "
+        "`init` would need to add an h1 hash on linux_amd64 from direct and mirror; unknown for darwin_arm64 from direct"
     )
 
 
 def test_what_holds_everywhere_is_said_once() -> None:
     strange = (zh("x"), h1("x"))
     assert (
-        matrix(origin_with(*EVERY), hashes=strange).summary
-        == "init would fail on every platform asked, from every source"
+        matrix(origin_with(*EVERY), hashes=strange).summary == "`init` would fail for all checked platforms and sources"
     )
     assert matrix(origin_with(*EVERY), hashes=()).summary == (
-        "would take any package, on every platform asked, from every source"
+        "`init` would accept any package for all checked platforms and sources"
     )
     zips = tuple(zh(str(platform)) for platform in EVERY)
     assert matrix(origin_with(*EVERY), hashes=zips).summary == (
-        "init would have to add an h1 on every platform asked, from every source"
+        "`init` would need to add an h1 hash for all checked platforms and sources"
     )
     silent = answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None)
-    assert matrix(silent, hashes=strange).summary == "not known for any platform asked, from any source"
+    assert matrix(silent, hashes=strange).summary == "unknown for all requested platforms and sources"
 
 
 def test_many_places_are_named_in_part() -> None:
     many = tuple(Platform("os", str(number)) for number in range(5))
     table = matrix(origin_with(LINUX, *many), hashes=hashes_of(LINUX), platforms=(LINUX, *many))
-    assert table.summary == ("init would fail on os_0 from direct, os_1 from direct, os_2 from direct, and 2 more")
+    assert table.summary == ("`init` would fail on os_0 from direct, os_1 from direct, os_2 from direct, and 2 more")
 
 
 def test_a_table_without_sources_or_platforms_is_empty() -> None:

@@ -13,7 +13,7 @@ from lockwarden.core.values.addresses import ProviderAddress
 
 OTHER = ProviderAddress.parse("registry.opentofu.org/hashicorp/null")
 MATCHES = "the locked zh matches"
-FAILS = f"{MATCHES}; with -lockfile=readonly init fails, since"
+FAILS = f"{MATCHES}. `init -lockfile=readonly` will fail because"
 CELL = Coverage(platform=LINUX, source="direct", outcome=CoverageOutcome.ACCEPTED, reason=MATCHES)
 
 
@@ -21,8 +21,8 @@ CELL = Coverage(platform=LINUX, source="direct", outcome=CoverageOutcome.ACCEPTE
     ("side", "reason"),
     [
         ("", MATCHES),
-        ("read_as", f"{FAILS} OpenTofu takes the entry for {OTHER} as well"),
-        ("moved_from", f"{FAILS} the file has only {OTHER}, which OpenTofu takes for this"),
+        ("read_as", f"{FAILS} OpenTofu also uses this entry for {OTHER}"),
+        ("moved_from", f"{FAILS} OpenTofu must migrate the entry from {OTHER}"),
     ],
 )
 def test_a_cell_says_that_an_init_that_may_not_write_fails(side: str, reason: str) -> None:

@@ -51,18 +51,18 @@ def test_nothing_is_told_of_what_is_over_at_once() -> None:
 
 
 def test_a_server_that_keeps_silent_is_told_after_a_second_and_until_it_answers() -> None:
-    silent = "without an answer from mirror.example.test (list of versions)"
+    silent = "waiting for mirror.example.test"
     assert told(1.0, (0.5, sent())) == ["1 s"]
-    assert told(1.5, (0.5, sent())) == ["1 s", f"1 s {silent}"]
-    assert told(70, (0.5, sent())) == ["1:10", f"1:09 {silent}"]
+    assert told(1.5, (0.5, sent())) == ["1 s", f"{silent} (version list, 1 s)"]
+    assert told(70, (0.5, sent())) == ["1:10", f"{silent} (version list, 1:09)"]
     assert told(70, (0.5, sent()), (69, RequestEnded(number=1))) == ["1:10"]
 
 
 def test_each_silent_host_is_told_once_the_longest_first() -> None:
     assert told(9, (3, sent(1)), (1, sent(2, "b.example.test", Stage.SUMS)), (2, sent(3))) == [
         "9 s",
-        "8 s without an answer from b.example.test (SHA256SUMS)",
-        "7 s without an answer from mirror.example.test (list of versions)",
+        "waiting for b.example.test (SHA256SUMS, 8 s)",
+        "waiting for mirror.example.test (version list, 7 s)",
     ]
 
 
@@ -72,7 +72,7 @@ def test_what_arrives_is_told_with_all_of_it_its_rate_and_the_time_left() -> Non
     assert told(4.5, *events) == ["4 s", "5.0 MB of 20.0 MB, 1.1 MB/s, 13 s left"]
     assert told(4.5, *events[:2]) == [
         "4 s",
-        "2 s without an answer from mirror.example.test (package)",
+        "waiting for mirror.example.test (package, 2 s)",
         "1.0 MB of 20.0 MB, 222.2 kB/s, 1:25 left",
     ]
 
@@ -96,16 +96,16 @@ def test_what_has_arrived_stays_counted() -> None:
 
 
 def test_a_retry_is_told_until_it_is_due_the_next_first() -> None:
-    later = "b.example.test is asked again in 7 s (attempt 2): it answered 503"
+    later = "retrying b.example.test in 7 s (attempt 2): it answered 503"
     events = ((1, retry(8, "b.example.test", "https://b/")), (1, retry(4)))
     assert told(1.5, *events) == [
         "1 s",
-        "registry.example.test is asked again in 3 s (attempt 2): it answered 503",
+        "retrying registry.example.test in 3 s (attempt 2): it answered 503",
         later,
     ]
     assert told(5.0, *events) == ["5 s", later.replace("7 s", "4 s")]
     assert told(9.0, *events) == ["9 s"]
-    assert told(2, (1.5, retry(4, host="")))[1].startswith("a server is asked again in 3 s")
+    assert told(2, (1.5, retry(4, host="")))[1].startswith("retrying a server in 3 s")
 
 
 def test_what_is_done_is_counted_and_what_nobody_knows_of_does_no_harm() -> None:

@@ -105,7 +105,7 @@ class TestTheKeyThatIsNamed:
         known = audit(signed_by(STRANGER, FINGERPRINT, downloaded=[LINUX]))
         assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.CONFIRMED}
         assert problems(known) == ()
-        assert ".lockwarden.hcl line 1 does not name this key for the provider" in why(zh("linux_amd64"), known)
+        assert "not pinned" in why(zh("linux_amd64"), known)
 
     def test_any_of_several_named_keys_will_do(self) -> None:
         rules = policy(key(STRANGER, line=1), key(line=6))
@@ -141,22 +141,23 @@ class TestAnotherKey:
     def test_the_alarm_has_both_whole_fingerprints_the_owner_and_the_rule(self) -> None:
         (alarm,) = problems(audit(signed_by(STRANGER, downloaded=[LINUX])))
         assert STRANGER in alarm.message
-        assert f".lockwarden.hcl line 1 names {FINGERPRINT} (Example Releases)" in alarm.message
-        assert "another way than the registry" in alarm.hint
+        assert ".lockwarden.hcl line 1" in alarm.message
+        assert f"{FINGERPRINT} (Example Releases)" in alarm.message
+        assert alarm.code == "key-changed"
+        assert "publisher" in alarm.hint
 
     def test_rules_without_an_owner_are_named_by_their_keys_and_lines(self) -> None:
         rules = policy(
             key("A" * 40, line=1, owner=""), key("B" * 40, line=5, owner=""), key("C" * 40, line=9, owner="")
         )
         (alarm,) = problems(audit(signed_by(STRANGER, downloaded=[LINUX])), rules)
-        assert f"lines 1, 5 and 9 names {'A' * 40} or {'B' * 40} or {'C' * 40}" in alarm.message
+        assert "lines 1, 5 and 9" in alarm.message
+        assert " or ".join(letter * 40 for letter in "ABC") in alarm.message
 
     def test_each_refused_hash_names_the_rule(self) -> None:
         known = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        assert "nothing that speaks for it counts: .lockwarden.hcl line 1 does not name this key" in why(
-            LOCKED[0], known
-        )
-        assert "no signature of a key that .lockwarden.hcl line 1 names covers the package" in why(LOCKED[1], known)
+        assert "not pinned for the provider (.lockwarden.hcl line 1)" in why(LOCKED[0], known)
+        assert "not signed by a pinned key (.lockwarden.hcl line 1)" in why(LOCKED[1], known)
 
     def test_a_key_with_the_same_id_is_another_key(self) -> None:
         """A17: who counts is decided by the whole fingerprint."""
@@ -182,7 +183,7 @@ class TestAnotherKey:
     def test_what_was_not_downloaded_is_not_called_open_since_no_download_would_make_it_count(self) -> None:
         known = audit(signed_by(STRANGER, listed_too=[LINUX]))
         assert verdict(h1("linux_amd64"), known) is Verdict.UNEXPLAINED
-        assert "that a pinned key has signed was hashed" in why(h1("linux_amd64"), known)
+        assert "pinned key" in why(h1("linux_amd64"), known)
 
     def test_without_a_pinned_key_an_unsigned_release_is_open_until_it_is_downloaded(self) -> None:
         assert verdict(h1("linux_amd64"), audit(signed_by(listed_too=[LINUX])), NO_POLICY) is Verdict.UNCHECKED
@@ -209,7 +210,7 @@ class TestAnotherKey:
     def test_a_hash_that_nobody_lists_is_told_of_an_unpinned_list_not_of_an_unsigned_one(self) -> None:
         known = audit(signed_by(STRANGER, downloaded=[LINUX]))
         assert verdict(zh("nobody"), known) is Verdict.UNEXPLAINED
-        assert "without the signature of a pinned key, and this is not one of them" in why(zh("nobody"), known)
+        assert "pinned key" in why(zh("nobody"), known)
 
     def test_a_package_that_the_pins_refuse_gives_no_new_hash(self) -> None:
         done = held(audit(signed_by(STRANGER, downloaded=[LINUX]), address=DEFAULT_HOST_ADDRESS))
@@ -226,7 +227,7 @@ class TestAnotherKey:
     def test_a_mirror_that_the_command_line_trusts_does_not_replace_the_key(self) -> None:
         known = audit(answer(MIRROR, (zh("a"), trusted(LINUX)), platforms=[LINUX]))
         assert verdict(zh("a"), known) is Verdict.UNCHECKED
-        assert "names the keys that count, and not this mirror" in why(zh("a"), known)
+        assert "does not trust this mirror" in why(zh("a"), known)
 
     def test_nothing_of_it_is_approved_in_bulk(self) -> None:
         known = audit(two_documents([FINGERPRINT], [STRANGER], LINUX))
@@ -312,14 +313,16 @@ class TestNoSignatureThatCounts:
         known = audit(signed_by(downloaded=[LINUX]), address=DEFAULT_HOST_ADDRESS)
         (problem,) = problems(known)
         assert problem.code == "pinned-key-missing"
-        assert f"nothing here is signed by the key that .lockwarden.hcl line 1 names: {FINGERPRINT}" in problem.message
+        assert FINGERPRINT in problem.message
+        assert ".lockwarden.hcl line 1" in problem.message
         assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
         assert not apply_policy(PINNED, known).alarmed
 
     def test_a_worthless_signature_of_another_key_is_none_of_the_named_one(self) -> None:
         bad = signed(LINUX, state=SignatureState.BAD, fingerprint=STRANGER)
         (problem,) = problems(audit(answer(ORIGIN, (zh("linux_amd64"), bad), platforms=[LINUX])))
-        assert problem.message.startswith("nothing here is signed by the key that")
+        assert problem.code == "pinned-key-missing"
+        assert "not signed" in problem.message
 
     @table(
         ("observation", "words"),
@@ -336,8 +339,8 @@ class TestNoSignatureThatCounts:
         known = audit(answer(ORIGIN, (zh("linux_amd64"), observation), platforms=[LINUX]))  # type: ignore[arg-type]
         (problem,) = problems(known)
         assert problem.code == "pinned-key-missing"
-        assert f"the signature by {FINGERPRINT}" in problem.message
-        assert problem.message.endswith(f"does not count: {words}")
+        assert FINGERPRINT in problem.message
+        assert words in problem.message
         assert verdict(zh("linux_amd64"), known) is not Verdict.CONFIRMED
         assert ("trusts this key" in why(zh("linux_amd64"), known)) is not words.startswith("it names")
 

@@ -70,23 +70,23 @@ def test_a_key_without_a_fingerprint_is_named_whole(scheme: str) -> None:
     [
         (
             'approvals {\n  allowed_signers = "/etc/allowed"\n}\n',
-            "2: “/etc/allowed” does not lie in the policy's folder",
+            "2: “/etc/allowed” is outside",
         ),
-        ('approvals {\n  allowed_signers = "keys/../../allowed"\n}\n', "nor below it"),
-        ('approvals {\n  allowed_signers = "keys\\\\allowed"\n}\n', "nor below it"),
+        ('approvals {\n  allowed_signers = "keys/../../allowed"\n}\n', "outside"),
+        ('approvals {\n  allowed_signers = "keys\\\\allowed"\n}\n', "outside"),
         ('approvals {\n  allowed_signers = "keys/none"\n}\n', "2: there is no file “keys/none” (commit it)"),
-        ('approvals {\n  revoked = ["SHA256:abc"]\n}\n', "is no key"),
-        ('approvals {\n  revoked = ["RWQ"]\n}\n', "is no key"),
-        ('approvals {\n  signed = "yes"\n}\n', "not a text"),
-        ("approvals {\n  signed = true\n}\napprovals {\n  signed = true\n}\n", "4: approvals are spoken of on line 1"),
-        ('signing_key "RWQ" {\n  scheme = "minisign"\n  providers = ["*/*/*"]\n}\n', "second line of its file"),
+        ('approvals {\n  revoked = ["SHA256:abc"]\n}\n', "not a valid key"),
+        ('approvals {\n  revoked = ["RWQ"]\n}\n', "not a valid key"),
+        ('approvals {\n  signed = "yes"\n}\n', "not a string"),
+        ("approvals {\n  signed = true\n}\napprovals {\n  signed = true\n}\n", "4: duplicate"),
+        ('signing_key "RWQ" {\n  scheme = "minisign"\n  providers = ["*/*/*"]\n}\n', "second line"),
         (
             f'signing_key "{MINISIGN}" {{\n  scheme = "minisign"\n  public_key = "a"\n  providers = ["*/*/*"]\n}}\n',
-            "the block names it whole",
+            "3: `public_key`",
         ),
         (
             f'signing_key "{ADA.fingerprint[:-1]}h" {{\n  scheme = "sshsig"\n  providers = ["*/*/*"]\n}}\n',
-            "is not the fingerprint of a sshsig key",
+            "invalid sshsig fingerprint",
         ),
     ],
 )

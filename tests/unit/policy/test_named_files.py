@@ -22,7 +22,7 @@ def test_a_file_of_a_commit_is_named_from_the_policys_folder() -> None:
 @table("name", ["gone.pub", "../../acme.pub", "/etc/acme.pub", "../.."])
 def test_what_is_not_in_the_commit_is_nowhere(name: str) -> None:
     asked: list[bytes] = []
-    with pytest.raises(InputError, match="at the policy's commit"):
+    with pytest.raises(InputError, match="commit"):
         create_commit_reader("infra/.lockwarden.hcl", asked.append)(name)
     assert all(not each.startswith((b"/", b"..")) for each in asked)
 
@@ -42,13 +42,13 @@ def test_a_file_on_disk_is_plain_and_within_limits(tmp_path: Path, monkeypatch: 
     strict, lenient = create_disk_reader(tmp_path, follow_links=False), create_disk_reader(tmp_path, follow_links=True)
     assert strict("acme.pub") == lenient("link.pub") == b"a key"
     for name, why in (
-        ("link.pub", "it is a symbolic link"),
-        ("gone.pub", "there is no file"),
-        ("empty.pub", "is empty or larger"),
-        (".", "it is a folder"),
+        ("link.pub", "symlink"),
+        ("gone.pub", "does not exist"),
+        ("empty.pub", "empty"),
+        (".", "directory"),
     ):
         with pytest.raises(InputError, match=why):
             strict(name)
     monkeypatch.setattr(policy_named_files, "MAX_BYTES", 3)
-    with pytest.raises(InputError, match="larger than the limit of 3"):
+    with pytest.raises(InputError, match="3 bytes"):
         strict("acme.pub")

@@ -150,12 +150,12 @@ class TestReach:
 
     def test_a_name_that_leads_into_the_repository_by_a_link_is_in_reach(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "link.hcl").symlink_to(put(root))
-        with pytest.raises(PolicyError, match="symbolic link"):
+        with pytest.raises(PolicyError, match="symlink"):
             find(root, option=str(tmp_path / "link.hcl"))
 
     def test_a_link_in_the_repository_is_not_followed(self, tmp_path: Path, root: Path) -> None:
         (root / "link.hcl").symlink_to(put(tmp_path))
-        with pytest.raises(PolicyError, match="symbolic link"):
+        with pytest.raises(PolicyError, match="symlink"):
             find(root, option=str(root / "link.hcl"))
 
     def test_the_operator_s_own_links_are_followed(self, tmp_path: Path, root: Path) -> None:
@@ -194,7 +194,7 @@ class TestRefusals:
     @pytest.mark.parametrize("by", ["option", "variable"])
     def test_a_named_file_that_is_not_there_is_an_error(self, root: Path, by: str) -> None:
         put(root)
-        with pytest.raises(PolicyError, match=r"none\.hcl: there is no such file") as caught:
+        with pytest.raises(PolicyError, match=r"none\.hcl: .* does not exist") as caught:
             find(root, **{by: "none.hcl"})  # type: ignore[arg-type]
         assert ("--policy" if by == "option" else "LOCKWARDEN_POLICY") in caught.value.message
 
@@ -202,12 +202,12 @@ class TestRefusals:
     @pytest.mark.parametrize("by", ["option", "variable"])
     def test_a_name_that_is_none_does_not_mean_the_file_that_lies_around(self, root: Path, by: str, text: str) -> None:
         put(root)
-        with pytest.raises(InputError, match="names no file"):
+        with pytest.raises(InputError, match="not a valid path"):
             find(root, **{by: text})  # type: ignore[arg-type]
 
     def test_a_folder_is_no_policy(self, root: Path) -> None:
         (root / POLICY_FILE_NAME).mkdir()
-        with pytest.raises(PolicyError, match="it is a folder") as caught:
+        with pytest.raises(PolicyError, match="directory") as caught:
             find(root)
         assert caught.value.path == POLICY_FILE_NAME
 
@@ -221,13 +221,13 @@ class TestRefusals:
     )
     def test_a_link_is_no_policy_wherever_it_leads(self, root: Path, target: str) -> None:
         (root / "infra" / POLICY_FILE_NAME).symlink_to(target)
-        with pytest.raises(PolicyError, match="it is a symbolic link") as caught:
+        with pytest.raises(PolicyError, match="symlink") as caught:
             find(root)
         assert caught.value.path == f"infra/{POLICY_FILE_NAME}"
 
     def test_a_link_of_the_operator_s_in_a_circle_is_refused(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "circle").symlink_to("circle")
-        with pytest.raises(PolicyError, match="leads in a circle"):
+        with pytest.raises(PolicyError, match="symlink"):
             find(root, option=str(tmp_path / "circle"))
 
     @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")

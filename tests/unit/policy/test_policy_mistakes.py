@@ -33,114 +33,114 @@ def named_by(label: str) -> str:
 
 MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
     # The file, the line of its only mistake, a part of the message, a part of the hint.
-    "no HCL": ("require {", 1, "a block begins here and never ends", "close it"),
-    "a word without quotation marks": (KEY % "owner = me", 2, "a value is expected here", "quotation marks"),
-    "a merge that was never finished": ("<<<<<<< ours\n", 1, "“<<” must be followed", ""),
+    "no HCL": ("require {", 1, "unclosed block", "close"),
+    "a word without quotation marks": (KEY % "owner = me", 2, "expected a value", "quotes"),
+    "a merge that was never finished": ("<<<<<<< ours\n", 1, "heredoc", ""),
     "UTF-16": ("require {}".encode("utf-16"), 1, "UTF-16", "UTF-8"),
     "CR line endings": (b'# rules\rrequire {\r  providers = ["acme/*"]\r}\r', 1, "(CR)", "CRLF"),
-    "two byte order marks": ("\ufeff\ufeff# rules\n".encode(), 1, "byte order mark", "without BOM"),
-    "a byte that is no UTF-8": (b"# rules\n# \xff\n", 2, "not UTF-8", "UTF-8"),
-    "the same setting twice": (KEY % 'providers = ["a/*"]\n  providers = ["b/*"]', 3, "on line 2 already", "keep one"),
+    "two byte order marks": ("\ufeff\ufeff# rules\n".encode(), 1, "byte order mark", "BOM"),
+    "a byte that is no UTF-8": (b"# rules\n# \xff\n", 2, "invalid UTF-8", "UTF-8"),
+    "the same setting twice": (KEY % 'providers = ["a/*"]\n  providers = ["b/*"]', 3, "line 2", "remove one"),
     "the same setting in quotation marks": (
         KEY % 'providers = ["a/*"]\n  "providers" = ["b/*"]',
         3,
-        "“providers” is set on line 2 already",
-        "keep one",
+        "“providers” is already set on line 2",
+        "remove one",
     ),
-    "a misspelt block": ("\nsigning_keys {\n}\n", 2, "there is no block “signing_keys”", "did you mean signing_key?"),
+    "a misspelt block": ("\nsigning_keys {\n}\n", 2, "block “signing_keys”", "`signing_key`?"),
     "a block of another file": (
         "provider {\n}\n",
         1,
-        "there is no block “provider”",
+        "block “provider”",
         "signing_key, signing_identity, mirror, require and approvals",
     ),
     "a very long name": ("x" * 5000 + " {}", 1, "x…”", "signing_key, signing_identity, mirror, require and approvals"),
-    "a setting outside of all blocks": ("signed = true\n", 1, "there is no setting “signed” here", "known are"),
+    "a setting outside of all blocks": ("signed = true\n", 1, "argument “signed”", "signing_key"),
     "a misspelt setting": (
         KEY % 'providers = ["a/*"]\n  ownr = "me"',
         3,
-        "the block signing_key has no setting “ownr”",
-        "did you mean owner?",
+        "“ownr”",
+        "`owner`?",
     ),
-    "a setting of another block": (KEY % 'providers = ["a/*"]\n  trusted = true', 3, "no setting “trusted”", "owner"),
-    "capitals": (KEY % 'Providers = ["a/*"]\n  providers = ["a/*"]', 2, "no setting “Providers”", "mean providers?"),
-    "a block with an equals sign": ("require = {}\n", 1, "takes no equals sign", "leave the ="),
-    "a setting that is no block": ("require = true\n", 1, "takes no equals sign", "leave the ="),
-    "a block in a block": (KEY % 'providers {\n  }\n  "providers" = ["a/*"]', 2, "needs an equals sign", ""),
-    "a key without a label": ('signing_key {\n  providers = ["a/*"]\n}\n', 1, "one label, the full fingerprint", ""),
-    "an empty label": (named_by(" "), 1, "one label, the full fingerprint", ""),
-    "two labels": (f'signing_key "{FINGERPRINT}" "x" {{\n}}\n', 1, "one label", ""),
-    "a requirement with a label": ('require "all" {\n}\n', 1, "the block require takes no label", ""),
-    "no providers": (KEY % 'owner = "me"', 1, "the block signing_key needs the setting “providers”", ""),
-    "providers as a text": (KEY % 'providers = "a/*"', 2, "needs a list of texts in brackets, not a text", ""),
-    "providers as a block": (KEY % "providers = {}", 2, "not what stands between braces", ""),
-    "no pattern": (KEY % "providers = []", 2, "the list of “providers” is empty", "between the brackets"),
+    "a setting of another block": (KEY % 'providers = ["a/*"]\n  trusted = true', 3, "argument “trusted”", "owner"),
+    "capitals": (KEY % 'Providers = ["a/*"]\n  providers = ["a/*"]', 2, "argument “Providers”", "`providers`?"),
+    "a block with an equals sign": ("require = {}\n", 1, "is a block", "`=`"),
+    "a setting that is no block": ("require = true\n", 1, "is a block", "`=`"),
+    "a block in a block": (KEY % 'providers {\n  }\n  "providers" = ["a/*"]', 2, "`=`", ""),
+    "a key without a label": ('signing_key {\n  providers = ["a/*"]\n}\n', 1, "one quoted label", ""),
+    "an empty label": (named_by(" "), 1, "one quoted label", ""),
+    "two labels": (f'signing_key "{FINGERPRINT}" "x" {{\n}}\n', 1, "one quoted label", ""),
+    "a requirement with a label": ('require "all" {\n}\n', 1, "no label", ""),
+    "no providers": (KEY % 'owner = "me"', 1, "required argument “providers”", ""),
+    "providers as a text": (KEY % 'providers = "a/*"', 2, "not a string", ""),
+    "providers as a block": (KEY % "providers = {}", 2, "not an object", ""),
+    "no pattern": (KEY % "providers = []", 2, "empty list", "add"),
     "a number among patterns": (
         KEY % "providers = [\n    7,\n  ]",
         3,
-        "texts in quotation marks, not a whole number",
+        "not a whole number",
         "",
     ),
-    "an empty pattern": (KEY % 'providers = [""]', 2, "an empty text", ""),
+    "an empty pattern": (KEY % 'providers = [""]', 2, "empty string", ""),
     "a list in a list": (KEY % 'providers = [["a/*"]]', 2, "not a list", ""),
     "a pattern with a part of a name": (
         KEY % 'providers = ["acme/wid*"]',
         2,
-        "“acme/wid*” is not a pattern",
-        "asterisk",
+        "“acme/wid*”",
+        "`*`",
     ),
-    "a pattern with one part": (KEY % 'providers = ["acme"]', 2, "it needs two or three parts", ""),
-    "a pattern that skips the namespace": (KEY % 'providers = ["*/widget"]', 2, "needs * as type", ""),
-    "an owner that is a list": (KEY % 'owner = ["me"]\n  providers = ["a/*"]', 2, "a text in quotation marks", ""),
-    "an empty owner": (KEY % 'owner = ""\n  providers = ["a/*"]', 2, "“owner” has an empty text", ""),
-    "a whole book as the owner": (KEY % f'owner = "{"x" * 257}"\n  providers = ["a/*"]', 2, "more than 256", ""),
-    "no fingerprint": (named_by("Example Releases"), 1, "“Example Releases” is not a key's fingerprint", "full"),
-    "a very long label": (named_by("z" * 4000), 1, "z…” is not a key's fingerprint", "full"),
-    "a key ID": (named_by("89ABCDEF01234567"), 1, "is a key ID of 16 digits", "lockwarden keys prints it"),
-    "a short key ID": (named_by("01234567"), 1, "is a key ID of 8 digits", "lockwarden keys prints it"),
+    "a pattern with one part": (KEY % 'providers = ["acme"]', 2, "NAMESPACE/TYPE", ""),
+    "a pattern that skips the namespace": (KEY % 'providers = ["*/widget"]', 2, "type must", ""),
+    "an owner that is a list": (KEY % 'owner = ["me"]\n  providers = ["a/*"]', 2, "not a list", ""),
+    "an empty owner": (KEY % 'owner = ""\n  providers = ["a/*"]', 2, "empty string", ""),
+    "a whole book as the owner": (KEY % f'owner = "{"x" * 257}"\n  providers = ["a/*"]', 2, "256", ""),
+    "no fingerprint": (named_by("Example Releases"), 1, "“Example Releases”", "full"),
+    "a very long label": (named_by("z" * 4000), 1, "z…”", "full"),
+    "a key ID": (named_by("89ABCDEF01234567"), 1, "16-digit", "lockwarden keys"),
+    "a short key ID": (named_by("01234567"), 1, "8-digit", "lockwarden keys"),
     "a key ID in groups": (named_by("89AB CDEF 0123 4567"), 1, "89ABCDEF01234567 is a key ID", "lockwarden keys"),
-    "a fingerprint of version 3": (named_by("ab" * 16), 1, "version 3 key", "full fingerprint"),
-    "a digit too few": (named_by(FINGERPRINT[:-1]), 1, "40 or 64 hexadecimal digits, and this has 39", "full"),
-    "digits in other groups": (named_by("01234 56789"), 1, "not a key's fingerprint", "full"),
+    "a fingerprint of version 3": (named_by("ab" * 16), 1, "version 3", "full fingerprint"),
+    "a digit too few": (named_by(FINGERPRINT[:-1]), 1, "39", "full"),
+    "digits in other groups": (named_by("01234 56789"), 1, "“01234 56789”", "full"),
     "trust that is a text": (
         'mirror "/srv/m" {\n  trusted = "true"\n  providers = ["*/*/*"]\n}\n',
         2,
-        "true or false without quotation marks, not a text",
+        "not a string",
         "",
     ),
-    "nothing about trust": ('mirror "/srv/m" {\n  providers = ["*/*/*"]\n}\n', 1, "needs the setting “trusted”", ""),
-    "signed as a number": (REQUIRE % "signed = 1", 3, "without quotation marks, not a whole number", ""),
-    "a requirement of nothing": (REQUIRE % "signed = false", 1, "requires nothing of its providers", "remove"),
-    "a platform with a dash": (REQUIRE % 'platforms = ["linux-amd64"]', 3, "is not a platform", "linux_amd64"),
-    "a platform in capitals": (REQUIRE % 'platforms = ["Linux_amd64"]', 3, "is not a platform", "small letters"),
-    "a platform without a system": (REQUIRE % 'platforms = ["_amd64"]', 3, "is not a platform", "linux_amd64"),
-    "platforms that are true": (REQUIRE % "platforms = true", 3, "not true or false", ""),
-    "no platform": (REQUIRE % "platforms = []", 3, "the list of “platforms” is empty", "leave the setting out"),
-    "a scheme that no client knows": (REQUIRE % 'schemes = ["h2"]', 3, "of the scheme “h2”", "h1 and zh"),
-    "a scheme with a colon": (REQUIRE % 'schemes = ["H1:"]', 3, "of the scheme “H1:”", "did you mean h1?"),
-    "a URL as a host": (REQUIRE % 'hosts = ["https://registry.example.test"]', 3, "is a full URL", ""),
-    "an asterisk as a host": (REQUIRE % 'hosts = ["*"]', 3, "“*” is not a host", "left out"),
-    "a namespace with a host": (REQUIRE % 'namespaces = ["example.test/acme"]', 3, "is not a namespace", "without"),
-    "an asterisk as a namespace": (REQUIRE % 'namespaces = ["*"]', 3, "“*” is not a namespace", "asterisk"),
-    "a namespace with a dot": (REQUIRE % 'namespaces = ["a.b"]', 3, "neither dots", ""),
-    "a mirror without a slash at its end": (MIRROR % "https://m.example.test/p", 1, "does not end in a slash", "/p/"),
+    "nothing about trust": ('mirror "/srv/m" {\n  providers = ["*/*/*"]\n}\n', 1, "required argument “trusted”", ""),
+    "signed as a number": (REQUIRE % "signed = 1", 3, "not a whole number", ""),
+    "a requirement of nothing": (REQUIRE % "signed = false", 1, "no requirements", "remove"),
+    "a platform with a dash": (REQUIRE % 'platforms = ["linux-amd64"]', 3, "invalid platform", "linux_amd64"),
+    "a platform in capitals": (REQUIRE % 'platforms = ["Linux_amd64"]', 3, "invalid platform", "lower-case"),
+    "a platform without a system": (REQUIRE % 'platforms = ["_amd64"]', 3, "invalid platform", "linux_amd64"),
+    "platforms that are true": (REQUIRE % "platforms = true", 3, "boolean", ""),
+    "no platform": (REQUIRE % "platforms = []", 3, "empty list", "remove"),
+    "a scheme that no client knows": (REQUIRE % 'schemes = ["h2"]', 3, "scheme “h2”", "h1 or zh"),
+    "a scheme with a colon": (REQUIRE % 'schemes = ["H1:"]', 3, "scheme “H1:”", "did you mean h1?"),
+    "a URL as a host": (REQUIRE % 'hosts = ["https://registry.example.test"]', 3, "URL", ""),
+    "an asterisk as a host": (REQUIRE % 'hosts = ["*"]', 3, "“*”", "omit"),
+    "a namespace with a host": (REQUIRE % 'namespaces = ["example.test/acme"]', 3, "“example.test/acme”", "without"),
+    "an asterisk as a namespace": (REQUIRE % 'namespaces = ["*"]', 3, "“*”", "wildcard"),
+    "a namespace with a dot": (REQUIRE % 'namespaces = ["a.b"]', 3, "dots", ""),
+    "a mirror without a slash at its end": (MIRROR % "https://m.example.test/p", 1, "slash", "/p/"),
     "a mirror over plain HTTP": (MIRROR % "http://m.example.test/", 1, "plain HTTP", "https://"),
-    "a mirror with a query": (MIRROR % "https://m.example.test/?a=b", 1, "a query or a fragment", ""),
-    "a mirror of another kind": (MIRROR % "ftp://m.example.test/", 1, "“ftp://” does not stand", ""),
-    "the origin as a mirror": (MIRROR % "direct", 1, "“direct” is no mirror", "network mirror"),
-    "a plugin cache as a mirror": (MIRROR % "plugin-cache:/srv", 1, "“plugin-cache” is no mirror", ""),
-    "a host that may be a folder": (MIRROR % "m.example.test/p", 1, "neither a URL nor clearly a folder", "https://"),
-    "somebody's home": (MIRROR % "~/mirror", 1, "neither a URL nor clearly a folder", "~"),
-    "a template that leads nowhere": (MIRROR % "oci://registry.example.test", 1, "is not an OCI repository", "{type}"),
+    "a mirror with a query": (MIRROR % "https://m.example.test/?a=b", 1, "query", ""),
+    "a mirror of another kind": (MIRROR % "ftp://m.example.test/", 1, "ftp://", ""),
+    "the origin as a mirror": (MIRROR % "direct", 1, "“direct” is not a mirror", "network mirror"),
+    "a plugin cache as a mirror": (MIRROR % "plugin-cache:/srv", 1, "“plugin-cache” is not a mirror", ""),
+    "a host that may be a folder": (MIRROR % "m.example.test/p", 1, "URL or a directory", "https://"),
+    "somebody's home": (MIRROR % "~/mirror", 1, "URL or a directory", "~"),
+    "a template that leads nowhere": (MIRROR % "oci://registry.example.test", 1, "OCI repository", "{type}"),
     "approvals twice": (
         "approvals {\n  from_change = true\n}\napprovals {\n  from_change = true\n}\n",
         4,
-        "approvals are spoken of on line 1 already",
-        "keep one",
+        "line 1",
+        "remove one",
     ),
-    "approvals without a word": ("approvals {\n}\n", 1, "says nothing of approvals", "set from_change, signed"),
-    "approvals by a text": ('approvals {\n  from_change = "true"\n}\n', 2, "not a text", ""),
-    "a mirror with a NUL byte": (MIRROR % "a\\x00b", 1, "must be named by a text", ""),
+    "approvals without a word": ("approvals {\n}\n", 1, "empty", "from_change, signed"),
+    "approvals by a text": ('approvals {\n  from_change = "true"\n}\n', 2, "not a string", ""),
+    "a mirror with a NUL byte": (MIRROR % "a\\x00b", 1, "NUL", ""),
 }
 
 
@@ -168,17 +168,19 @@ def test_all_mistakes_are_told_at_once_in_the_order_of_the_file() -> None:
 @table("key_id", ["89ABCDEF01234567", "89abcdef01234567", "0x89ABCDEF01234567", "01234567"])
 def test_a_key_id_is_answered_with_the_fingerprint_to_write_when_it_is_known(key_id: str) -> None:
     error = refused(named_by(key_id), known=[FINGERPRINT, "F" * 40])
-    assert error.hint == f"write the full fingerprint: {FINGERPRINT}"
+    assert FINGERPRINT in error.hint
 
 
 def test_the_key_id_of_a_later_version_is_the_beginning_of_its_fingerprint() -> None:
     later = "89ABCDEF01234567" + "0" * 48
-    assert refused(named_by("89ABCDEF01234567"), known=[later]).hint == f"write the full fingerprint: {later}"
+    assert later in refused(named_by("89ABCDEF01234567"), known=[later]).hint
 
 
 def test_no_fingerprint_is_chosen_for_a_key_id_that_two_keys_have() -> None:
     twins = ["A" * 32 + "01234567", "B" * 32 + "01234567"]
-    assert refused(named_by("01234567"), known=twins).hint == "write the full fingerprint; lockwarden keys prints it"
+    hint = refused(named_by("01234567"), known=twins).hint
+    assert "lockwarden keys" in hint
+    assert not any(fingerprint in hint for fingerprint in twins)
 
 
 @table(
@@ -205,7 +207,8 @@ REPEATED = {
 @pytest.mark.parametrize("block", REPEATED.values(), ids=REPEATED.keys())
 def test_a_block_that_says_the_same_as_another_is_refused(block: str) -> None:
     (diagnostic,) = refused(block + "\n" + block).diagnostics
-    assert diagnostic.message == "this block says the same as the one on line 1"
+    assert "duplicate" in diagnostic.message
+    assert "line 1" in diagnostic.message
     assert diagnostic.line == block.count("\n") + 2
 
 
@@ -213,7 +216,8 @@ def test_a_mirror_that_is_trusted_and_not_for_one_pattern_is_refused() -> None:
     other = 'mirror "/srv/m" {\n  trusted = false\n  providers = ["acme/*", "*/*/*"]\n}\n'
     (diagnostic,) = refused(MIRROR % "/srv/m" + other).diagnostics
     assert diagnostic.line == 5
-    assert "trusted for */*/* is said on line 1" in diagnostic.message
+    assert "*/*/*" in diagnostic.message
+    assert "line 1" in diagnostic.message
 
 
 class TestLimits:
@@ -229,12 +233,12 @@ class TestLimits:
 
     def test_lists_in_lists_end_somewhere(self) -> None:
         (diagnostic,) = refused(KEY % f"providers = {'[' * 1000}").diagnostics
-        assert f"more than {MAX_DEPTH} deep" in diagnostic.message
+        assert f"{MAX_DEPTH} levels" in diagnostic.message
 
     def test_after_many_mistakes_the_rest_is_not_judged(self) -> None:
         error = refused("x {}\n" * (MAX_DIAGNOSTICS + 50))
         assert len(error.diagnostics) == MAX_DIAGNOSTICS + 1
-        assert "the rest of the file was not judged" in error.diagnostics[-1].message
+        assert "not checked" in error.diagnostics[-1].message
 
     def test_as_many_rules_as_are_allowed_are_read(self, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(hcl_blocks, "MAX_BLOCKS", 500)

@@ -118,8 +118,8 @@ class TestKeys:
         assert policy_of(text).keys[0].owner == "Acme Releases <releases@acme.example.test>"
         for line in (
             "# First seen on 2026-11-28, when it signed 1 of the locked releases.",
-            "# Claims to be Acme Releases <releases@acme.example.test>",
-            "# Claims to be Other",
+            "# User ID (unverified): Acme Releases <releases@acme.example.test>",
+            "# User ID (unverified): Other",
             "# rsa4096, valid on that day",
         ):
             assert line in text.splitlines()
@@ -184,10 +184,9 @@ class TestKeysThatAreNotNamed:
         file = lock_file(entry_text(zh("what we always had"), address=str(WIDGET)))
         text = proposed([release(WIDGET)], file)
         assert pins(text) == {}
-        assert (
-            "# No key is named for registry.example.test/acme/widget 1.2.3: signed by"
-            " 0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567, but 1 of the locked hashes are not in what is signed"
-        ) in text.splitlines()
+        (comment,) = [line for line in text.splitlines() if line.startswith(f"# No key is pinned for {WIDGET} 1.2.3")]
+        assert "0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567, but " in comment
+        assert "1 of the locked hashes" in comment
 
     def test_a_key_that_signs_some_of_what_is_locked_while_the_rest_is_disowned(self) -> None:
         assert pins(proposed([release(WIDGET)], locked(WIDGET, more=[zh("planted")]))) == {}
@@ -197,22 +196,22 @@ class TestKeysThatAreNotNamed:
         file = lock_file(entry_text(h1("never downloaded"), address=str(WIDGET)))
         text = proposed([audit(origin, address=WIDGET)], file)
         assert pins(text) == {}
-        assert "but no locked hash is known to be covered by it" in text
+        assert "no locked hash" in text
 
 
 class TestWhatIsNotSigned:
     def test_it_is_told_and_not_required(self) -> None:
         text = proposed([release(WIDGET, bare=True)], locked(WIDGET))
-        assert "# No key is named for registry.example.test/acme/widget 1.2.3: the registry offers none" in text
+        assert f"{WIDGET} 1.2.3: the registry provides no signing key" in text
         assert not any(requirement.signed for requirement in policy_of(text).requirements)
 
     def test_a_registry_that_did_not_answer_is_not_one_that_offers_no_key(self) -> None:
         silent = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None), address=WIDGET)
-        assert "1.2.3: no answer, timed out" in proposed([silent], locked(WIDGET))
+        assert "1.2.3: unavailable, timed out" in proposed([silent], locked(WIDGET))
 
     def test_a_registry_that_was_not_asked_is_told(self) -> None:
         text = proposed([audit(answer(MIRROR), address=WIDGET)], locked(WIDGET))
-        assert "1.2.3: its origin registry is not among the sources" in text
+        assert "not queried" in text
 
     def test_a_provider_that_was_not_audited_is_told(self) -> None:
         assert "1.2.3: it was not audited" in proposed([], locked(WIDGET))
@@ -235,7 +234,7 @@ class TestWhatIsNotSigned:
         text = proposed([audit(odd, address=WIDGET)], locked(WIDGET, more=[zh("unsigned")]))
         assert FINGERPRINT in pins(text)
         assert not any(requirement.signed for requirement in policy_of(text).requirements)
-        assert "# Not all that is locked for registry.example.test/acme/widget 1.2.3 is covered" in text
+        assert f"# Some locked hashes of {WIDGET} 1.2.3" in text
 
     def test_of_a_provider_in_two_versions_no_version_may_lack_a_signature(self) -> None:
         old = replace(release(WIDGET, bare=True), version=replace(release(WIDGET).version, patch=2))

@@ -12,6 +12,7 @@ from lockwarden.core.policy.model import NO_POLICY, Policy, combine_policies
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.severity import Severity
 
@@ -90,13 +91,15 @@ class TestProposed:
         assert done.exit_code is review(OWN, STRANGE).exit_code
         (told,) = done.problems
         assert (told.code, told.severity) == ("proposed-standards", Severity.NOTE)
-        assert f"exit code 1, not {int(done.exit_code)}" in told.message
+        assert f"1 instead of {int(done.exit_code)}" in told.message
         assert done.providers[0].proposed is not None
         assert done.providers[0].proposed.key_changed
 
     def test_that_it_would_say_the_same_is_told_too(self) -> None:
         done = review(OWN, GOOD, standards=ReviewContext(proposed=under(policy(requirement(schemes=["h1"])))))
-        assert [problem.message[-16:] for problem in done.problems] == ["exit code 0, too"]
+        (problem,) = done.problems
+        assert problem.code == "proposed-standards"
+        assert "0 as well" in problem.message
 
     def test_before_the_audit_has_ended_nothing_is_told(self) -> None:
         assert review(OWN, standards=ReviewContext(proposed=under(PINNED))).problems == ()
@@ -107,8 +110,8 @@ class TestProposed:
         done = review((*OWN, h1("planted")), GOOD, standards=standards)
         row = next(row for row in done.providers[0].rows if row.hash == h1("planted"))
         assert (row.verdict, row.is_blocking, row.approval) == (Verdict.UNEXPLAINED, True, None)
-        assert "comes with this change and does not count" in row.reasons[-1].text
-        assert "exit code 0, not 1" in done.problems[0].message
+        assert row.reasons[-1].kind is ReasonKind.APPROVAL_PROPOSED
+        assert "0 instead of 1" in done.problems[0].message
 
     def test_audits_of_earlier_versions_reach_it(self) -> None:
         sides = (base(lock_file(entry_text(*OWN, version="1.2.3"))),)

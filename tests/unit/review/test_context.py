@@ -32,6 +32,7 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -197,9 +198,8 @@ class TestSentences:
         rows = review((), known, standards=ReviewContext(policy=policy(key()))).providers[0].rows
         row = next(row for row in rows if row.hash == OWN[0])
         assert row.verdict is Verdict.OFFERED
-        assert row.reasons[0].text.startswith(
-            "a client would record it, but what speaks for it does not count: no signature of a key that"
-        )
+        assert row.reasons[0].kind is ReasonKind.CLIENT_WOULD_RECORD
+        assert "pinned key" in row.reasons[0].text
 
     def test_what_a_pinned_key_does_not_cover_at_an_unknown_release(self) -> None:
         gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
@@ -208,20 +208,23 @@ class TestSentences:
         )
         judgement = evaluate_locked_hash(zh("a"), evidence)
         assert judgement.verdict is Verdict.UNEXPLAINED
-        assert "does not know acme/widget 1.2.3" in judgement.reasons[0].text
+        assert judgement.reasons[0].kind is ReasonKind.NO_EVIDENCE
+        assert "does not have" in judgement.reasons[0].text
 
     def test_what_settles_a_question_at_a_mirror_of_a_release_that_the_origin_does_not_know(self) -> None:
         gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
         half = answer(MIRROR, platforms=[LINUX, DARWIN])
         silent = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
         for hash_ in OWN:
-            assert "downloading the package of linux_amd64 or darwin_arm64 would settle it" in (
-                evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(gone, half)), frozenset()))
+            assert (
+                "linux_amd64 or darwin_arm64"
+                in evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(gone, half)), frozenset()))
                 .reasons[-1]
                 .text
             )
-            assert "ask again when the source answers" in (
-                evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(gone, silent)), frozenset()))
+            assert (
+                "check again"
+                in evaluate_locked_hash(hash_, under(apply_policy(policy(), audit(gone, silent)), frozenset()))
                 .reasons[-1]
                 .text
             )

@@ -131,7 +131,7 @@ def test_where_both_are_required_the_set_of_providers_is_as_it_should_be(tmp_pat
     review = Review.start(found, settings=ClientSettings(), platforms=[LINUX])
     (problem,) = [problem for provider in review.providers for problem in provider.problems]
     assert str(problem.severity) == "error"
-    assert problem.hint == "add its hashes, as “lockwarden lock” does"
+    assert "lockwarden lock" in problem.hint
     assert add_readonly_note(CELL, found.moved[0]) == CELL
 
 

@@ -36,7 +36,7 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.context import build_evidence as under
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
@@ -93,7 +93,8 @@ class TestAMirrorInTheOriginsPlace:
         assert {row.verdict for row in done.providers[0].rows if row.locked} == {Verdict.CONFIRMED}
         (problem,) = done.providers[0].problems
         assert (problem.code, problem.severity) == ("other-bytes", Severity.WARNING)
-        assert "which .lockwarden.hcl line 6 trusts in its place" in problem.message
+        assert ".lockwarden.hcl line 6" in problem.message
+        assert "registry.example.test" in problem.message
         assert done.exit_code is ExitCode.OK
 
     @pytest.mark.parametrize("others_first", [True, False])
@@ -113,26 +114,29 @@ class TestAMirrorInTheOriginsPlace:
         assert verdict(STRANGE[0], origin_with(LINUX), giving(LINUX, seed="rebuilt")) is Verdict.DISOWNED
         assert verdict(STRANGE[1], origin_with(LINUX), giving(LINUX, seed="rebuilt")) is Verdict.UNEXPLAINED
         text = why(STRANGE[1], origin_with(LINUX), giving(LINUX, seed="rebuilt"))
-        assert "neither mirror nor registry.example.test has a package of acme/widget 1.2.3 with this hash" in text
+        assert "neither mirror nor registry.example.test" in text
 
     def test_the_origin_need_not_be_asked(self) -> None:
         assert verdict(STRANGE[0], giving(LINUX)) is Verdict.UNEXPLAINED
-        assert "mirror has no package of acme/widget 1.2.3 with this hash" in why(STRANGE[0], giving(LINUX))
-        assert "downloading the package of darwin_arm64" in why(STRANGE[0], giving(LINUX, listed_too=(DARWIN,)))
+        assert "mirror has no package" in why(STRANGE[0], giving(LINUX))
+        assert "darwin_arm64" in why(STRANGE[0], giving(LINUX, listed_too=(DARWIN,)))
 
     @pytest.mark.parametrize("strange", STRANGE)
     def test_a_package_of_it_that_was_not_looked_at_may_be_the_one(self, strange: Hash) -> None:
         source_answers = (origin_with(LINUX), giving(LINUX, seed="rebuilt", listed_too=(DARWIN,)))
         assert verdict(strange, *source_answers) is Verdict.UNCHECKED
-        assert "the package of darwin_arm64 was not downloaded" in why(strange, *source_answers)
-        assert "downloading every platform of the release would settle it" in why(strange, *source_answers)
+        reason = judged(strange, *source_answers).reasons[0]
+        assert (reason.kind, reason.platform) == (ReasonKind.PACKAGE_NOT_DOWNLOADED, DARWIN)
+        assert "every platform" in why(strange, *source_answers)
 
     @pytest.mark.parametrize("strange", STRANGE)
     def test_one_that_does_not_answer_leaves_it_open(self, strange: Hash) -> None:
         silent = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
         assert verdict(strange, origin_with(LINUX), silent) is Verdict.UNCHECKED
-        assert "mirror did not answer: timed out" in why(strange, origin_with(LINUX), silent)
-        assert "ask again when the source answers" in why(strange, origin_with(LINUX), silent)
+        reason, hint = judged(strange, origin_with(LINUX), silent).reasons
+        assert (reason.kind, reason.source) == (ReasonKind.SOURCE_FAILED, "mirror")
+        assert "timed out" in reason.text
+        assert "check again" in hint.text
 
     def test_its_silence_lends_no_weight_to_what_the_origin_contradicts_itself(self) -> None:
         origin = origin_with(LINUX)
@@ -146,14 +150,18 @@ class TestAMirrorInTheOriginsPlace:
     def test_one_that_is_not_among_the_sources_leaves_it_open(self, strange: Hash) -> None:
         text = why(strange, origin_with(LINUX))
         assert verdict(strange, origin_with(LINUX)) is Verdict.UNCHECKED
-        assert f"{MIRROR.location}, which .lockwarden.hcl line 6 trusts, is not among the sources" in text
-        assert "add the mirror that the policy trusts to the sources" in text
+        assert MIRROR.location in text
+        assert ".lockwarden.hcl line 6" in text
+        assert [reason.kind for reason in judged(strange, origin_with(LINUX)).reasons] == [
+            ReasonKind.SOURCE_NOT_CONFIGURED,
+            ReasonKind.HINT,
+        ]
 
     def test_one_that_does_not_have_the_release_leaves_the_word_to_the_origin(self) -> None:
         absent = answer(MIRROR, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
         assert verdict(STRANGE[0], origin_with(LINUX), absent) is Verdict.DISOWNED
         assert verdict(STRANGE[0], absent) is Verdict.UNCHECKED
-        assert "add the source “direct”" in why(STRANGE[0], absent)
+        assert "`direct`" in why(STRANGE[0], absent)
         assert verdict(STRANGE[0], GONE, absent) is Verdict.UNCHECKED
 
     def test_packages_that_break_its_own_promise_vouch_for_nothing(self) -> None:
@@ -190,7 +198,7 @@ class TestWhatItLists:
     def test_a_listed_hash_counts_once_a_package_kept_the_promise(self) -> None:
         known = self.promising((zh("darwin_arm64"), listed(DARWIN)))
         assert verdict(zh("darwin_arm64"), known) is Verdict.CONFIRMED
-        assert "the trusted mirror mirror lists it" in why(zh("darwin_arm64"), known)
+        assert "trusted mirror" in why(zh("darwin_arm64"), known)
         assert verdict(zh("darwin_arm64"), known, rules=NO_POLICY) is Verdict.UNCHECKED
 
     def test_on_the_default_host_a_listed_hash_is_new_where_the_mirror_is_trusted_and_only_there(self) -> None:
@@ -238,14 +246,18 @@ class TestWhatItLists:
         assert done.exit_code is ExitCode.OK
         (problem,) = done.providers[0].problems
         assert (problem.code, problem.severity) == ("mirror-lists-other", Severity.WARNING)
-        assert f"lists {zh('planted')} for {platform or 'no platform'}" in problem.message
-        assert "which .lockwarden.hcl line 6 trusts in place of registry.example.test" in problem.message
+        assert str(zh("planted")) in problem.message
+        assert (str(DARWIN) in problem.message) is (platform is not None)
+        assert ("--platform" in problem.hint) is (platform is not None)
+        assert ".lockwarden.hcl line 6" in problem.message
+        assert "registry.example.test" in problem.message
 
     def test_an_h1_that_the_origins_own_package_lacks_is_told_and_many_are_summed_up(self) -> None:
         lies = [(h1(f"planted {number}"), listed(DARWIN)) for number in range(5)]
         done = held(audit(origin_with(LINUX, DARWIN), self.promising(*lies)), zh("linux_amd64"))
         assert [problem.code for problem in done.providers[0].problems] == ["mirror-lists-other"]
-        assert "and 2 more for darwin_arm64" in done.providers[0].problems[0].message
+        assert "and 2 more" in done.providers[0].problems[0].message
+        assert "darwin_arm64" in done.providers[0].problems[0].message
 
     @table(
         "listing",
@@ -276,7 +288,7 @@ class TestTrustTakenBack:
         known = answer(MIRROR, (zh("a"), trusted(LINUX)), platforms=[LINUX])
         assert verdict(zh("a"), known, rules=NO_POLICY) is Verdict.CONFIRMED
         assert verdict(zh("a"), known, rules=self.RULES) is Verdict.UNCHECKED
-        assert "claims it for linux_amd64, which proves nothing" in why(zh("a"), known, rules=self.RULES)
+        assert "not proof" in why(zh("a"), known, rules=self.RULES)
 
     def test_it_is_taken_back_from_each_of_two_sources_that_lead_there(self) -> None:
         twin = replace(MIRROR, id="mirror-2")
@@ -345,10 +357,10 @@ class TestOtherMirrorsBesideATrustedOne:
         assert offered(self.OTHER, rules=NO_POLICY).verdict is Verdict.NEW
         judgement = offered(giving(LINUX), self.OTHER)
         assert judgement.verdict is Verdict.OFFERED
-        assert "but nothing of mirror confirms it" in judgement.reasons[0].text
+        assert "not confirmed by mirror" in judgement.reasons[0].text
         missing = offered(self.OTHER)
         assert missing.verdict is Verdict.OFFERED
-        assert "but nothing of the mirror that the policy trusts confirms it" in missing.reasons[0].text
+        assert "not confirmed by the trusted mirror" in missing.reasons[0].text
 
 
 class TestTrustOfTheCommandLine:
@@ -371,7 +383,7 @@ class TestTrustOfTheCommandLine:
     def test_a_zh_that_the_origins_unsigned_list_has_is_confirmed_by_both(self) -> None:
         known = answer(MIRROR, (zh("linux_amd64"), trusted(LINUX)), platforms=[LINUX])
         reasons = judged(zh("linux_amd64"), origin_with(LINUX, authenticated=False), known, rules=NO_POLICY).reasons
-        assert [reason.tone for reason in reasons if "lists it" in reason.text] == [Tone.FOR, Tone.FOR]
+        assert [reason.tone for reason in reasons if "listed by" in reason.text] == [Tone.FOR, Tone.FOR]
 
     def test_it_never_counts_against_a_mirror_that_the_policy_trusts(self) -> None:
         rules = policy(mirror(FOLDER.location))

@@ -78,17 +78,18 @@ class TestPlace:
     def test_another_host_is_an_error_that_names_the_rule_and_what_it_allows(self) -> None:
         (problem,) = self.problems("registry.example.test/acme/x", hosts=("registry.opentofu.org", "a.example.test"))
         assert (problem.code, problem.severity) == ("host-not-allowed", Severity.ERROR)
-        assert problem.message == ".lockwarden.hcl line 11 does not allow providers from registry.example.test"
-        assert problem.hint == "it allows a.example.test, registry.opentofu.org"
+        assert ".lockwarden.hcl line 11" in problem.message
+        assert "registry.example.test" in problem.message
+        assert "a.example.test, registry.opentofu.org" in problem.hint
 
     def test_another_namespace_is_an_error(self) -> None:
         (problem,) = self.problems("acme/x", namespaces=("hashicorp",))
         assert problem.code == "namespace-not-allowed"
-        assert "does not allow providers of the namespace acme" in problem.message
+        assert "namespace acme" in problem.message
 
     def test_an_empty_list_allows_nothing_and_says_so(self) -> None:
         (problem,) = self.problems("acme/x", namespaces=())
-        assert problem.hint == "it allows none"
+        assert "allowed namespaces: none" in problem.hint
 
     def test_a_port_is_another_host(self) -> None:
         assert self.problems("registry.example.test:8443/acme/x", hosts=("registry.example.test",))
@@ -120,14 +121,14 @@ class TestSigned:
     def test_an_unsigned_list_is_an_error_that_counts_the_hashes_and_names_the_rule(self) -> None:
         done = held(origin_with(LINUX, authenticated=False), *OWN, rule=self.RULE)
         problem = the_problem(done, "not-signed")
-        assert problem.message.startswith("2 locked hashes are not covered by any signature that counts, such as h1:")
-        assert ".lockwarden.hcl line 11 requires one" in problem.message
-        assert problem.hint.startswith("ask the provider's maintainers to publish their signing key, or record an")
+        assert "2 locked hashes" in problem.message
+        assert ".lockwarden.hcl line 11" in problem.message
+        assert "signing key" in problem.hint
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_a_single_hash_is_told_in_the_singular(self) -> None:
         done = held(origin_with(LINUX, authenticated=False), zh("linux_amd64"), rule=self.RULE)
-        assert the_problem(done, "not-signed").message.startswith("1 locked hash is not covered")
+        assert "1 locked hash is" in the_problem(done, "not-signed").message
 
     def test_a_mirrors_package_is_signed_when_the_origins_signed_list_has_its_archive(self) -> None:
         given = answer(MIRROR, (h1("x"), computed(LINUX, source=MIRROR, package_zh=zh("linux_amd64"))))
@@ -138,7 +139,7 @@ class TestSigned:
         known = answer(MIRROR, (h1("x"), computed(LINUX, source=MIRROR)), platforms=[LINUX])
         done = held(known, h1("x"), rule=self.RULE)
         assert told(done) == [("not-signed", Severity.ERROR)]
-        assert the_problem(done, "not-signed").hint.startswith("add the source “direct”, so that registry.example.te")
+        assert "`direct`" in the_problem(done, "not-signed").hint
 
     def test_a_mirror_that_the_policy_trusts_needs_no_signature(self) -> None:
         known = answer(MIRROR, (zh("x"), computed(LINUX, source=MIRROR, package_zh=zh("x"))), platforms=[LINUX])
@@ -160,7 +161,7 @@ class TestSigned:
             lists=[zh_list(zh("a"), authenticated=False)],
         )
         done = held(known, zh("a"), h1("a"), rule=self.RULE)
-        assert the_problem(done, "not-signed").message.startswith("2 locked hashes")
+        assert "2 locked hashes" in the_problem(done, "not-signed").message
 
     def test_a_hash_that_nothing_confirms_is_left_to_its_verdict(self) -> None:
         assert told(held(origin_with(LINUX), zh("planted"), rule=self.RULE)) == []
@@ -182,9 +183,9 @@ class TestSchemes:
     @pytest.mark.parametrize(("kept", "lost"), [(OWN[0], "zh"), (OWN[1], "h1")])
     def test_an_entry_without_a_required_scheme_is_an_error(self, kept: Hash, lost: str) -> None:
         done = held(origin_with(LINUX), kept, rule=requirement(schemes=["h1", "zh"]))
-        assert f"has no usable {lost} hash, which .lockwarden.hcl line 11 requires" in (
-            the_problem(done, "scheme-required").message
-        )
+        problem = the_problem(done, "scheme-required")
+        assert problem.subject == lost
+        assert ".lockwarden.hcl line 11" in problem.message
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_one_of_each_is_enough(self) -> None:
@@ -205,20 +206,21 @@ class TestPlatforms:
         rule = requirement(platforms=[LINUX, DARWIN], schemes=["h1", "zh"])
         done = held(origin_with(LINUX, DARWIN), *OWN, zh("darwin_arm64"), rule=rule)
         problem = the_problem(done, "platform-required")
-        assert problem.message == "no h1 hash of darwin_arm64 is locked, which .lockwarden.hcl line 11 requires"
+        assert problem.subject == "h1:darwin_arm64"
+        assert ".lockwarden.hcl line 11" in problem.message
         assert "lockwarden lock --platform darwin_arm64" in problem.hint
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_a_platform_of_which_the_list_knows_an_archive_that_is_not_locked_is_missing(self) -> None:
         done = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, rule=requirement(platforms=[DARWIN]))
-        assert the_problem(done, "platform-required").message.startswith("no hash of darwin_arm64 is locked")
+        assert the_problem(done, "platform-required").subject == ":darwin_arm64"
 
     def test_a_platform_that_the_release_does_not_have_is_an_error_of_its_own(self) -> None:
         known = origin_with(LINUX)
         lacking = replace(known, packages=(*known.packages, package(WINDOWS, outcome=Outcome.NOT_THERE)))
         done = held(lacking, *OWN, rule=requirement(platforms=[WINDOWS]))
         message = the_problem(done, "platform-required").message
-        assert "registry.example.test has no windows_amd64 package of acme/widget 1.2.3" in message
+        assert "no windows_amd64 package" in message
 
     def test_a_trusted_mirror_may_have_a_platform_that_the_origin_lacks(self) -> None:
         known = origin_with(LINUX)
@@ -237,7 +239,8 @@ class TestPlatforms:
         done = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, rule=rule)
         assert told(done) == [("platform-unchecked", Severity.WARNING)]
         problem = the_problem(done, "platform-unchecked")
-        assert "it is not known whether the h1 hash of darwin_arm64 is locked" in problem.message
+        assert problem.subject == "h1:darwin_arm64"
+        assert ".lockwarden.hcl line 11" in problem.message
         assert "--platform darwin_arm64" in problem.hint
         assert done.exit_code is ExitCode.INCOMPLETE
 
@@ -283,27 +286,29 @@ class TestPlatforms:
         rules = policy(requirement(schemes=["h1"], line=3), requirement(schemes=["zh"], line=9))
         done = review((Hash("h9:x"),), audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
         first, second = (problem.message for problem in done.providers[0].problems if problem.code == "scheme-required")
-        assert "h1 hash, which .lockwarden.hcl line 3 requires" in first
-        assert "zh hash, which .lockwarden.hcl line 9 requires" in second
+        assert "h1 hash" in first
+        assert "line 3" in first
+        assert "zh hash" in second
+        assert "line 9" in second
 
 
 @table(
     ("known", "hint"),
     [
-        (origin_with(LINUX), "look at that platform, too: --platform darwin_arm64"),
+        (origin_with(LINUX), "--platform darwin_arm64"),
         (
             replace(origin_with(LINUX), packages=(package(DARWIN, outcome=Outcome.NO_ANSWER, hint="renew the token"),)),
             "renew the token",
         ),
         (
             replace(origin_with(LINUX), packages=(package(DARWIN, outcome=Outcome.NO_ANSWER),)),
-            "ask again when the source gives out its package",
+            "package is available",
         ),
         (answer(ORIGIN, outcome=Outcome.NOT_ASKED, platforms=None, hint="leave it out"), "leave it out"),
-        (answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None), "ask again when the source answers"),
-        (answer(MIRROR, platforms=[LINUX]), "look at that platform, too: --platform darwin_arm64"),
+        (answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None), "source is available"),
+        (answer(MIRROR, platforms=[LINUX]), "--platform darwin_arm64"),
     ],
 )
 def test_what_would_tell_whether_a_platform_is_locked_fits_why_it_is_open(known: SourceResult, hint: str) -> None:
     done = held(known, rule=requirement(platforms=frozenset({DARWIN})))
-    assert the_problem(done, "platform-unchecked").hint == hint
+    assert hint in the_problem(done, "platform-unchecked").hint

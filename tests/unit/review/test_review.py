@@ -120,7 +120,8 @@ class TestProblems:
         (problem,) = done.providers[0].problems
         assert (problem.code, problem.severity) == ("international-name", Severity.NOTE)
         (letter,) = (each for each in name if not each.isascii())
-        assert f"the name {name} has letters beyond ASCII: {letter} is CYRILLIC SMALL LETTER" in problem.message
+        assert name in problem.message
+        assert f"{letter} is CYRILLIC SMALL LETTER" in problem.message
 
     def test_it_is_said_before_the_audit_has_ended(self) -> None:
         assert review(()).exit_code is ExitCode.FINDINGS

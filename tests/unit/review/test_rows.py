@@ -22,6 +22,7 @@ from builders.audits import (
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM, HashRow, build_hash_rows, build_pending_rows
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import Hash
 
@@ -122,4 +123,4 @@ def test_platforms_that_only_a_mirror_claims_give_way_to_those_that_are_known() 
 def test_rows_before_the_audit_has_ended_say_that_nothing_is_known_yet() -> None:
     (row,) = build_pending_rows({zh("l"): 9})
     assert (row.verdict, row.line, row.locked, row.observations) == (Verdict.UNCHECKED, 9, True, ())
-    assert "has not ended yet" in row.reasons[0].text
+    assert row.reasons[0].kind is ReasonKind.AUDIT_PENDING

@@ -43,6 +43,7 @@ from lockwarden.core.review.context import ReviewContext, build_evidence
 from lockwarden.core.review.requirements import is_signed_with
 from lockwarden.core.review.signers.other_signatures import collect_other_signings, collect_run_signings
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
@@ -95,10 +96,11 @@ def test_a_key_that_the_policy_names_confirms_and_offers_what_the_signed_index_l
     evidence = judged(naming(key()), audit(mirror()))
     verdict = evaluate_locked_hash(zh("darwin"), evidence)
     assert verdict.verdict is Verdict.CONFIRMED
-    assert "policy.hcl line 3 names this signer" in verdict.reasons[0].text
+    assert "policy.hcl line 3" in verdict.reasons[0].text
     offer = evaluate_unlocked_hash(zh("darwin"), evidence, recorded="")
     assert offer.verdict is Verdict.NEW
-    assert f"policy.hcl line 3 names the signer, {COSIGN_KEY}; no client would record it" in offer.reasons[0].text
+    assert offer.reasons[0].kind is ReasonKind.TRUSTED_SIGNER
+    assert all(detail in offer.reasons[0].text for detail in ("policy.hcl line 3", COSIGN_KEY))
 
 
 @pytest.mark.parametrize(
@@ -113,7 +115,7 @@ def test_without_a_rule_for_the_provider_it_counts_for_nothing(rules: Policy) ->
     assert evaluate_unlocked_hash(zh("darwin"), evidence, recorded="").verdict is Verdict.OFFERED
     assert not evidence.audit.dispositions[zh("darwin")].signed_otherwise_by
     told = evaluate_locked_hash(zh("darwin"), evidence).reasons[0].text
-    assert "whom no rule of the policy names for this provider" in told
+    assert "does not trust" in told
 
 
 def test_what_no_package_was_installed_from_is_offered_and_not_new() -> None:
@@ -200,7 +202,7 @@ def test_a_keys_window_is_judged_at_the_proven_time_or_else_now(
     )
     assert signing.signature.counts is counts
     assert signing.signature.state is (EvidenceState.GOOD if counts else EvidenceState.KEY_EXPIRED)
-    assert counts or "lets it sign until 2027-06-01" in signing.signature.detail
+    assert counts or "2027-06-01" in signing.signature.detail
 
 
 def test_of_several_policies_each_has_to_name_the_signer() -> None:
@@ -238,9 +240,11 @@ def test_a_required_scheme_that_nothing_signs_fails() -> None:
 
     assert told((key(),), mirror()) == []
     (unnamed,) = told((), mirror())
-    assert "no cosign-key signature that counts covers 2 of the locked hashes" in unnamed
+    assert "cosign-key" in unnamed
+    assert "2 of the locked hashes" in unnamed
     (nothing,) = told((key(),), answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="silent"))
-    assert "covers any locked hash, and policy.hcl line 1 requires one" in nothing
+    assert "any locked hash" in nothing
+    assert "policy.hcl line 1" in nothing
 
 
 def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
@@ -256,7 +260,7 @@ def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
     [
         (
             seen_signature(rule="policy"),
-            f"1.2.3, which itself names neither provider nor version, is signed by {COSIGN_KEY} (cosign-key)",
+            f"1.2.3, which does not identify the provider or version, is signed by {COSIGN_KEY} (cosign-key)",
         ),
         (
             seen_signature(state=EvidenceState.NO_KNOWN_KEY, fingerprint=""),
@@ -268,7 +272,7 @@ def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
         ),
         (
             seen_signature(state=EvidenceState.BAD, detail="why"),
-            f"has a signature of {COSIGN_KEY} (cosign-key) that does not count, bad signature: why",
+            f"by {COSIGN_KEY} on the index of 1.2.3 is not accepted (bad signature): why",
         ),
     ],
 )
@@ -279,10 +283,10 @@ def test_words_never_say_more_than_was_checked(signature: SeenSignature, words: 
 def test_claims_are_told_as_claims_and_a_time_as_proven_or_not() -> None:
     seen = replace(seen_signature(claims=(("release", "1.2.3"),)), log=LogState.NOT_CHECKED)
     assert list_signature_evidence(seen)[-2:] == (
-        "log: not checked, no time proven",
+        "log: not checked, no verified timestamp",
         "the signer states release: 1.2.3",
     )
-    assert "time proven" in list_signature_evidence(replace(seen, signed_at=SIGNED_AT))[3]
+    assert ", verified timestamp" in list_signature_evidence(replace(seen, signed_at=SIGNED_AT))[3]
     assert "on 2026-05-01" in describe_other_signature(replace(seen, signed_at=SIGNED_AT))
 
 

@@ -34,20 +34,20 @@ def side(named: Client | None, *, name: str = "main", there: bool = True) -> Bas
             TOFU,
             TERRAFORM,
             TOFU,
-            "names Terraform and named OpenTofu at main: the file is judged by OpenTofu's rules",
+            "OpenTofu at main to Terraform",
         ),
-        (TERRAFORM, TOFU, TERRAFORM, "names OpenTofu and named Terraform at main: the file is judged by Terraform's"),
+        (TERRAFORM, TOFU, TERRAFORM, "Terraform at main to OpenTofu"),
         (
             TOFU,
             None,
             TOFU,
-            "names nobody and named OpenTofu at main: the file is judged by OpenTofu's",
+            "OpenTofu at main to no client",
         ),
         (
             None,
             TERRAFORM,
             TERRAFORM,
-            "names Terraform and named nobody at main: the file is judged by Terraform's",
+            "no client at main to Terraform",
         ),
     ],
 )
@@ -57,14 +57,16 @@ def test_another_client_at_the_top_is_a_warning_that_says_who_judges(
     (problem,) = check_client_change((side(had),), lock_file(now, judged_by=judged_by), override=None)
     assert problem.severity is Severity.WARNING
     assert told in problem.message
+    assert ("OpenTofu's rules" if judged_by is TOFU else "Terraform's rules") in problem.message
     assert ("as at" in problem.message) is (had is not None)
-    assert f"“--client {judged_by.other}”" in problem.hint
+    assert f"--client {judged_by.other}" in problem.hint
 
 
 def test_where_the_operator_named_the_client_it_is_a_note() -> None:
     (problem,) = check_client_change((side(TOFU),), lock_file(TERRAFORM, judged_by=TERRAFORM), override=TERRAFORM)
     assert problem.severity is Severity.NOTE
-    assert problem.message.endswith("judged by Terraform's rules, as --client says")
+    assert "Terraform's rules" in problem.message
+    assert "--client" in problem.message
 
 
 @table(
@@ -80,4 +82,4 @@ def test_a_file_of_the_base_that_cannot_be_read_still_says_whose_it_was() -> Non
     found = check_client_change(
         (side(None, name="ours"), unreadable), lock_file(TERRAFORM, judged_by=TOFU), override=None
     )
-    assert [" named OpenTofu at main: " in problem.message for problem in found] == [True]
+    assert ["OpenTofu at main" in problem.message for problem in found] == [True]

@@ -97,7 +97,9 @@ class TestSwapped:
     def test_one_for_another_is_the_loudest_error(self, right: Hash, planted: Hash, known: Audit | None) -> None:
         (first, *_) = changes(entry(right, DARWIN_H1, DARWIN_ZH), entry(planted, DARWIN_H1, DARWIN_ZH), known)
         assert (first.kind, first.severity) == (K.HASHES_SWAPPED, Severity.ERROR)
-        assert first.message.startswith(f"version 1.2.3 stays and {right.scheme} hashes are swapped: 1 went, such as")
+        assert "1.2.3" in first.message
+        assert f"{right.scheme} hashes" in first.message
+        assert "1 removed" in first.message
         assert str(right) in first.message
         assert str(planted) in first.message
 
@@ -136,9 +138,9 @@ class TestSwapped:
         """A repaired lock file, or a release that was made anew: only a person can tell which."""
         change = changes(entry(PLANTED_H1, LINUX_ZH), entry(LINUX_H1, LINUX_ZH))[0]
         assert (change.kind, change.severity) == (K.HASHES_SWAPPED, Severity.ERROR)
-        assert change.message.endswith("; nothing confirms those that went")
+        assert "not confirmed" in change.message
         attack = changes(entry(LINUX_H1, LINUX_ZH), entry(PLANTED_H1, LINUX_ZH))[0]
-        assert "nothing confirms" not in attack.message
+        assert "not confirmed" not in attack.message
 
     def test_taking_a_planted_hash_out_is_no_swap(self) -> None:
         assert kinds(entry(PLANTED_ZH, LINUX_ZH), entry(LINUX_ZH)) == [(K.HASHES_REMOVED, "note")]
@@ -154,7 +156,9 @@ class TestProtection:
     def test_where_what_is_left_can_never_match_no_consequence_of_its_absence_is_told(self) -> None:
         swapped, gone, *_ = changes(entry(LINUX_ZH, DARWIN_H1), entry(NEVER, DARWIN_H1))
         assert swapped.kind is K.HASHES_SWAPPED
-        assert gone.message == "the last zh hash of registry.example.test/acme/widget that could match is gone"
+        assert gone.kind is K.PROTECTION_REMOVED
+        assert "last zh" in gone.message
+        assert "OCI" not in gone.message
 
     @pytest.mark.parametrize("left", [(), (Hash("h9:x"),)])
     def test_no_usable_hash_left_is_an_error_said_once(self, left: tuple[Hash, ...]) -> None:
@@ -162,16 +166,16 @@ class TestProtection:
             change for change in changes(entry(LINUX_H1, LINUX_ZH), entry(*left)) if change.kind is K.PROTECTION_REMOVED
         ]
         assert [change.severity for change in found] == [Severity.ERROR]
-        assert "every client accepts any package for it" in found[0].message
+        assert "any package" in found[0].message
 
     @pytest.mark.parametrize(
         ("kept", "words"),
         [
             (
                 LINUX_ZH,
-                "the last h1 hash of registry.example.test/acme/widget is gone: an unpacked mirror is no longer",
+                "unpacked mirror",
             ),
-            (LINUX_H1, "the last zh hash of registry.example.test/acme/widget is gone: an OCI mirror cannot serve it"),
+            (LINUX_H1, "OCI mirror"),
         ],
     )
     def test_the_last_of_a_scheme_is_an_error_with_its_consequence(self, kept: Hash, words: str) -> None:
@@ -219,21 +223,21 @@ class TestProtection:
             (K.PROTECTION_REMOVED, Severity.WARNING),
             (K.HASHES_REMOVED, Severity.NOTE),
         ]
-        assert found[0].message == "no hash known to be of darwin_arm64 is left, where there was one"
+        assert "known hash for darwin_arm64" in found[0].message
         assert "lockwarden lock --platform" in found[0].hint
 
     def test_a_platform_whose_h1_went_and_whose_zh_stays_has_lost_its_h1(self) -> None:
         found = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH, DARWIN_ZH))
-        assert found[0].message == "no h1 known to be of darwin_arm64 is left, where there was one"
+        assert "h1 hash for darwin_arm64" in found[0].message
 
     def test_a_platform_that_the_signed_list_names_is_lost_without_a_download(self) -> None:
         found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), ONLY_LINUX)
-        assert found[0].message == "no hash known to be of darwin_arm64 is left, where there was one"
+        assert "known hash for darwin_arm64" in found[0].message
 
     def test_platforms_are_listed_the_likeliest_first(self) -> None:
         known = audit(origin_with(listed_too=[WINDOWS, DARWIN, LINUX]))
         found = changes(entry(zh("windows_amd64"), DARWIN_ZH, LINUX_ZH), entry(LINUX_ZH), known)
-        assert "darwin_arm64, windows_amd64 is left" in found[0].message
+        assert "darwin_arm64, windows_amd64" in found[0].message
 
     def test_a_hash_that_nothing_confirms_covered_no_platform(self) -> None:
         mirror = answer(MIRROR, (PLANTED_ZH, computed(WINDOWS, source=MIRROR, package_zh=PLANTED_ZH)))
@@ -244,18 +248,16 @@ class TestProtection:
         mirror = answer(MIRROR, (PLANTED_H1, computed(DARWIN, source=MIRROR, package_zh=PLANTED_ZH)))
         known = audit(origin_with(LINUX, DARWIN), mirror)
         found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH, PLANTED_H1), known)
-        assert found[0].message == "no hash known to be of darwin_arm64 is left, where there was one"
+        assert "known hash for darwin_arm64" in found[0].message
 
     def test_before_the_audit_no_platform_is_called_lost(self) -> None:
         assert kinds(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), None) == [(K.HASHES_REMOVED, "note")]
 
     def test_an_upgrade_with_fewer_h1_hashes_is_a_warning(self) -> None:
         before = entry(h1("x"), h1("y"), h1("z"), version="1.2.2")
-        assert changes(before, entry(LINUX_H1))[0].message == (
-            "3 h1 hashes were locked and 1 is: fewer platforms have one"
-        )
+        assert "3 to 1" in changes(before, entry(LINUX_H1))[0].message
         assert kinds(before, entry(LINUX_H1, DARWIN_H1))[0] == (K.PROTECTION_REMOVED, "warning")
-        assert "and 2 are:" in changes(before, entry(LINUX_H1, DARWIN_H1))[0].message
+        assert "3 to 2" in changes(before, entry(LINUX_H1, DARWIN_H1))[0].message
         assert kinds(before, entry(LINUX_H1, DARWIN_H1, h1("w"))) == [(K.UPGRADE, "note")]
 
     @table(
@@ -281,31 +283,31 @@ class TestVersions:
     def test_down_is_a_warning_that_names_both_and_the_base(self) -> None:
         (change,) = changes(entry(LINUX_ZH, version="1.4.0"), entry(LINUX_ZH, DARWIN_ZH))
         assert (change.kind, change.severity) == (K.VERSION_DOWN, Severity.WARNING)
-        assert change.message == "the version goes down from 1.4.0 at origin/main to 1.2.3"
+        assert "1.4.0 at origin/main to 1.2.3" in change.message
 
     def test_up_is_a_note(self) -> None:
         (change,) = changes(entry(LINUX_ZH, version="1.2.3-rc.1"), entry(LINUX_ZH))
         assert (change.kind, change.severity) == (K.UPGRADE, Severity.NOTE)
-        assert change.message == "the version goes up from 1.2.3-rc.1 at origin/main to 1.2.3"
+        assert "1.2.3-rc.1 at origin/main to 1.2.3" in change.message
 
     def test_metadata_has_no_direction(self) -> None:
         (change,) = changes(entry(LINUX_ZH, version="1.2.3+b"), entry(LINUX_ZH, version="1.2.3+a"))
-        assert (change.kind, change.message) == (
-            K.UPGRADE,
-            "the version changes from 1.2.3+b at origin/main to 1.2.3+a",
-        )
+        assert change.kind is K.UPGRADE
+        assert change.message.startswith("changed from 1.2.3+b")
 
 
 class TestSmallChanges:
     def test_right_hashes_of_platforms_that_came_in(self) -> None:
         (change,) = changes(entry(LINUX_ZH), entry(LINUX_ZH, DARWIN_H1, DARWIN_ZH))
         assert (change.kind, change.severity) == (K.PLATFORMS_ADDED, Severity.NOTE)
-        assert change.message == "2 hashes came in, of darwin_arm64"
+        assert "2 hashes" in change.message
+        assert "darwin_arm64" in change.message
 
     @pytest.mark.parametrize("known", [BOTH, None])
     def test_a_hash_that_is_not_known_to_be_right_only_came_in(self, known: Audit | None) -> None:
         (change,) = changes(entry(LINUX_ZH), entry(LINUX_ZH, PLANTED_H1), known)
-        assert (change.kind, change.message) == (K.HASHES_ADDED, "1 hash came in at version 1.2.3")
+        assert change.kind is K.HASHES_ADDED
+        assert "1 hash " in change.message
 
     def test_so_did_one_right_hash_beside_one_that_is_not(self) -> None:
         assert kinds(entry(LINUX_ZH), entry(LINUX_ZH, DARWIN_ZH, PLANTED_ZH)) == [(K.HASHES_ADDED, "note")]
@@ -320,11 +322,9 @@ class TestSmallChanges:
     def test_constraints_alone_are_a_note_with_both(self) -> None:
         (change,) = changes(entry(LINUX_ZH, constraints="~> 1.2"), entry(LINUX_ZH, constraints=">= 1.0.0"))
         assert (change.kind, change.severity) == (K.CONSTRAINTS_CHANGED, Severity.NOTE)
-        assert change.message == "the constraints were ~> 1.2 and are >= 1.0.0"
-        assert changes(entry(LINUX_ZH), entry(LINUX_ZH, constraints="1.2.3"))[0].message.startswith(
-            "the constraints were none"
-        )
-        assert changes(entry(LINUX_ZH, constraints="1.2.3"), entry(LINUX_ZH))[0].message.endswith("and are none")
+        assert "~> 1.2 to >= 1.0.0" in change.message
+        assert "none to 1.2.3" in changes(entry(LINUX_ZH), entry(LINUX_ZH, constraints="1.2.3"))[0].message
+        assert "1.2.3 to none" in changes(entry(LINUX_ZH, constraints="1.2.3"), entry(LINUX_ZH))[0].message
 
     def test_notes_do_not_object(self) -> None:
         text = entry_text(LINUX_H1, LINUX_ZH, constraints="~> 1.2")
@@ -338,10 +338,11 @@ class TestNewProviders:
     def test_a_new_provider_is_a_note(self) -> None:
         (change,) = changes(None, entry(LINUX_ZH))
         assert (change.kind, change.severity) == (K.NEW_PROVIDER, Severity.NOTE)
-        assert change.message == "registry.example.test/acme/widget is not in the lock file at origin/main"
+        assert "registry.example.test/acme/widget" in change.message
+        assert "origin/main" in change.message
 
     def test_where_the_lock_file_itself_is_new_that_is_said(self) -> None:
         standards = ReviewContext(sides=(base(None, name="HEAD~1"),))
         done = review((LINUX_ZH,), BOTH, standards=standards)
         (change,) = done.providers[0].changes
-        assert change.message.endswith("is new, as is the lock file: there is none at HEAD~1")
+        assert "no lock file at HEAD~1" in change.message

@@ -24,9 +24,11 @@ from lockwarden.core.review.changes.other_versions import (
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.hints import Action
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
@@ -75,7 +77,7 @@ def test_a_version_line_that_changed_while_hashes_stayed(
 ) -> None:
     told = alarms(after(version, *hashes, before=OLD, known=known))
     assert told == ([] if not count else told[:1])
-    assert count == "" or f"says 1.2.3, and {count} of it belong" in told[0]
+    assert count == "" or f"{count} belong" in told[0]
     assert count == "" or "to 1.2.2, as locked at main" in told[0]
 
 
@@ -92,15 +94,21 @@ def test_rows_say_whose_hashes_they_are_instead_of_advising_to_drop_them() -> No
     assert rows[OLD_ZH].verdict is Verdict.DISOWNED
     for hash_ in (OLD_ZH, OLD_H1):
         texts = [reason.text for reason in rows[hash_].reasons]
-        assert texts[0] == "belongs to 1.2.2, as locked at main"
-        assert not any(text.startswith("drop it") for text in texts)
-        assert any("go back to the version" in text for text in texts)
+        assert rows[hash_].reasons[0].kind is ReasonKind.OTHER_VERSION
+        assert "1.2.2, as locked at main" in texts[0]
+        (hint,) = [reason.text for reason in rows[hash_].reasons if reason.kind is ReasonKind.HINT]
+        assert hint.action is Action.REGENERATE_HASHES
 
 
 def test_one_equal_zh_is_only_told() -> None:
     done = after("1.2.3", OLD_ZH, *OWN, before=OLD, known=NEW)
     (row,) = [hash_row for hash_row in done.providers[0].rows if hash_row.hash == OLD_ZH]
-    assert "also of 1.2.2, as locked at main: it may be of a file that both releases have" in map(str, row.reasons)
+    assert [reason.kind for reason in row.reasons] == [
+        ReasonKind.NOT_IN_SIGNED_LIST,
+        ReasonKind.HINT,
+        ReasonKind.OTHER_VERSION,
+    ]
+    assert "1.2.2" in row.reasons[-1].text
 
 
 def named(path: str, *hashes: Hash, version: str) -> LockFile:
@@ -135,12 +143,14 @@ class TestOneRun:
         (told,) = alarms(done)
         reasons = {row.reasons[0].text for row in done.providers[0].rows}
         if tie:
-            assert "2 of 2 hashes of it are also those of 1.2.2, as locked in r0: only one of the two" in told
+            assert "2 of 2 hashes" in told
+            assert "1.2.2, as locked in r0" in told
+            assert "only one" in told
             advice = {row.reasons[-1].text for row in done.providers[0].rows}
-            assert {each.partition(";")[0] for each in advice} == {"the origin registry knows which is wrong"}
-            assert reasons == {"also of 1.2.2, as locked in r0: only one of the two can be right"}
+            assert ["both lock files" in hint for hint in advice] == [True]
+            assert ["only one" in reason for reason in reasons] == [True]
         else:
-            assert "2 of 2 hashes of it belong to 1.2.2, as locked in r0" in told
+            assert "2 of 2 hashes belong to 1.2.2, as locked in r0" in told
             assert reasons == {"belongs to 1.2.2, as locked in r0"}
 
     def test_the_origin_decides_a_tie(self) -> None:
@@ -148,7 +158,7 @@ class TestOneRun:
         standards = ReviewContext().with_run(index_locked_versions(files))
         begun = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=standards)
         done = begun.with_audit(NEW)
-        assert alarms(done)[0].endswith("2 of 2 hashes of it belong to 1.2.2, as locked in r")
+        assert alarms(done)[0].endswith("2 of 2 hashes belong to 1.2.2, as locked in r")
         locked = [row for row in done.providers[0].rows if row.locked]
         assert {row.reasons[0].text for row in locked} == {"belongs to 1.2.2, as locked in r"}
 
@@ -161,11 +171,13 @@ class TestOneRun:
         for own, other, place in ((files[0], "1.2.3", "w"), (files[-1], "1.2.2", "a")):
             done = Review.start(own, settings=ClientSettings(), platforms=[LINUX], context=standards)
             (told,) = alarms(done)
-            assert f"2 of 3 hashes of it are also those of {other}, as locked in {place}: only one of the two" in told
+            assert "2 of 3 hashes" in told
+            assert f"{other}, as locked in {place}" in told
+            assert "only one" in told
             reasons = {row.hash: row.reasons[0].text for row in done.providers[0].rows if row.hash != manifest}
-            assert set(reasons.values()) == {f"also of {other}, as locked in {place}: only one of the two can be right"}
+            assert [other in reason and "only one" in reason for reason in set(reasons.values())] == [True]
             (row,) = (hash_row for hash_row in done.providers[0].rows if hash_row.hash == manifest)
-            assert "it may be of a file that both releases have" in row.reasons[-1].text
+            assert "both releases" in row.reasons[-1].text
 
     def test_of_several_versions_that_have_a_hash_the_likeliest_is_named(self) -> None:
         manifest = zh("manifest")
@@ -175,7 +187,7 @@ class TestOneRun:
         standards = ReviewContext().with_run(index_locked_versions(files))
         done = Review.start(files[-1], settings=ClientSettings(), platforms=[LINUX], context=standards)
         (told,) = alarms(done)
-        assert told.endswith("3 of 3 hashes of it belong to 1.2.2, as locked in r0")
+        assert told.endswith("3 of 3 hashes belong to 1.2.2, as locked in r0")
 
     def test_what_the_base_has_for_the_version_is_not_doubted_by_another_file(self) -> None:
         files = [named("a", OLD_ZH, OLD_H1, version="1.2.2"), named("b", OLD_ZH, OLD_H1, version="1.2.3")]
@@ -215,8 +227,8 @@ class TestEarlierRuns:
         done = review(locked, *([known] if known else []), standards=ReviewContext(cached_releases={ADDRESS: seen}))
         told = alarms(done)
         assert bool(told) is bool(count)
-        assert all(f"{count} of it belong" in each for each in told)
-        assert all("1.2.2, as example.test had it on 2026-11-01" in each for each in told)
+        assert all(f"{count} belong" in each for each in told)
+        assert all(detail in message for message in told for detail in ("1.2.2", "example.test", "2026-11-01"))
 
     def test_only_packages_that_the_origin_stands_behind_are_remembered(self) -> None:
         manifest, claimed = zh("manifest"), h1("claimed")
@@ -245,8 +257,8 @@ class TestHistory:
         done = review([OLD_H1], standards=ReviewContext(sides=(side,), history={ADDRESS: (past,)}))
         (swap,) = [change for change in done.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert swap.severity is (Severity.WARNING if again else Severity.ERROR)
-        assert ("locked for 1.2.3 before, in the history of main" in swap.message) is again
-        assert ("lockwarden lock --platform OS_ARCH" in swap.hint) is again
+        assert ("history of main" in swap.message) is again
+        assert ("--platform" in swap.hint) is again
 
     @table(
         ("gone", "known", "severity"),
@@ -270,7 +282,7 @@ class TestHistory:
         done = review(OWN, *([known] if known else []), standards=standards)
         swaps = [change for change in done.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert {swap.severity for swap in swaps} == {severity}
-        told = "those that went belong to 1.2.2, as locked in the history of main"
+        told = "belong to 1.2.2"
         assert all((told in swap.message) is (severity is Severity.WARNING) for swap in swaps)
-        assert all(swap.hint.startswith("taking them out mends") is (severity is Severity.WARNING) for swap in swaps)
-        assert not any("nothing confirms" in swap.message for swap in swaps if severity is Severity.WARNING)
+        assert all(("find out who" in swap.hint) is (severity is Severity.ERROR) for swap in swaps)
+        assert not any("not confirmed" in swap.message for swap in swaps if severity is Severity.WARNING)

@@ -66,7 +66,7 @@ def test_what_a_move_takes_away_is_weighed_as_at_a_new_version(
     ]
     assert lost == told
     # The hashes that went were of other packages.
-    assert "put the hashes back" not in {change.hint for change in done.providers[0].changes}
+    assert "restore the hashes" not in {change.hint for change in done.providers[0].changes}
 
 
 def test_a_move_tells_other_constraints_and_hashes_that_stayed_while_the_version_changed() -> None:

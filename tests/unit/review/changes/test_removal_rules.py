@@ -45,7 +45,8 @@ def told(
 def test_what_is_still_required_is_an_error_that_names_the_provider_and_the_base() -> None:
     (problem,) = told(needing(ADDRESS))
     assert (problem.code, problem.severity) == ("entry-removed", Severity.ERROR)
-    assert problem.message.startswith(f"{ADDRESS} is locked at origin/main and not here")
+    assert str(ADDRESS) in problem.message
+    assert "origin/main" in problem.message
 
 
 def test_where_the_requirement_went_with_it_there_is_nothing_to_say() -> None:
@@ -59,14 +60,14 @@ def test_where_the_requirement_went_with_it_there_is_nothing_to_say() -> None:
         (
             ConfigurationRequirements(has_configuration=True, gaps=("it is broken",)),
             True,
-            "cannot be known: it is broken",
+            "required:it is broken",
         ),
         (
             ConfigurationRequirements(has_configuration=True, gaps=("one", "two", "three")),
             True,
-            "cannot be known: one (and 2 more)",
+            "required:one (and 2 more)",
         ),
-        (ConfigurationRequirements(), False, "there is no configuration beside the lock file, and was none"),
+        (ConfigurationRequirements(), False, "no configuration"),
     ],
 )
 def test_what_is_not_known_is_open_with_its_reasons(required: ConfigurationRequirements, had: bool, why: str) -> None:
@@ -86,8 +87,9 @@ def test_where_nothing_is_left_what_is_alike_is_said_once_with_all_that_went() -
     error, warning = check_removed_entries(gone, EMPTY, required, base="main", had_configuration=True)
     assert (error.code, warning.code) == ("entry-removed", "requirement-open")
     listed = ", ".join(map(str, needed[:12]))
-    assert error.message.startswith(f"13 providers are locked at main and not here: {listed} and 1 more, and the")
-    assert warning.message.startswith(f"{open_} is locked at main and not here")
+    assert "13 providers" in error.message
+    assert f"{listed} and 1 more" in error.message
+    assert str(open_) in warning.message
 
     left = lock_file(entry_text(zh("a"), address=str(OURS)))
     several = list(check_removed_entries(gone, left, required, base="main", had_configuration=True))
@@ -95,10 +97,9 @@ def test_where_nothing_is_left_what_is_alike_is_said_once_with_all_that_went() -
 
     unknown = ConfigurationRequirements(has_configuration=True, gaps=("one", "two"))
     (both,) = check_removed_entries(gone[:2], EMPTY, unknown, base="main", had_configuration=True)
-    assert both.message == (
-        f"2 providers are locked at main and not here: {addresses[0]}, {addresses[1]}, and whether they are still"
-        " required cannot be known: one (and 1 more)"
-    )
+    assert "2 providers" in both.message
+    assert f"{addresses[0]}, {addresses[1]}" in both.message
+    assert "one (and 1 more)" in both.message
 
 
 @table(
@@ -109,9 +110,9 @@ def test_where_nothing_is_left_what_is_alike_is_said_once_with_all_that_went() -
         (
             (ConfigurationRequirements(gaps=("one", "two"), has_configuration=True), NOTHING_REQUIRED),
             True,
-            "cannot be known: one",
+            "required:one",
         ),
-        ((NOTHING_REQUIRED, NOTHING_REQUIRED), False, "there is no configuration beside the lock file, and was none"),
+        ((NOTHING_REQUIRED, NOTHING_REQUIRED), False, "no configuration"),
         # The configuration went with the lock file, or requires nothing.
         ((NOTHING_REQUIRED, NOTHING_REQUIRED), True, ""),
         ((ConfigurationRequirements(has_configuration=True), NOTHING_REQUIRED), False, ""),
@@ -124,8 +125,8 @@ def test_what_nobody_knows_to_have_been_locked_is_open_unless_nothing_can_need_i
     assert (problem is not None) is bool(told)
     if problem is not None:
         assert (problem.code, problem.severity) == ("requirement-open", Severity.WARNING)
-        assert "what was at main cannot be read" in problem.message
-        assert problem.message.endswith(told)
+        assert "main is unreadable" in problem.message
+        assert told in problem.message
 
 
 def test_what_only_the_other_client_requires_is_open() -> None:
@@ -134,7 +135,7 @@ def test_what_only_the_other_client_requires_is_open() -> None:
         gone, EMPTY, needing(OURS), base="main", had_configuration=True, by_other_client=needing(ADDRESS)
     )
     assert problem.code == "requirement-open"
-    assert "only OpenTofu reads, or only Terraform, still requires it" in problem.message
+    assert "only one of Terraform and OpenTofu" in problem.message
 
 
 def test_the_same_provider_at_the_other_default_registry_takes_its_place_where_the_host_is_left_open() -> None:

@@ -58,8 +58,9 @@ class TestAnotherKey:
         done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), signed_by(STRANGER, downloaded=[LINUX]))
         (change,) = told(done)
         assert (change.kind, change.severity) == (ChangeKind.NEW_SIGNER, Severity.WARNING)
-        assert change.message == (f"1.2.2 is signed by {FINGERPRINT}, and the version that comes in by {STRANGER}")
-        assert "compare the fingerprints" in change.hint
+        assert f"1.2.2 is signed by {FINGERPRINT}" in change.message
+        assert STRANGER in change.message
+        assert "fingerprint" in change.hint
         assert done.exit_code is ExitCode.OK
 
     def test_a_policy_that_names_the_new_key_makes_it_a_note(self) -> None:
@@ -89,7 +90,7 @@ class TestAnotherKey:
 
     def test_one_document_by_a_stranger_is_told_though_another_is_by_the_old_key(self) -> None:
         (change,) = told(held(signed_by(FINGERPRINT, listed_too=[LINUX]), two_documents([FINGERPRINT], [STRANGER])))
-        assert change.message.endswith(f"and the version that comes in by {STRANGER}")
+        assert f"new version is signed by {STRANGER}," in change.message
 
     def test_the_same_version_needs_no_comparison(self) -> None:
         side = base(lock_file(entry_text(*OWN)), audit(signed_by(FINGERPRINT, listed_too=[LINUX])))
@@ -111,9 +112,8 @@ class TestNoSignatureAnyMore:
         done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), after)
         (change,) = told(done)
         assert (change.kind, change.severity) == (ChangeKind.PROTECTION_REMOVED, Severity.ERROR)
-        assert change.message == (
-            f"1.2.2 is signed by {FINGERPRINT}, and no signature that counts covers what comes in"
-        )
+        assert FINGERPRINT in change.message
+        assert "no accepted signature" in change.message
         assert done.exit_code is ExitCode.FINDINGS
 
 

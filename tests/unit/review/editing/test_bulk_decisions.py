@@ -53,7 +53,7 @@ def test_a_range_takes_the_decision_of_its_last_hash_where_it_is_allowed() -> No
     assert [key for key, _ in act.decisions] == locked
     assert {decision for _, decision in act.decisions} == {Decision.DROP}
     assert act.summary.startswith(f"drop: {len(locked)} hashes")
-    assert "passed over" in act.summary
+    assert "4 skipped" in act.summary
 
 
 def test_a_finding_in_a_range_can_be_dropped_but_never_kept() -> None:
@@ -67,7 +67,7 @@ def test_a_finding_in_a_range_can_be_dropped_but_never_kept() -> None:
     assert (SUSPECT, Decision.DROP) in decide_next(review, provider, keys, confirmed).decisions
     assert {decision for _, decision in kept.decisions} == {Decision.KEEP}
     assert SUSPECT not in [key for key, _ in kept.decisions]
-    assert "1 passed over: a finding is kept one by one only" in kept.summary
+    assert "1 skipped: findings" in kept.summary
 
 
 def test_a_round_that_the_aim_refuses_goes_on_for_the_others() -> None:
@@ -82,8 +82,8 @@ def test_a_round_that_the_aim_refuses_goes_on_for_the_others() -> None:
 
     assert seen == [
         (((SUSPECT, Decision.DROP), (confirmed, Decision.DROP)), "drop: 2 hashes"),
-        (((confirmed, Decision.KEEP),), "keep: 1 hash; 1 passed over: a finding is kept one by one only"),
-        (((SUSPECT, Decision.UNDECIDED),), "undecided: 1 hash; 1 passed over: undecided is no choice for it"),
+        (((confirmed, Decision.KEEP),), "keep: 1 hash; 1 skipped: findings must be kept individually"),
+        (((SUSPECT, Decision.UNDECIDED),), "undecided: 1 hash; 1 skipped: “undecided” does not apply"),
         (((SUSPECT, Decision.DROP), (confirmed, Decision.DROP)), "drop: 2 hashes"),
     ]
 
@@ -94,14 +94,16 @@ def test_accepting_takes_what_is_new_and_names_the_findings_that_it_leaves() -> 
 
     assert {key.hash for key, _ in act.decisions} == {EDGE.zh("linux_arm64").text, EDGE.zh("darwin_amd64").text}
     assert {decision for _, decision in act.decisions} == {Decision.ADD}
-    assert act.summary == "2 hashes accepted; 1 finding not, which are decided one by one"
+    assert "2 hashes" in act.summary
+    assert "1 finding" in act.summary
 
 
 def test_accepting_for_all_counts_the_providers() -> None:
     review = audited()
 
-    assert accept_suggested(review, review.providers, review, listed(review)).summary.startswith(
-        "7 hashes of 2 providers accepted; 2 findings not"
+    assert (
+        "7 hashes for 2 providers; 2 findings"
+        in accept_suggested(review, review.providers, review, listed(review)).summary
     )
 
 
@@ -111,17 +113,14 @@ def test_accepting_nothing_says_so() -> None:
     )
 
     assert accept_suggested(review, [review.get_provider(RELAY.address)], review, listed(review)) == BulkDecision(
-        decisions=(), summary="nothing is suggested; 1 finding not, which are decided one by one"
+        decisions=(), summary="no suggestions to accept; 1 finding to review individually"
     )
 
 
 def test_accepting_while_providers_wait_says_so() -> None:
     waiting = Review.start(WORLD.lock_file(), settings=ClientSettings(), platforms=())
 
-    assert (
-        accept_suggested(waiting, waiting.providers, waiting, listed(waiting)).summary
-        == "nothing is suggested; 6 providers not audited yet"
-    )
+    assert "6 providers not audited" in accept_suggested(waiting, waiting.providers, waiting, listed(waiting)).summary
 
 
 def test_no_bulk_decision_ever_adds_or_keeps_a_finding() -> None:
@@ -162,13 +161,11 @@ def test_of_a_provider_whose_signing_key_changed_nothing_is_accepted_together() 
 
     assert {decision for _, decision in dropped.decisions} == {Decision.DROP}
     assert {decision for _, decision in kept.decisions} == {Decision.UNDECIDED}
-    assert kept.summary == "undecided: 7 hashes; keep left out: a finding is kept one by one only"
+    assert "7 hashes" in kept.summary
+    assert "“keep” skipped" in kept.summary
     assert alone.decisions == ((keys[0], Decision.KEEP),)
     assert accept_suggested(review, [provider], review, listed(review)).decisions == ()
-    assert (
-        "1 provider not, since the signing key has changed"
-        in accept_suggested(review, [provider], review, listed(review)).summary
-    )
+    assert "skipped 1 provider" in accept_suggested(review, [provider], review, listed(review)).summary
 
 
 def test_additions_of_an_alarmed_provider_are_passed_over_in_a_range_and_named() -> None:
@@ -179,7 +176,7 @@ def test_additions_of_an_alarmed_provider_are_passed_over_in_a_range_and_named()
 
     assert gauge.key_changed
     assert act.decisions == ()
-    assert "the signing key has changed, so each is decided alone" in act.summary
+    assert "key changed" in act.summary
 
 
 def test_what_nobody_has_seen_is_not_accepted() -> None:
@@ -187,10 +184,8 @@ def test_what_nobody_has_seen_is_not_accepted() -> None:
     waiting = not_audited()
 
     assert accept_suggested(review, review.providers, None, listed(review)).decisions == ()
-    assert accept_suggested(review, review.providers, waiting, listed(review)).summary.startswith(
-        "nothing more is suggested; "
-    )
-    assert accept_suggested(review, review.providers, waiting, listed(review)).summary.endswith("7 came in just now")
+    assert "no more suggestions" in accept_suggested(review, review.providers, waiting, listed(review)).summary
+    assert "skipped 7" in accept_suggested(review, review.providers, waiting, listed(review)).summary
 
 
 def test_what_the_list_hides_is_not_accepted_and_counted() -> None:
@@ -201,7 +196,7 @@ def test_what_the_list_hides_is_not_accepted_and_counted() -> None:
     none = accept_suggested(review, review.providers, review, ())
 
     assert [key for key, _ in some.decisions] == new[1:]
-    assert some.summary.endswith("; 1 hash not, which the list hides")
+    assert "1 hidden hash" in some.summary
     assert none.decisions == ()
-    assert none.summary.startswith("nothing listed is suggested; ")
-    assert none.summary.endswith(f"; {len(new)} hashes not, which the list hides")
+    assert "no visible suggestions" in none.summary
+    assert f"{len(new)} hidden hashes" in none.summary

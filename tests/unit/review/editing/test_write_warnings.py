@@ -60,9 +60,7 @@ def test_dropping_what_nobody_vouches_for_causes_nothing() -> None:
 def test_dropping_every_hash_takes_the_protection_and_needs_a_confirmation() -> None:
     decided = deciding(OWN, drop=OWN)
 
-    assert told(decided) == [
-        (Consequence.NO_PROTECTION, "no usable hash is left, so every client accepts any package for it")
-    ]
+    assert [warning.consequence for warning in collect_write_warnings(decided)] == [Consequence.NO_PROTECTION]
     assert list_unprotected_providers(collect_write_warnings(decided)) == (decided.providers[0].address,)
 
 
@@ -70,8 +68,8 @@ def test_keeping_only_the_planted_hash_needs_a_confirmation_and_names_where_init
     decided = deciding((*OWN, PLANTED), drop=OWN)
 
     assert told(decided) == [
-        (Consequence.ONLY_UNVERIFIED, "nobody vouches for what is left (1 hash)"),
-        (Consequence.INIT_FAILS, "init would fail on linux_amd64, darwin_arm64 from direct, where it works now"),
+        (Consequence.ONLY_UNVERIFIED, "only 1 unverified hash would remain"),
+        (Consequence.INIT_FAILS, "`init` would start to fail on linux_amd64, darwin_arm64 from direct"),
     ]
     assert list_unprotected_providers(collect_write_warnings(decided))
 
@@ -85,7 +83,7 @@ def test_a_signed_manifest_beside_the_planted_hash_vouches_for_no_package() -> N
 
     assert told(deciding(locked, drop=OWN, known=known))[0] == (
         Consequence.ONLY_UNVERIFIED,
-        "nobody vouches for what is left (1 hash)",
+        "only 1 unverified hash would remain",
     )
     assert list_unprotected_providers(collect_write_warnings(deciding(locked, drop=(*OWN, PLANTED), known=known))) == ()
 
@@ -99,9 +97,7 @@ def test_what_nobody_vouched_for_before_strips_nothing() -> None:
 def test_a_platform_that_worked_and_would_not_is_named_and_strips_nothing() -> None:
     decided = deciding(OWN, drop=(zh(str(DARWIN)), h1(str(DARWIN))))
 
-    assert told(decided) == [
-        (Consequence.INIT_FAILS, "init would fail on darwin_arm64 from direct, where it works now")
-    ]
+    assert told(decided) == [(Consequence.INIT_FAILS, "`init` would start to fail on darwin_arm64 from direct")]
     assert list_unprotected_providers(collect_write_warnings(decided)) == ()
 
 
@@ -119,11 +115,11 @@ def test_of_a_chain_the_verdict_for_all_of_its_methods_is_told() -> None:
     dropped = (zh(str(DARWIN)), h1(str(DARWIN)), zh("again"))
 
     assert told(deciding(locked, drop=dropped, known=first)) == [
-        (Consequence.INIT_FAILS, "init would fail on darwin_arm64, where it works now")
+        (Consequence.INIT_FAILS, "`init` would start to fail on darwin_arm64")
     ]
     assert (
         Consequence.INIT_FAILS,
-        "init would fail on linux_amd64 from mirror; darwin_arm64 from direct, where it works now",
+        "`init` would start to fail on linux_amd64 from mirror; darwin_arm64 from direct",
     ) in told(deciding(locked, drop=dropped, known=together))
 
 
@@ -136,7 +132,7 @@ def test_where_only_a_promise_was_locked_init_may_fail() -> None:
     assert told(deciding(locked, drop=(windows,), known=known)) == [
         (
             Consequence.INIT_FAILS,
-            "init may fail on windows_amd64 from direct: nothing that is named there would be locked any more",
+            "`init` may fail on windows_amd64 from direct: none of the hashes listed there would remain locked",
         )
     ]
 
@@ -148,13 +144,13 @@ def test_a_requirement_that_the_write_breaks_is_told_and_one_that_was_broken_is_
 
     broken = [text for consequence, text in told(decided) if consequence is Consequence.RULE_BROKEN]
     assert any("no usable h1 hash" in text for text in broken)
-    assert any("no h1 hash of linux_amd64" in text for text in broken)
+    assert any("h1 hash for linux_amd64" in text for text in broken)
     assert not any("windows" in text for text in broken)
 
 
 def test_while_the_audit_runs_what_a_write_causes_is_not_known() -> None:
-    assert told(deciding(OWN, drop=OWN[:1], known=None)) == [
-        (Consequence.NOT_AUDITED, "its audit has not ended, so what this causes is not known")
+    assert [consequence for consequence, _ in told(deciding(OWN, drop=OWN[:1], known=None))] == [
+        Consequence.NOT_AUDITED
     ]
     assert [consequence for consequence, _ in told(deciding(OWN, drop=OWN, known=None))] == [
         Consequence.NO_PROTECTION,

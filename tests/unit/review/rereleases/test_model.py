@@ -131,9 +131,9 @@ def test_the_most_alike_is_for_the_same_machine_first_and_then_has_the_same_file
 def test_the_lines_never_say_more_than_was_seen() -> None:
     assert list(format_rereleases([])) == []
     told = "\n".join(format_rereleases([FOUND]))
-    assert "? no earlier run saw that it was this version's" in told
-    assert "signed by nobody today; who signed then is not known" in told
-    assert "? what is other today is not known: its bytes are gone" in told
+    assert "? no earlier run saw this package in this version" in told
+    assert "now signed by no accepted key (previous signer unknown)" in told
+    assert "? cannot compare with the current package: its bytes are gone" in told
     made = replace(
         FOUND,
         states=(state(MAY, had=True), state(JUNE, OTHER, had=False)),
@@ -145,10 +145,10 @@ def test_the_lines_never_say_more_than_was_seen() -> None:
         diff=PackageDiff(before="old", after="new", files=(), unchanged=3),
     )
     told = "\n".join(format_rereleases([made]))
-    assert "it when it was asked on 2026-05-01, and first without it on 2026-06-01" in told
-    assert f"signed by another key than then: {'B' * 40} today, {'A' * 40} then" in told
-    assert "seen at some place, last on 2026-06-01" in told
-    assert "▲ another archive with the same files, beside the darwin_arm64 package of today" in told
+    assert "had this package on 2026-05-01, but not on 2026-06-01" in told
+    assert f"signing key changed from {'A' * 40} to {'B' * 40}" in told
+    assert "seen at an unknown source, last on 2026-06-01" in told
+    assert "▲ same files in a different archive, compared with the closest current package (darwin_arm64)" in told
 
 
 URL = "https://user:secret@dl.example.test/w.zip?token=1"
@@ -187,10 +187,10 @@ def test_a_journal_tells_since_when_something_else_is_given_out() -> None:
     ]
     assert {each.url for each in found} == {"https://dl.example.test/w.zip"}
     told = "\n".join(format_rereleases([replace(FOUND, downloads=found)]))
-    assert f"{OLD} was seen; locked are" in told
-    assert "▲ it was this version's, as the metadata of a registry had it" in told
-    assert f"a backfill got other bytes from https://dl.example.test/w.zip on 2026-06-01: {NEW}" in told
-    assert "a backfill got it from https://dl.example.test/w.zip on 2026-05-01" in told
+    assert f"{OLD} was seen. Locked hashes" in told
+    assert "▲ registry metadata listed this package for this version" in told
+    assert f"downloaded a different package from https://dl.example.test/w.zip on 2026-06-01: {NEW}" in told
+    assert "downloaded this package from https://dl.example.test/w.zip on 2026-05-01" in told
     assert "a backfill found nothing at https://dl.example.test/w.zip on 2026-07-01" in told
     assert "? no earlier run saw" in "\n".join(format_rereleases([replace(FOUND, downloads=found[:1])]))
     # A key that is in two places stands for both; only what was seen whole has an h1.

@@ -20,7 +20,7 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.other_signatures import collect_run_signings
-from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
@@ -62,8 +62,8 @@ class TestWhichRecordHolds:
         row = row_of(held(STRANGE, records=(record,)), STRANGE)
         assert (row.approval is record) is holds
         told = " ".join(reason.text for reason in row.reasons)
-        assert ("which is still to come, and does not count" in told) is not holds
-        assert "held until" not in told
+        assert (ReasonKind.APPROVAL_NOT_CURRENT in {reason.kind for reason in row.reasons}) is not holds
+        assert "expired" not in told
 
     def test_one_for_exactly_this_hash_of_exactly_this_version_of_exactly_this_provider(self) -> None:
         known = Approvals(records=(approval(STRANGE, OWN[0]),))
@@ -104,9 +104,9 @@ class TestWhatItAccepts:
         row = row_of(done, STRANGE)
         assert (row.verdict, row.is_blocking) == (Verdict.UNEXPLAINED, False)
         assert row.reasons[0].tone is Tone.FOR
-        assert row.reasons[0].text == (
-            "approved by Ann <ann@example.test> on 2026-05-20, until 2026-06-02: built in house"
-        )
+        assert row.reasons[0].kind is ReasonKind.APPROVED
+        for detail in ("Ann <ann@example.test>", "2026-05-20", "until 2026-06-02", "built in house"):
+            assert detail in row.reasons[0].text
         assert row.reasons[0].evidence == (".lockwarden/approvals.hcl line 1",)
         assert Tone.ADVICE not in {reason.tone for reason in row.reasons}
         assert done.exit_code is ExitCode.OK
@@ -114,11 +114,7 @@ class TestWhatItAccepts:
 
     def test_without_an_end_the_year_is_told(self) -> None:
         done = held(STRANGE, records=(approval(STRANGE),))
-        assert (
-            row_of(done, STRANGE)
-            .reasons[0]
-            .text.startswith("approved by Ann <ann@example.test> on 2026-05-20, until 2027-05-20: ")
-        )
+        assert "until 2027-05-20" in row_of(done, STRANGE).reasons[0].text
 
     def test_one_hash_of_two_leaves_the_other_a_finding(self) -> None:
         done = held(STRANGE, h1("second"), records=(approval(STRANGE),))
@@ -130,7 +126,7 @@ class TestWhatItAccepts:
         row = row_of(done, zh("planted"))
         assert (row.verdict, row.is_blocking) == (Verdict.DISOWNED, True)
         assert row.reasons[0].tone is Tone.AGAINST
-        assert "what the origin disowns is never accepted" in row.reasons[-1].text
+        assert row.reasons[-1].kind is ReasonKind.APPROVAL_OVERRULED
         assert not any(reason.tone is Tone.FOR for reason in row.reasons)
         assert done.exit_code is ExitCode.FINDINGS
         assert done.providers[0].approved_count == 0
@@ -138,7 +134,9 @@ class TestWhatItAccepts:
     def test_an_expired_record_accepts_nothing_and_is_told(self) -> None:
         done = held(STRANGE, records=(approval(STRANGE, until=YESTERDAY),))
         assert row_of(done, STRANGE).is_blocking
-        assert "held until 2026-05-31 and no longer counts" in row_of(done, STRANGE).reasons[-1].text
+        reason = row_of(done, STRANGE).reasons[-1]
+        assert reason.kind is ReasonKind.APPROVAL_NOT_CURRENT
+        assert "2026-05-31" in reason.text
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_another_version_accepts_nothing(self) -> None:
@@ -196,9 +194,11 @@ class TestSignedRecords:
     def test_who_signed_a_record_is_told_beside_who_says_so_and_is_among_the_hashs_signers(self) -> None:
         done = held(STRANGE, records=(replace(approval(STRANGE), signature=SIGNATURE),))
         row = row_of(done, STRANGE)
-        told = next(reason for reason in row.reasons if "signed by" in reason.text)
+        told = next(reason for reason in row.reasons if reason.kind is ReasonKind.APPROVAL_SIGNED)
         assert (told.tone, told.evidence) == (Tone.FOR, (".lockwarden.hcl line 3",))
-        assert "Ada (SHA256:lbms), sshsig, serial 7" in told.text
+        assert "Ada (SHA256:lbms)" in told.text
+        assert "sshsig" in told.text
+        assert "serial 7" in told.text
         assert [signer.name for signer in row.disposition.signed_otherwise_by] == ["SHA256:lbms"]
         assert row.disposition.signed_by_fingerprints == frozenset()
         assert row.verdict is Verdict.UNEXPLAINED

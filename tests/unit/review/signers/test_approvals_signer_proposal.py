@@ -35,7 +35,7 @@ def test_it_is_a_comment_that_trusts_nobody_and_a_rule_once_its_marks_are_gone()
 def test_a_file_without_records_and_without_a_name_is_proposed_for_every_provider() -> None:
     text = propose_approval_signers(replace(APPROVALS, records=(), signer=""), (UNNAMED,)).decode()
     assert 'providers = ["*/*/*"]' in text
-    assert "owner" not in text
+    assert "owner=" not in text.replace(" ", "")
 
 
 @table(

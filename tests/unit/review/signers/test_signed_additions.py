@@ -66,8 +66,8 @@ def test_the_signer_of_what_is_added_is_told_before_it_is_written() -> None:
     keys = [(HashKey.from_hash(provider.address, hash_), Decision.ADD) for hash_ in (zh("linux"), zh("darwin"))]
     decided = begun.with_decisions(Decisions().decide(keys))
     told = [each for each in collect_write_warnings(decided) if each.consequence is Consequence.SIGNED_OTHERWISE]
-    who = f"{COSIGN_KEY} (cosign-key), whom policy.hcl line 3 names"
-    assert [each.text for each in told] == [f"2 hashes signed by {who}, 1 of which no client would record by itself"]
+    who = f"{COSIGN_KEY} (cosign-key), trusted by policy.hcl line 3"
+    assert [each.text for each in told] == [f"2 hashes signed by {who} (`init` would not add 1 of them)"]
     assert not told[0].removes_protection
     assert [*describe_signed_additions(provider, [zh("linux")])] == [f"1 hash signed by {who}"]
     assert [*describe_signed_additions(provider, [])] == []
@@ -107,7 +107,7 @@ def test_a_signer_without_a_name_and_an_identity_are_proposed_as_far_as_they_go(
     assert 'signing_identity "release" {' in whole
     assert '  source_repository = "https://git.example.test"' in whole
     assert nameless == (
-        "registry.example.test/acme/widget is signed by a cosign key, too, which its signature does not name.",
+        "registry.example.test/acme/widget also has a cosign signature that does not identify its key.",
     )
 
 
@@ -115,7 +115,8 @@ def test_where_nobody_could_look_is_a_warning_only_where_a_rule_waits_for_a_sign
     gap = replace(answer(MIRROR), signature_gaps=("the tag x could not be asked for",))
     (named,), (bare,) = (tuple(report_other_signatures(audit(gap), ruled=ruled)) for ruled in (True, False))
     assert (named.severity, bare.severity) == (Severity.WARNING, Severity.NOTE)
-    assert "is not fully known: the tag x could not be asked for" in named.message
+    assert named.code == "signatures-unasked"
+    assert gap.signature_gaps[0] in named.message
 
 
 def test_each_state_has_its_own_code_and_weight() -> None:

@@ -27,7 +27,7 @@ def test_whoever_would_trust_another_key_than_the_one_that_is_named_is_warned() 
 
     assert review.get_provider(KILN.address).key_changed
     assert get_key_trust(policy, KILN.address, use.key.fingerprint) is False
-    assert build_trust_warning(policy, use).startswith("This is not the key that ")
+    assert "different key" in build_trust_warning(policy, use)
     assert is_distrusted(policy, use)
     assert not is_trusted(policy, use)
 

@@ -27,6 +27,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.observations import Basis, ListShape
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage
@@ -76,65 +77,70 @@ def judged(
 
 
 @table(
-    ("hash_", "source_answers", "verdict", "words"),
+    ("hash_", "source_answers", "verdict", "expected"),
     [
         # What a list names and nobody could fetch is open.
         (h1("darwin_arm64"), [denied()], Verdict.UNCHECKED, CREDENTIALS),
-        (STRANGE, [denied()], Verdict.UNCHECKED, "the package of darwin_arm64 could not be had: 404"),
+        (STRANGE, [denied()], Verdict.UNCHECKED, ReasonKind.PACKAGE_FAILED),
         (h1("linux_amd64"), [denied(every=True)], Verdict.UNCHECKED, CREDENTIALS),
         (h1("linux_amd64"), [denied()], Verdict.CONFIRMED, "computed"),
         (STRANGE, [denied(listed=False)], Verdict.UNCHECKED, CREDENTIALS),
         # What no list names and the registry does not have is no package of the release.
-        (STRANGE, [denied(listed=False, absent=True)], Verdict.UNEXPLAINED, "none has this h1"),
+        (STRANGE, [denied(listed=False, absent=True)], Verdict.UNEXPLAINED, ReasonKind.NO_EVIDENCE),
         # The signed list speaks of a zh whether or not a package can be had.
         (zh("darwin_arm64"), [denied()], Verdict.CONFIRMED, "signed"),
-        (zh("nobody made this"), [denied()], Verdict.DISOWNED, "not one of them"),
+        (zh("nobody made this"), [denied()], Verdict.DISOWNED, ReasonKind.NOT_IN_SIGNED_LIST),
         # A release or a provider that is denied as a whole: nothing was hashed.
         (STRANGE, [GONE], Verdict.UNCHECKED, CREDENTIALS),
-        (zh("nobody made this"), [GONE], Verdict.UNCHECKED, "was there to be hashed: no such provider"),
-        (STRANGE, [BARE], Verdict.UNCHECKED, "check the address and the version"),
+        (zh("nobody made this"), [GONE], Verdict.UNCHECKED, "no such provider"),
+        (STRANGE, [BARE], Verdict.UNCHECKED, "address and version"),
         (STRANGE, [GONE, NO_MIRROR], Verdict.UNCHECKED, CREDENTIALS),
-        (STRANGE, [GONE, DOWN_MIRROR], Verdict.UNCHECKED, "ask again when the source answers"),
-        (STRANGE, [GONE, HALF_MIRROR], Verdict.UNCHECKED, "the package of darwin_arm64 could not be had: 404"),
-        (STRANGE, [GONE, FULL_MIRROR], Verdict.UNEXPLAINED, "no other source has such a package"),
+        (STRANGE, [GONE, DOWN_MIRROR], Verdict.UNCHECKED, "check again when the source"),
+        (STRANGE, [GONE, HALF_MIRROR], Verdict.UNCHECKED, ReasonKind.PACKAGE_FAILED),
+        (STRANGE, [GONE, FULL_MIRROR], Verdict.UNEXPLAINED, ReasonKind.NO_EVIDENCE),
         (h1("m"), [GONE, FULL_MIRROR], Verdict.CONFIRMED, "computed"),
         # Whoever denies the provider as a whole may hide it, and a mirror's list is of what the mirror holds.
-        (STRANGE, [HIDDEN, FULL_MIRROR], Verdict.UNCHECKED, "does not show which packages acme/widget 1.2.3 has"),
+        (STRANGE, [HIDDEN, FULL_MIRROR], Verdict.UNCHECKED, ReasonKind.PLATFORMS_UNKNOWN),
         (zh("nobody made this"), [HIDDEN, FULL_MIRROR], Verdict.UNCHECKED, CREDENTIALS),
-        (STRANGE, [HIDDEN, HALF_MIRROR], Verdict.UNCHECKED, "the package of darwin_arm64 could not be had: 404"),
+        (STRANGE, [HIDDEN, HALF_MIRROR], Verdict.UNCHECKED, ReasonKind.PACKAGE_FAILED),
         (h1("m"), [HIDDEN, FULL_MIRROR], Verdict.CONFIRMED, "computed"),
         # What lies unpacked says nothing of any archive.
-        (zh("nobody made this"), [GONE, UNPACKED], Verdict.UNCHECKED, "linux_amd64 unpacked, and a folder has no zh"),
+        (zh("nobody made this"), [GONE, UNPACKED], Verdict.UNCHECKED, ReasonKind.PACKAGE_UNPACKED),
         (
             zh("nobody made this"),
             [GONE, HALF_MIRROR],
             Verdict.UNCHECKED,
-            "the package of darwin_arm64 could not be had",
+            ReasonKind.PACKAGE_FAILED,
         ),
-        (STRANGE, [GONE, UNPACKED], Verdict.UNEXPLAINED, "no other source has such a package"),
+        (STRANGE, [GONE, UNPACKED], Verdict.UNEXPLAINED, ReasonKind.NO_EVIDENCE),
     ],
 )
-def test_a_situation(hash_: Hash, source_answers: list[SourceResult], verdict: Verdict, words: str) -> None:
+def test_a_situation(
+    hash_: Hash, source_answers: list[SourceResult], verdict: Verdict, expected: ReasonKind | str
+) -> None:
     judgement = judged(hash_, *source_answers)
     assert judgement.verdict is verdict
-    assert words in "\n".join(reason.text for reason in judgement.reasons)
+    if isinstance(expected, ReasonKind):
+        assert expected in {reason.kind for reason in judgement.reasons}
+    else:
+        assert any(expected in reason.text for reason in judgement.reasons)
 
 
 @table(
-    ("outcome", "hint", "words"),
+    ("outcome", "hint", "expected"),
     [
-        (Outcome.NOT_ASKED, "", "downloading the package of darwin_arm64 would settle it"),
+        (Outcome.NOT_ASKED, "", "darwin_arm64 to verify"),
         (Outcome.NO_ANSWER, "try later", "try later"),
-        (Outcome.NO_ANSWER, "", "ask again when the source gives out the package"),
-        (Outcome.NOT_THERE, "", "ask again when the source gives out the package"),
+        (Outcome.NO_ANSWER, "", "package is available"),
+        (Outcome.NOT_THERE, "", "package is available"),
         (Outcome.NOT_THERE, CREDENTIALS, CREDENTIALS),
-        (Outcome.ANSWERED, "", "a package that the source's own documents stand behind would settle it"),
+        (Outcome.ANSWERED, "", "operator"),
     ],
 )
-def test_what_settles_it_fits_why_it_is_open(outcome: Outcome, hint: str, words: str) -> None:
+def test_what_settles_it_fits_why_it_is_open(outcome: Outcome, hint: str, expected: str) -> None:
     known = origin_with(LINUX, listed_too=[DARWIN])
     failed = replace(known, packages=(*known.packages, package(DARWIN, outcome=outcome, detail="why", hint=hint)))
-    assert words in judged(STRANGE, failed).reasons[-1].text
+    assert expected in judged(STRANGE, failed).reasons[-1].text
 
 
 @table(("hint", "then"), [("try later", "; try later"), ("", "")])
@@ -145,7 +151,7 @@ def test_a_package_that_was_not_asked_for_settles_it_only_perhaps_where_another_
     failed = package(LINUX, outcome=Outcome.NO_ANSWER, detail="503", hint=hint)
     unseen = package(DARWIN, outcome=Outcome.NOT_ASKED, detail="")
     said = judged(STRANGE, replace(known, packages=(failed, unseen))).reasons
-    assert said[-1].text == f"downloading the package of darwin_arm64 may settle it{then}"
+    assert said[-1].text.endswith(f"darwin_arm64, which may verify this hash{then}")
 
 
 def test_a_release_that_no_source_has_leaves_pinned_keys_nothing_to_refuse() -> None:
@@ -175,65 +181,70 @@ FAILED = replace(
 
 
 @table(
-    ("hash_", "source_answers", "told", "advice"),
+    ("hash_", "source_answers", "kind", "advice"),
     [
-        (STRANGE, [unasked("leave --offline out")], "was not asked", "leave --offline out"),
-        (STRANGE, [unasked()], "was not asked", "ask again when the source answers"),
+        (STRANGE, [unasked("leave --offline out")], ReasonKind.SOURCE_NOT_QUERIED, "leave --offline out"),
+        (STRANGE, [unasked()], ReasonKind.SOURCE_NOT_QUERIED, "check again when the source"),
         (
             STRANGE,
             [replace(unasked("renew the token"), outcome=Outcome.NO_ANSWER)],
-            "did not answer",
+            ReasonKind.SOURCE_FAILED,
             "renew the token",
         ),
         # The version is wrong, not the hash, as far as anybody knows.
-        (STRANGE, [WITHDRAWN, FULL_MIRROR], "no other source has", "choose a listed version; a hash of a release that"),
-        (STRANGE, [BARE, FULL_MIRROR], "no other source has", "check the address and the version; a hash of"),
+        (STRANGE, [WITHDRAWN, FULL_MIRROR], ReasonKind.NO_EVIDENCE, "choose a listed version"),
+        (STRANGE, [BARE, FULL_MIRROR], ReasonKind.NO_EVIDENCE, "address and version"),
         (
             STRANGE,
             [HIDDEN, FULL_MIRROR],
-            "does not show",
-            f"a source that has all of the release would settle it; {CREDENTIALS}",
+            ReasonKind.PLATFORMS_UNKNOWN,
+            f"every package of this release; {CREDENTIALS}",
         ),
-        (zh("x"), [GONE, UNPACKED], "a folder has no zh", "a source that has the package as an archive would settle"),
+        (zh("x"), [GONE, UNPACKED], ReasonKind.PACKAGE_UNPACKED, "archive"),
         # A package that was looked at is not told to be downloaded.
-        (STRANGE, [GONE, HALF_MIRROR], "could not be had", "ask again when the source gives out the package"),
+        (STRANGE, [GONE, HALF_MIRROR], ReasonKind.PACKAGE_FAILED, "package is available"),
         (
             STRANGE,
             [HIDDEN, replace(HALF_MIRROR, packages=())],
-            "not downloaded",
-            "downloading the package of darwin_arm64 would",
+            ReasonKind.PACKAGE_NOT_DOWNLOADED,
+            "darwin_arm64 to verify",
         ),
         (
             STRANGE,
             [origin_with(LINUX, listed_too=LATER)],
-            "not downloaded",
-            "downloading every platform of the release",
+            ReasonKind.PACKAGE_NOT_DOWNLOADED,
+            "every platform",
         ),
-        (STRANGE, [replace(origin_with(LINUX, listed_too=LATER), platforms=None)], "does not say", "downloading every"),
+        (
+            STRANGE,
+            [replace(origin_with(LINUX, listed_too=LATER), platforms=None)],
+            ReasonKind.PLATFORMS_UNKNOWN,
+            "every platform",
+        ),
         # The list of checksums alone can settle a zh.
-        (zh("x"), [replace(origin_with(LINUX), lists=())], "cannot be used", "the problems of the source tell why"),
-        (zh("x"), [replace(FAILED, lists=())], "cannot be used", "try later"),
+        (zh("x"), [replace(origin_with(LINUX), lists=())], ReasonKind.CHECKSUMS_UNUSABLE, "resolve the problems"),
+        (zh("x"), [replace(FAILED, lists=())], ReasonKind.CHECKSUMS_UNUSABLE, "try later"),
         (
             zh("x"),
             [replace(origin_with(LINUX), lists=(zh_list(zh("linux_amd64"), complete=False),))],
-            "do not cover",
-            "ask again when the source answers for every platform",
+            ReasonKind.CHECKSUMS_INCOMPLETE,
+            "every platform",
         ),
     ],
 )
 def test_what_is_advised_helps_in_the_situation(
-    hash_: Hash, source_answers: list[SourceResult], told: str, advice: str
+    hash_: Hash, source_answers: list[SourceResult], kind: ReasonKind, advice: str
 ) -> None:
     *reasons, last = judged(hash_, *source_answers).reasons
-    assert any(told in reason.text for reason in reasons)
-    assert last.text.startswith(advice)
+    assert kind in {reason.kind for reason in reasons}
+    assert advice in last.text
 
 
 def test_of_several_open_packages_the_one_that_a_hash_is_claimed_for_is_what_settles_it() -> None:
     claimed = (STRANGE, reported(platform=DARWIN, shape=ListShape.PACKAGES))
     known = origin_with(LINUX, listed_too=[DARWIN, WINDOWS])
     open_ = replace(known, observations=(*known.observations, claimed))
-    assert judged(STRANGE, open_).reasons[-1].text == "downloading the package of darwin_arm64 would settle it"
+    assert "for darwin_arm64 to verify" in judged(STRANGE, open_).reasons[-1].text
     failed = package(DARWIN, outcome=Outcome.NO_ANSWER, detail="503", hint="the server is broken; try later")
     asked = replace(open_, packages=(*open_.packages, failed))
     assert judged(STRANGE, asked).reasons[-1].text == "the server is broken; try later"

@@ -20,29 +20,32 @@ def told(observation: Observation, *, counts: bool = True, contradiction: str = 
 @table(
     ("observation", "sentence"),
     [
-        (signed(), "SHA256SUMS line 1 is signed on 2026-05-01 by 89ABCDEF01234567: the signature is good"),
+        (signed(), "SHA256SUMS line 1 was signed by 89ABCDEF01234567 on 2026-05-01: good signature"),
         (
             signed(state=SignatureState.EXPIRED_KEY),
-            "SHA256SUMS line 1 is signed on 2026-05-01 by 89ABCDEF01234567: expired key, valid when it signed",
+            "SHA256SUMS line 1 was signed by 89ABCDEF01234567 on 2026-05-01: expired key, valid at signing time",
         ),
         (
             signed(state=SignatureState.REVOKED),
-            "SHA256SUMS line 1 is signed on 2026-05-01 by 89ABCDEF01234567: revoked key",
+            "SHA256SUMS line 1 was signed by 89ABCDEF01234567 on 2026-05-01: revoked key",
         ),
         (
             replace(signed(), signed_at=None, line=None),
-            "SHA256SUMS is signed by 89ABCDEF01234567: the signature is good",
+            "SHA256SUMS was signed by 89ABCDEF01234567: good signature",
         ),
-        (reported(file_name="a.zip"), "the origin registry lists it in SHA256SUMS as a.zip"),
-        (reported(), "the origin registry lists it in SHA256SUMS"),
-        (reported(LINUX, shape=ListShape.PACKAGES), "the origin registry reports it in “packages” for linux_amd64"),
-        (trusted(LINUX), "the trusted mirror mirror lists it"),
-        (listed(LINUX), "mirror claims it for linux_amd64, which proves nothing"),
-        (listed(), "mirror claims it, which proves nothing"),
-        (computed(LINUX), "computed here from the linux_amd64 package of direct"),
+        (reported(file_name="a.zip"), "listed by the origin registry in SHA256SUMS as a.zip"),
+        (reported(), "listed by the origin registry in SHA256SUMS"),
+        (
+            reported(LINUX, shape=ListShape.PACKAGES),
+            "reported by the origin registry for linux_amd64 in its “packages” metadata",
+        ),
+        (trusted(LINUX), "listed by the trusted mirror mirror"),
+        (listed(LINUX), "listed by mirror for linux_amd64 (not proof of authenticity)"),
+        (listed(), "listed by mirror (not proof of authenticity)"),
+        (computed(LINUX), "computed locally from the linux_amd64 package (source: direct)"),
         (
             computed(LINUX, source=FOLDER, basis=Basis.DIRECTORY),
-            "computed here from the linux_amd64 directory of folder",
+            "computed locally from the linux_amd64 directory (source: folder)",
         ),
     ],
 )
@@ -57,9 +60,9 @@ def test_what_counts_speaks_for_the_hash_and_the_rest_is_a_note() -> None:
 
 def test_a_contradiction_and_a_refusal_speak_against_it_and_say_why() -> None:
     contradicted = told(computed(LINUX), counts=False, contradiction="the origin has other bytes")
-    assert (contradicted.tone, contradicted.text.endswith("; but the origin has other bytes")) == (Tone.AGAINST, True)
+    assert (contradicted.tone, contradicted.text.endswith("but the origin has other bytes")) == (Tone.AGAINST, True)
     refused = told(reported(refused="the list is not signed"), counts=False)
-    assert (refused.tone, refused.text.endswith("; but the list is not signed")) == (Tone.AGAINST, True)
+    assert (refused.tone, refused.text.endswith("but the list is not signed")) == (Tone.AGAINST, True)
 
 
 def test_the_evidence_has_whole_fingerprints_digests_and_addresses() -> None:

@@ -40,7 +40,7 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule, TrustedKey
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import ReviewContext, build_evidence
-from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.recorded_evidence import mark_as_recorded, restrict_untrusted_bundle
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.clients import ClientSettings
@@ -98,11 +98,13 @@ def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_
         assert len(recorded.reasons) == len(asked.reasons) + 1
         last = recorded.reasons[-1]
         assert last.tone is Tone.NOTE
-        assert last.text.startswith("recorded on 2026-06-01 12:00 UTC, 3 days ago, by alice@example.test")
-        assert last.text.endswith("verified again here") is (hash_ == zh("linux_amd64"))
+        assert last.kind is ReasonKind.FROM_BUNDLE
+        assert all(detail in last.text for detail in ("2026-06-01 12:00 UTC", "3 days ago", "alice@example.test"))
+        assert last.text.endswith("verified again locally") is (hash_ == zh("linux_amd64"))
     told = " ".join(reason.text for reason in judged(h1("linux_amd64"), VOUCHED, origin).reasons)
-    assert "computed on 2026-06-01 from the linux_amd64 package of direct by whoever made the evidence" in told
-    assert "computed here" not in told
+    assert "2026-06-01" in told
+    assert "not locally" in told
+    assert "computed locally" not in told
     unlocked = mark_as_recorded(audit(origin), VOUCHED)
     offered = evaluate_unlocked_hash(
         zh("darwin_arm64"), build_evidence(ReviewContext().apply_policy_to(unlocked), frozenset()), recorded="x"
@@ -143,19 +145,17 @@ def test_a_key_of_the_policy_that_signed_the_file_vouches_for_its_providers_in_i
         assert judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(key)).verdict is verdict
         assert judged(h1("linux_amd64"), UNSIGNED, origin, policy=policy_with(key)).verdict is Verdict.UNCHECKED
     told = judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(ssh_key())).reasons[-1].text
-    assert told.endswith("by Build team of .lockwarden.hcl line 7")
+    assert "Build team (.lockwarden.hcl line 7)" in told
     unnamed = judged(h1("linux_amd64"), BY_A_KEY, origin, policy=policy_with(ssh_key(owner=""))).reasons[-1].text
-    assert unnamed.endswith("by the key of .lockwarden.hcl line 7")
+    assert "key (.lockwarden.hcl line 7)" in unnamed
 
 
 def test_what_an_answer_says_that_nobody_vouches_for_is_no_answer() -> None:
     gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
     down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", hint="try again", platforms=None)
     (said,) = restrict_untrusted_bundle(mark_as_recorded(audit(gone), UNSIGNED), NO_POLICY, NOW).source_answers
-    assert (said.outcome, said.detail) == (
-        Outcome.NO_ANSWER,
-        "what the evidence says counts for nothing, since nobody has signed it",
-    )
+    assert said.outcome is Outcome.NO_ANSWER
+    assert UNSIGNED.doubt in said.detail
     (said,) = restrict_untrusted_bundle(mark_as_recorded(audit(down), UNSIGNED), NO_POLICY, NOW).source_answers
     assert (said.outcome, said.detail, said.hint) == (Outcome.NO_ANSWER, "connection refused", "try again")
 
@@ -211,7 +211,7 @@ def test_whoever_leaves_the_origin_out_has_to_be_believed() -> None:
     (_, origin) = restrict_untrusted_bundle(mark_as_recorded(audit(taken), UNSIGNED), NO_POLICY, NOW).source_answers
     assert origin.source.id == "direct (not recorded)"
     told = judged(zh("one"), UNSIGNED, said).reasons
-    assert any("the evidence does not have it" in reason.text for reason in told)
+    assert any("missing from the evidence bundle" in reason.text for reason in told)
 
 
 def test_a_signature_of_another_scheme_counts_beside_the_origins_signed_list() -> None:

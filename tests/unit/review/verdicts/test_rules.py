@@ -30,7 +30,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.observations import Basis, ListShape, Observation
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.hashes import Hash
 
@@ -52,6 +52,13 @@ def texts(judgement: Evaluation) -> str:
     return "\n".join(reason.text for reason in judgement.reasons)
 
 
+def has_reason(evaluation: Evaluation, kind: ReasonKind, *details: str) -> bool:
+    """Return whether a reason of this kind mentions all the details."""
+    return any(
+        reason.kind is kind and all(detail in reason.text for detail in details) for reason in evaluation.reasons
+    )
+
+
 class TestLockedZh:
     def test_a_signed_hash_is_confirmed(self) -> None:
         judgement = judged(zh("linux_amd64"), origin_with(listed_too=[LINUX]))
@@ -61,7 +68,8 @@ class TestLockedZh:
     def test_a_hash_missing_from_the_signed_complete_list_is_disowned(self) -> None:
         judgement = judged(STRANGE_ZH, origin_with(LINUX, listed_too=[DARWIN]))
         assert judgement.verdict is Verdict.DISOWNED
-        assert "lists 2 zh hashes for acme/widget 1.2.3, all signed, and this is not one of them" in texts(judgement)
+        assert judgement.reasons[0].kind is ReasonKind.NOT_IN_SIGNED_LIST
+        assert "2 signed checksums" in texts(judgement)
         assert any("signed by 89ABCDEF01234567" in line for line in judgement.reasons[0].evidence)
 
     def test_a_hash_missing_from_a_list_that_is_not_signed_is_unexplained(self) -> None:
@@ -81,19 +89,20 @@ class TestLockedZh:
     def test_an_origin_whose_list_cannot_be_used_leaves_it_unchecked(self) -> None:
         judgement = judged(zh("linux_amd64"), answer(ORIGIN, (zh("linux_amd64"), reported(refused="bad signature"))))
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "cannot be used" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.CHECKSUMS_UNUSABLE)
         assert "but bad signature" in texts(judgement)
 
     def test_an_origin_that_is_down_leaves_it_unchecked_and_says_so(self) -> None:
         judgement = judged(zh("linux_amd64"), DOWN)
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "did not answer: connection refused" in texts(judgement)
-        assert "ask again" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.SOURCE_FAILED, "connection refused")
+        assert has_reason(judgement, ReasonKind.HINT, "check again")
 
     def test_without_the_origin_among_the_sources_a_strange_hash_is_unchecked(self) -> None:
         judgement = judged(STRANGE_ZH, answer(MIRROR, platforms=[LINUX]))
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "add the source “direct”" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.SOURCE_NOT_CONFIGURED)
+        assert has_reason(judgement, ReasonKind.HINT, "direct")
 
     def test_a_registry_packages_entry_does_not_save_a_hash_that_the_signed_list_lacks(self) -> None:
         origin = answer(
@@ -110,8 +119,8 @@ class TestLockedZh:
     def test_a_mirrors_claim_alone_never_vouches(self) -> None:
         judgement = judged(STRANGE_ZH, origin_with(LINUX), answer(MIRROR, (STRANGE_ZH, listed(LINUX))))
         assert judgement.verdict is Verdict.DISOWNED
-        assert "claims it for linux_amd64, which proves nothing" in texts(judgement)
-        assert "ask who runs mirror" in texts(judgement)
+        assert "not proof" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.HINT, "operator of mirror")
 
 
 class TestLockedH1:
@@ -121,13 +130,13 @@ class TestLockedH1:
     def test_the_h1_of_a_platform_that_was_not_downloaded_is_unchecked_and_says_which(self) -> None:
         judgement = judged(h1("darwin_arm64"), origin_with(LINUX, listed_too=[DARWIN]))
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "the package of darwin_arm64 was not downloaded" in texts(judgement)
-        assert "downloading the package of darwin_arm64 would settle it" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.PACKAGE_NOT_DOWNLOADED, "darwin_arm64")
+        assert has_reason(judgement, ReasonKind.HINT, "for darwin_arm64")
 
     def test_an_h1_that_no_package_of_the_release_has_is_unexplained(self) -> None:
         judgement = judged(STRANGE_H1, origin_with(LINUX, DARWIN, WINDOWS))
         assert judgement.verdict is Verdict.UNEXPLAINED
-        assert "every package of acme/widget 1.2.3 was hashed, and none has this h1" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.NO_EVIDENCE, "acme/widget 1.2.3")
         assert judgement.reasons[-1].tone is Tone.ADVICE
 
     def test_a_platform_known_to_be_absent_leaves_nothing_open(self) -> None:
@@ -142,14 +151,14 @@ class TestLockedH1:
         assert judged(STRANGE_H1, replace(absent, absent=frozenset({DARWIN}))).verdict is Verdict.UNEXPLAINED
 
     @pytest.mark.parametrize(
-        ("outcome", "words"),
+        ("outcome", "kind"),
         [
-            (Outcome.NO_ANSWER, "the package of darwin_arm64 could not be had: 503"),
-            (Outcome.NOT_ASKED, "the package of darwin_arm64 was not downloaded"),
-            (Outcome.ANSWERED, "the package of darwin_arm64 cannot be used: 503"),
+            (Outcome.NO_ANSWER, ReasonKind.PACKAGE_FAILED),
+            (Outcome.NOT_ASKED, ReasonKind.PACKAGE_NOT_DOWNLOADED),
+            (Outcome.ANSWERED, ReasonKind.PACKAGE_UNUSABLE),
         ],
     )
-    def test_a_platform_that_failed_keeps_the_question_open(self, outcome: Outcome, words: str) -> None:
+    def test_a_platform_that_failed_keeps_the_question_open(self, outcome: Outcome, kind: ReasonKind) -> None:
         known = origin_with(LINUX, listed_too=[DARWIN])
         failed = answer(
             ORIGIN,
@@ -160,19 +169,20 @@ class TestLockedH1:
         )
         judgement = judged(STRANGE_H1, failed)
         assert judgement.verdict is Verdict.UNCHECKED
-        assert words in texts(judgement)
+        assert has_reason(judgement, kind, "darwin_arm64")
+        assert has_reason(judgement, kind, "503") is (outcome is not Outcome.NOT_ASKED)
 
     def test_unknown_platforms_of_the_release_keep_the_question_open(self) -> None:
         judgement = judged(STRANGE_H1, answer(ORIGIN, platforms=None))
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "does not say which platforms the release has" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.PLATFORMS_UNKNOWN)
 
     def test_an_unsigned_report_of_the_registry_is_a_promise_to_be_checked(self) -> None:
         origin = answer(ORIGIN, (h1("d"), reported(DARWIN, shape=ListShape.PACKAGES)), platforms=[LINUX, DARWIN])
         judgement = judged(h1("d"), origin)
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "reports it in “packages” for darwin_arm64, unsigned" in texts(judgement)
-        assert "downloading the package of darwin_arm64 would settle it" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.OBSERVATION, "darwin_arm64", "unsigned")
+        assert has_reason(judgement, ReasonKind.HINT, "for darwin_arm64")
 
     def test_a_report_that_the_package_contradicts_is_not_believed(self) -> None:
         known = origin_with(LINUX)
@@ -186,7 +196,7 @@ class TestLockedH1:
         )
         judgement = judged(STRANGE_H1, lying)
         assert judgement.verdict is Verdict.UNEXPLAINED
-        assert "the linux_amd64 package of registry.example.test has another h1" in texts(judgement)
+        assert "different h1" in texts(judgement)
 
     def test_a_package_that_failed_its_own_sources_check_does_not_vouch(self) -> None:
         origin = answer(
@@ -197,18 +207,18 @@ class TestLockedH1:
         )
         judgement = judged(h1("x"), origin)
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "the package of linux_amd64 cannot be used: archive has incorrect checksum" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.PACKAGE_UNUSABLE, "linux_amd64", "archive has incorrect checksum")
 
     def test_an_origin_that_is_down_leaves_an_h1_unchecked_until_it_answers(self) -> None:
         judgement = judged(h1("linux_amd64"), DOWN)
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "ask again when the source answers" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.HINT, "check again")
 
     def test_the_advice_on_a_registrys_own_lie_names_no_mirror(self) -> None:
         known = origin_with(LINUX)
         lie = (STRANGE_H1, reported(LINUX, shape=ListShape.PACKAGES))
         lying = answer(ORIGIN, *known.observations, lie, platforms=[LINUX], lists=known.lists)
-        assert "ask who runs" not in texts(judged(STRANGE_H1, lying))
+        assert "operator" not in texts(judged(STRANGE_H1, lying))
 
 
 class TestMirrorBesideTheOrigin:
@@ -222,7 +232,7 @@ class TestMirrorBesideTheOrigin:
         assert judged(STRANGE_ZH, origin_with(LINUX), mirror).verdict is Verdict.DISOWNED
         judgement = judged(STRANGE_H1, origin_with(LINUX), mirror)
         assert judgement.verdict is Verdict.UNEXPLAINED
-        assert "registry.example.test does not list the archive that mirror gives out" in texts(judgement)
+        assert "does not list the archive" in texts(judgement)
 
     def test_a_mirror_with_the_origins_own_bytes_confirms_an_h1_without_the_origins_package(self) -> None:
         mirror = answer(
@@ -235,7 +245,7 @@ class TestMirrorBesideTheOrigin:
         assert judged(STRANGE_H1, origin_with(listed_too=[LINUX]), folder).verdict is Verdict.UNCHECKED
         judgement = judged(STRANGE_H1, origin_with(LINUX), folder)
         assert judgement.verdict is Verdict.UNEXPLAINED
-        assert "from the linux_amd64 directory of folder" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.OBSERVATION, "linux_amd64 directory", FOLDER.id)
 
     def test_an_origin_that_is_down_does_not_let_the_mirror_confirm(self) -> None:
         mirror = answer(MIRROR, (STRANGE_ZH, computed(LINUX, source=MIRROR, package_zh=STRANGE_ZH)), platforms=[LINUX])
@@ -254,13 +264,13 @@ class TestMirrorBesideTheOrigin:
             STRANGE_ZH, GONE, answer(MIRROR, (h1("m"), computed(LINUX, source=MIRROR)), platforms=[LINUX])
         )
         assert judgement.verdict is Verdict.UNEXPLAINED
-        assert "does not know acme/widget 1.2.3" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.NO_EVIDENCE, "does not have acme/widget 1.2.3")
 
     def test_a_silent_mirror_keeps_the_question_open_when_the_origin_does_not_know_the_release(self) -> None:
         silent = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
         judgement = judged(STRANGE_H1, GONE, silent)
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "mirror did not answer: timed out" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.SOURCE_FAILED, "mirror", "timed out")
 
     def test_a_mirrors_platform_that_was_not_downloaded_keeps_it_open_too(self) -> None:
         judgement = judged(STRANGE_H1, GONE, answer(MIRROR, platforms=[LINUX]))
@@ -279,14 +289,15 @@ class TestHashesThatCanNeverMatch:
     ) -> None:
         judgement = judged(Hash(text), *answers)
         assert judgement.verdict is Verdict.UNEXPLAINED
-        assert "can never match" in judgement.reasons[0].text
-        assert judgement.reasons[-1].text == "it protects nothing; drop it"
+        assert judgement.reasons[0].kind is ReasonKind.MALFORMED_HASH
+        assert has_reason(judgement, ReasonKind.HINT, "remove")
+        assert not has_reason(judgement, ReasonKind.HINT, "newer")
 
     def test_one_of_another_scheme_is_unchecked_since_a_newer_client_may_know_it(self) -> None:
         judgement = judged(Hash("h9:abc"), origin_with(LINUX))
         assert judgement.verdict is Verdict.UNCHECKED
-        assert "can never match" in judgement.reasons[0].text
-        assert "newer client" in judgement.reasons[-1].text
+        assert judgement.reasons[0].kind is ReasonKind.MALFORMED_HASH
+        assert has_reason(judgement, ReasonKind.HINT, "newer")
 
     def test_it_is_never_new(self) -> None:
         known = audit(answer(MIRROR, (Hash("h9:abc"), listed(LINUX))))
@@ -297,19 +308,19 @@ class TestUnlocked:
     def test_what_the_client_would_record_and_the_origin_confirms_is_new(self) -> None:
         judgement = offered(zh("linux_amd64"), audit(origin_with(LINUX)), recorded="signed by a key")
         assert judgement.verdict is Verdict.NEW
-        assert "a client would record it: signed by a key" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.CLIENT_WOULD_RECORD, "signed by a key")
 
     def test_what_the_client_would_not_record_is_offered_with_the_reason(self) -> None:
         known = audit(answer(ORIGIN, (h1("d"), reported(DARWIN, shape=ListShape.HASHES)), platforms=[DARWIN]))
         judgement = offered(h1("d"), known)
         assert judgement.verdict is Verdict.OFFERED
-        assert "selection rule does not record it" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.NOT_SELECTED)
 
     def test_a_mirrors_other_bytes_are_offered_whatever_the_client_would_do(self) -> None:
         mirror = answer(MIRROR, (STRANGE_H1, computed(LINUX, source=MIRROR, package_zh=STRANGE_ZH)))
         judgement = offered(STRANGE_H1, audit(origin_with(LINUX), mirror), recorded="computed from the package")
         assert judgement.verdict is Verdict.OFFERED
-        assert "a client would record it, but registry.example.test does not list the archive" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.CLIENT_WOULD_RECORD, "does not list the archive")
 
     def test_a_hash_that_the_signed_list_lacks_is_offered(self) -> None:
         origin = answer(
@@ -317,7 +328,7 @@ class TestUnlocked:
         )
         judgement = offered(STRANGE_ZH, audit(origin), recorded="reported by the default registry")
         assert judgement.verdict is Verdict.OFFERED
-        assert "signed list of registry.example.test does not contain it" in texts(judgement)
+        assert has_reason(judgement, ReasonKind.CLIENT_WOULD_RECORD, "signed checksums")
 
     def test_an_unverified_mirror_hash_is_offered_while_the_origin_is_down(self) -> None:
         mirror = answer(MIRROR, (STRANGE_H1, computed(LINUX, source=MIRROR, package_zh=STRANGE_ZH)))
@@ -337,11 +348,11 @@ class TestUnlocked:
         assert offered(h1("darwin_arm64"), with_reports(report, own), recorded="reported").verdict is Verdict.NEW
         caught = offered(h1("darwin_arm64"), with_reports(report, lie), recorded="reported")
         assert caught.verdict is Verdict.OFFERED
-        assert "reports a wrong h1 for linux_amd64" in texts(caught)
+        assert "incorrect h1 for linux_amd64" in texts(caught)
         blind = audit(answer(ORIGIN, report, own, platforms=[LINUX, DARWIN], lists=known.lists))
         unheld = offered(h1("darwin_arm64"), blind, recorded="reported")
         assert unheld.verdict is Verdict.OFFERED
-        assert "could not be held against what the registry reports" in texts(unheld)
+        assert "could not be verified" in texts(unheld)
 
     def test_a_listed_zh_is_no_report_that_has_to_be_held_against_a_package(self) -> None:
         report = (h1("darwin_arm64"), reported(DARWIN, shape=ListShape.PACKAGES))

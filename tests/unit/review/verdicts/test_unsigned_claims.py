@@ -72,7 +72,7 @@ class TestUnsignedClaims:
     def test_a_zh_that_no_list_has_is_never_new_either(self) -> None:
         judgement = offered(STRANGE_ZH, audit(self.known(complete=False)), recorded="reported by the registry")
         assert judgement.verdict is Verdict.OFFERED
-        assert "no list of checksums of registry.example.test has it" in texts(judgement)
+        assert "not in any checksum list" in texts(judgement)
 
     def test_without_any_list_they_confirm_nothing(self) -> None:
         assert judged(STRANGE_ZH, answer(ORIGIN, self.CLAIM, platforms=[LINUX])).verdict is Verdict.UNCHECKED
