@@ -37,14 +37,14 @@ def check_allowed_address(address: ProviderAddress, requirements: Sequence[Polic
                 code=ProblemCode.HOST_NOT_ALLOWED,
                 severity=Severity.ERROR,
                 message=f"{requirement.rule} does not allow providers from {_format_host(address.hostname)}",
-                hint=f"use an allowed host: {_format_names(requirement.hosts)}",
+                hint=_suggest_allowed("host", requirement.hosts),
             )
         if requirement.namespaces is not None and address.namespace not in requirement.namespaces:
             yield Problem(
                 code=ProblemCode.NAMESPACE_NOT_ALLOWED,
                 severity=Severity.ERROR,
                 message=f"{requirement.rule} does not allow providers from the namespace {address.namespace}",
-                hint=f"use an allowed namespace: {_format_names(requirement.namespaces)}",
+                hint=_suggest_allowed("namespace", requirement.namespaces),
             )
 
 
@@ -278,5 +278,6 @@ def _format_host(host: Hostname) -> str:
     return f"{host.display} ({host.ascii})" if host.international else host.display
 
 
-def _format_names(names: frozenset[str]) -> str:
-    return ", ".join(sorted(names)) or "none"
+def _suggest_allowed(noun: str, names: frozenset[str]) -> str:
+    allowed = ", ".join(sorted(names))
+    return f"use an allowed {noun}: {allowed}" if names else f"remove the provider, or allow its {noun} in the policy"

@@ -76,20 +76,23 @@ def _check_mirror_listings(evidence: Evidence) -> Iterator[Problem]:
                 )
                 and evidence.is_absent_from_origin(hash_, observation.platform)
             ):
-                unmatched[observation.source, str(observation.platform or "no platform")].append(hash_.text)
+                unmatched[observation.source, str(observation.platform or "")].append(hash_.text)
     for (source, platform), hashes in unmatched.items():
         more = f" and {len(hashes) - _MAX_LISTED_HASHES} more" if len(hashes) > _MAX_LISTED_HASHES else ""
+        scope = f" for {platform}" if platform else ""
         yield Problem(
             code=ProblemCode.MIRROR_LISTS_OTHER,
             severity=Severity.WARNING,
-            message=f"trusted mirror {source} ({evidence.trusted_mirrors[source]}) lists hashes for {platform} that "
+            message=f"trusted mirror {source} ({evidence.trusted_mirrors[source]}) lists hashes{scope} that "
             f"{evidence.origin_name} does not have. They were not verified against the mirror's package: "
             f"{', '.join(hashes[:_MAX_LISTED_HASHES])}{more}",
             hint=Hint(
                 f"check the package with `--platform {platform}`, and ask the mirror's operator why it differs",
                 Action.INSPECT_MIRROR_PACKAGE,
                 platform=platform,
-            ),
+            )
+            if platform
+            else "ask the mirror's operator which packages these hashes belong to",
             source=source,
         )
 
