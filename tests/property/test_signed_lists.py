@@ -106,8 +106,8 @@ def test_a_signed_list_of_another_release_confirms_nothing_however_it_is_replaye
         address,
         version,
         announced=frozenset({LINUX}),
-        answers={LINUX: asked},
-        lists={} if asked.is_mismatched else {LINUX: listed},
+        responses={LINUX: asked},
+        checksums={} if asked.is_mismatched else {LINUX: listed},
         downloads={} if asked.is_mismatched else {LINUX: downloaded(LINUX_ZH, LINUX_H1)},
         checked={LINUX: None},
     )
@@ -149,8 +149,8 @@ def base(address: ProviderAddress, **asked: Any) -> FetchedRelease:
     return known(
         address,
         announced=frozenset({LINUX, DARWIN}),
-        answers={LINUX: answer(**asked)},
-        lists={LINUX: replace(signed_sums(), address=address)},
+        responses={LINUX: answer(**asked)},
+        checksums={LINUX: replace(signed_sums(), address=address)},
         downloads={LINUX: downloaded(LINUX_ZH, LINUX_H1)},
         checked={LINUX: None},
     )
@@ -209,8 +209,8 @@ def test_a_made_up_platform_that_falls_silent_makes_nothing_confirmed_or_new(
     before = said_of(release, LINUX)
     wanted = frozenset({LINUX, *MADE_UP})
     rule = predict_recorded_hashes(before.audit, settings=release.settings, platforms=wanted)
-    release.answers[platform] = DOWN
-    for each in (release.lists, release.downloads, release.checked):
+    release.responses[platform] = DOWN
+    for each in (release.checksums, release.downloads, release.checked):
         each.pop(platform, None)
     after = said_of(release, LINUX)
     quieter = predict_recorded_hashes(after.audit, settings=release.settings, platforms=wanted)

@@ -43,7 +43,7 @@ def test_a_file_on_disk_is_plain_and_within_limits(tmp_path: Path, monkeypatch: 
     assert strict("acme.pub") == lenient("link.pub") == b"a key"
     for name, why in (
         ("link.pub", "symlink"),
-        ("gone.pub", "does not exist"),
+        ("gone.pub", "not found"),
         ("empty.pub", "empty"),
         (".", "directory"),
     ):

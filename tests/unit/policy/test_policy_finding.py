@@ -233,7 +233,7 @@ class TestRefusals:
     @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
     def test_a_file_that_may_not_be_read_is_not_taken_for_none(self, root: Path) -> None:
         put(root).chmod(0)
-        with pytest.raises(PolicyError, match="cannot be read: Permission denied"):
+        with pytest.raises(PolicyError, match="Permission denied"):
             find(root)
 
     def test_a_file_that_is_too_large_is_refused(self, root: Path) -> None:

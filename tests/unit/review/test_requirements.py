@@ -89,7 +89,7 @@ class TestPlace:
 
     def test_an_empty_list_allows_nothing_and_says_so(self) -> None:
         (problem,) = self.problems("acme/x", namespaces=())
-        assert "allowed namespaces: none" in problem.hint
+        assert "remove the provider" in problem.hint
 
     def test_a_port_is_another_host(self) -> None:
         assert self.problems("registry.example.test:8443/acme/x", hosts=("registry.example.test",))

@@ -264,11 +264,11 @@ def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
         ),
         (
             seen_signature(state=EvidenceState.NO_KNOWN_KEY, fingerprint=""),
-            "the index of 1.2.3 is signed by an unknown key (cosign-key), which proves nothing",
+            "the index of 1.2.3 has an unverified cosign-key signature from an unknown key",
         ),
         (
             seen_signature(state=EvidenceState.NO_KNOWN_KEY),
-            f"is signed by an unknown key that names itself {COSIGN_KEY} (cosign-key), which proves nothing",
+            f"unverified cosign-key signature from an unknown key claiming to be {COSIGN_KEY}",
         ),
         (
             seen_signature(state=EvidenceState.BAD, detail="why"),
@@ -284,7 +284,7 @@ def test_claims_are_told_as_claims_and_a_time_as_proven_or_not() -> None:
     seen = replace(seen_signature(claims=(("release", "1.2.3"),)), log=LogState.NOT_CHECKED)
     assert list_signature_evidence(seen)[-2:] == (
         "log: not checked, no verified timestamp",
-        "the signer states release: 1.2.3",
+        "the signer claims release: 1.2.3",
     )
     assert ", verified timestamp" in list_signature_evidence(replace(seen, signed_at=SIGNED_AT))[3]
     assert "on 2026-05-01" in describe_other_signature(replace(seen, signed_at=SIGNED_AT))

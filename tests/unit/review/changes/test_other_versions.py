@@ -28,7 +28,6 @@ from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.hints import Action
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
@@ -97,7 +96,7 @@ def test_rows_say_whose_hashes_they_are_instead_of_advising_to_drop_them() -> No
         assert rows[hash_].reasons[0].kind is ReasonKind.OTHER_VERSION
         assert "1.2.2, as locked at main" in texts[0]
         (hint,) = [reason.text for reason in rows[hash_].reasons if reason.kind is ReasonKind.HINT]
-        assert hint.action is Action.REGENERATE_HASHES
+        assert "lockwarden lock" in hint
 
 
 def test_one_equal_zh_is_only_told() -> None:

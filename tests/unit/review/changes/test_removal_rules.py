@@ -60,12 +60,12 @@ def test_where_the_requirement_went_with_it_there_is_nothing_to_say() -> None:
         (
             ConfigurationRequirements(has_configuration=True, gaps=("it is broken",)),
             True,
-            "required:it is broken",
+            "required: it is broken",
         ),
         (
             ConfigurationRequirements(has_configuration=True, gaps=("one", "two", "three")),
             True,
-            "required:one (and 2 more)",
+            "required: one (and 2 more)",
         ),
         (ConfigurationRequirements(), False, "no configuration"),
     ],
@@ -110,7 +110,7 @@ def test_where_nothing_is_left_what_is_alike_is_said_once_with_all_that_went() -
         (
             (ConfigurationRequirements(gaps=("one", "two"), has_configuration=True), NOTHING_REQUIRED),
             True,
-            "required:one",
+            "required: one",
         ),
         ((NOTHING_REQUIRED, NOTHING_REQUIRED), False, "no configuration"),
         # The configuration went with the lock file, or requires nothing.
