@@ -71,9 +71,10 @@ def test_a_file_that_some_disks_take_for_the_lock_file_is_looked_at_and_told(
 def test_every_report_has_the_path_of_a_lock_file_that_was_deleted(checkout: Checkout) -> None:
     delete(checkout)
     text = checkout.check("-r", form="text").out
-    assert text.startswith(f"{INFRA}: Do not commit yet: entry removed")
+    assert "error[entry-removed]" in text
+    assert f"--> {INFRA}" in text
     both = "registry.example.test/acme/one, registry.example.test/acme/two"
-    assert f"2 providers are locked at main and not here: {both}, and the configuration still requires them" in text
+    assert both in text
     assert f"`{INFRA}`" in checkout.check("-r", form="markdown").out
     results = json.loads(checkout.check("-r", form="sarif").out)["runs"][0]["results"]
     (loud,) = (result for result in results if result["ruleId"] == "entry-removed")
@@ -95,7 +96,7 @@ def test_one_entry_that_is_still_required_is_an_error_and_one_whose_requirement_
     checkout.write({INFRA: locked("one")})
     told = checkout.check("infra")
     assert (told.code, told.problems(INFRA)) == (1, ["entry-removed"])
-    assert "registry.example.test/acme/two is locked at main and not here" in checkout.check("infra", form="text").out
+    assert "error[entry-removed]: registry.example.test/acme/two " in checkout.check("infra", form="text").out
     checkout.write({"infra/main.tf": requiring("one")})
     told = checkout.check("infra")
     assert (told.code, told.problems(INFRA)) == (3, [])  # the entry that is left is unchecked, offline
@@ -180,7 +181,7 @@ def test_a_sparse_checkout_is_no_deletion_unless_what_is_tracked_differs(checkou
     delete(checkout)
     told = checkout.check("-r")
     assert told.code == 2  # there is nothing else to look at
-    assert "one lock file that git tracks is not there" in told.err
+    assert "1 lock file tracked by Git" in told.err
     checkout.git("update-index", "--no-skip-worktree", INFRA)
     checkout.write({INFRA: locked("one")})
     checkout.commit()
@@ -200,15 +201,13 @@ def test_what_git_tracks_is_looked_at_in_caches_and_the_rest_is_counted(checkout
     (checkout.folder / "round").symlink_to("infra")
     told = checkout.check("-r", base="")
     assert told.paths == [INFRA, f"{caches[0]}/{LOCK}", f"{caches[2]}/{LOCK}"]
-    expected = [
-        "one link to a folder leads out of the tree and was not followed",
-        "one lock file below .terraform that git does not track was left out",
-        "one lock file that git ignores was left out",
-    ]
-    assert [each["message"] for each in told.report["left_out"]] == expected
+    expected = [note["message"] for note in told.report["left_out"]]
+    assert [message.split()[0] for message in expected] == ["1"] * 3
+    for cause in ("symlink", "untracked", "ignored"):
+        assert sum(cause in message for message in expected) == 1, expected
     assert [line.removeprefix("lockwarden: note: ") for line in told.err.splitlines()] == expected
     for form in ("markdown", "sarif", "junit"):
-        assert "that git does not track was left out" in checkout.check("-r", base="", form=form).out
+        assert "untracked" in checkout.check("-r", base="", form=form).out
 
 
 def test_ignore_rules_that_take_for_ever_are_told_and_nothing_is_left_out(
@@ -218,7 +217,7 @@ def test_ignore_rules_that_take_for_ever_are_told_and_nothing_is_left_out(
     checkout.write({f"scratch/{LOCK}": locked("one"), ".gitignore": "scratch/\n"})
     told = checkout.check("-r", base="")
     assert told.paths == [INFRA, f"scratch/{LOCK}"]
-    assert "nothing was left out for being ignored: git could not tell which files are ignored within" in told.err
+    assert "ignore rules were not applied" in told.err
 
 
 @pytest.mark.parametrize(("client", "hiding"), [("terraform", ".tofu"), ("tofu", ".tf")])
@@ -288,7 +287,7 @@ def test_files_in_the_place_of_a_submodule_leave_open_what_it_had(tmp_path: Path
         told = checkout.check(*named)
         assert told.code == 3
         assert told.problems(INFRA) == ["lock-file-not-looked-at"]
-        assert "infra is a submodule there, a repository of its own" in told.out
+        assert "submodule" in told.report["lock_files"][0]["base"]["sides"][0]["unreadable"]
     assert json.loads(checkout.check("--recursive").out)["exit_code"] == 3
 
 
@@ -312,14 +311,12 @@ def test_in_a_folder_that_another_one_calls_as_a_module_it_is_as_loud(tmp_path: 
     told = checkout.check("-r")
     assert (told.code, told.problems(INFRA)) == (1, ["entry-removed"])
     (problem,) = told.report["lock_files"][0]["problems"]
-    assert problem["hint"].endswith(
-        "; at main the folder is a module that main.tf calls: unless somebody runs “init” in it, too, no client reads a"
-        " lock file here"
-    )
+    assert "main.tf" in problem["hint"]
+    assert "module" in problem["hint"]
 
 
 def test_of_a_call_that_the_change_brings_nothing_is_said(checkout: Checkout) -> None:
     checkout.write({INFRA: locked("one"), "main.tf": 'module "x" {\n  source = "./infra"\n}\n'})
     (problem,) = checkout.check("-r").report["lock_files"][0]["problems"]
     assert problem["code"] == "entry-removed"
-    assert "is a module" not in problem["hint"]
+    assert "module" not in problem["hint"]

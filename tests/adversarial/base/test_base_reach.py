@@ -67,7 +67,7 @@ class TestRepositoriesInRepositories:
     def test_a_commit_of_a_submodule_that_is_not_here_is_told_with_how_to_get_it(self, inner: Forge) -> None:
         inner.git("update-index", "--add", "--cacheinfo", f"160000,{'1' * 40},own")
         inner.git("commit", "-q", "-m", "as a submodule")
-        with pytest.raises(GitError, match="main has the submodule own at 111111111111, which is not in this clone"):
+        with pytest.raises(GitError, match=r"submodule own .*111111111111"):
             inner.check(path="own")
 
     def test_a_submodule_is_judged_by_the_outer_base_as_well(self, inner: Forge) -> None:
@@ -109,14 +109,14 @@ class TestNamedPolicies:
         if code is not None:
             assert standing.run("check", "--base", "main", "--policy", name).code == code
             return
-        with pytest.raises(PolicyError, match="at main, which counts"):
+        with pytest.raises(PolicyError, match="base revision main"):
             standing.run("check", "--base", "main", "--policy", name)
 
     def test_one_that_the_base_does_not_have_is_refused(self, forge: Forge) -> None:
         forge.commit({LOCK: forge.lock()})
         forge.branch()
         forge.commit({"conf/p.hcl": FROM_CHANGE})
-        with pytest.raises(PolicyError, match="at main, which counts"):
+        with pytest.raises(PolicyError, match="base revision main"):
             forge.check("--policy", "conf/p.hcl")
         done = forge.ended("--policy", "conf/p.hcl")
         assert (done.code, "which counts for what a change can reach" in done.err) == (2, True)

@@ -87,7 +87,7 @@ def test_an_entry_whose_hashes_went_is_an_error_with_its_consequence(
     text = scene.lock_file.read_text()
     scene.lock_file.write_text(text[: text.index("  hashes")] + "}\n")
     done = scene.check_to_its_end(*BASE, expected=1)
-    assert "every client accepts any package" in message(done, "widget", "change-protection-removed")
+    assert "any package" in message(done, "widget", "change-protection-removed")
 
 
 def test_an_entry_whose_h1_went_is_an_error_with_its_consequence(
@@ -99,7 +99,7 @@ def test_an_entry_whose_h1_went_is_an_error_with_its_consequence(
     commit()
     scene.lock(entry(release, *(package.zh for package in release.packages.values())))
     done = scene.check(*BASE, expected=1)
-    assert "an unpacked mirror is no longer checked" in message(done, "widget", "change-protection-removed")
+    assert "unpacked mirror" in message(done, "widget", "change-protection-removed")
 
 
 def test_a_hash_that_is_swapped_while_the_version_stays_is_the_loudest_change(

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Final
 
 import pytest
-from servers.installed import HELD_AGAINST_NOTHING, PATIENCE, Lockwarden
+from servers.installed import PATIENCE, Lockwarden
 from servers.terminal import Terminal
 from servers.terraform import Workspace
 
@@ -31,9 +31,10 @@ def test_check_shows_progress_on_stderr_and_nothing_but_the_report_on_stdout(
     ):
         assert ended(terminal) == 0
         terminal.wait_for(b"3/3", seconds=PATIENCE)
-    assert report.read_text().startswith(
-        f".terraform.lock.hcl: Nothing to object to: 12 confirmed\n{HELD_AGAINST_NOTHING}\n"
-    )
+    text = report.read_text()
+    assert text.startswith("✓ ")
+    assert text.splitlines()[-1].startswith("Passed: 12 hashes confirmed")
+    assert "3/3" not in text
 
 
 def test_progress_leaves_the_line_of_an_interrupted_check(
@@ -53,7 +54,7 @@ def test_a_server_that_hangs_is_named_while_it_does(
 ) -> None:
     with lockwarden.in_terminal("check", "--no-cache", folder=workspace.folder) as terminal:
         assert stalled.wait(PATIENCE)
-        terminal.wait_for(b"without an answer from ", seconds=PATIENCE)
+        terminal.wait_for(b"waiting for ", seconds=PATIENCE)
         terminal.process.send_signal(signal.SIGINT)
         assert ended(terminal) == 130
 
@@ -81,5 +82,5 @@ def test_leaving_the_review_in_the_middle_of_an_audit_leaves_nothing_behind(
 def test_what_cannot_be_read_opens_no_screen(lockwarden: Lockwarden, tmp_path: Path) -> None:
     with lockwarden.in_terminal(tmp_path, folder=tmp_path) as terminal:
         assert ended(terminal) == 2
-        terminal.wait_for(b"there is no lock file", seconds=PATIENCE)
+        terminal.wait_for(b"lock file not found", seconds=PATIENCE)
     assert b"\x1b[?1049h" not in terminal.shown

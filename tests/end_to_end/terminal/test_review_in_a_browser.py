@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 PLANTED = b"zh:" + b"5a" * 32
 BINARY = 2
-TOO_EARLY = b"nothing was decided"
+TOO_EARLY = b"results just changed"
 KEYS = {
     " ": (" ", 32, " "),
     "down": ("ArrowDown", 40, ""),
@@ -124,11 +124,11 @@ def opened(address: str) -> Iterator[Screen]:
 def test_it_opens_and_decides_and_writes_where_it_may(workspace: Workspace, lockwarden: Lockwarden) -> None:
     before = planted(workspace.lock_file)
     with serving(lockwarden, workspace.folder, "--write") as address, opened(address) as screen:
-        assert b"Do not commit yet" in screen.shown()
+        assert b"Failed" in screen.shown()
         screen.drop()
         screen.after("w", b"drops 1 in 1 provider")
         screen.after("right", b"\x1b[")
-        screen.after("enter", b"written")
+        screen.after("enter", b"wrote")
     assert workspace.lock_file.read_bytes() == before.replace(b'    "' + PLANTED + b'",\n', b"")
 
 
@@ -242,7 +242,7 @@ def test_a_page_has_one_review_and_only_of_its_own_origin() -> None:
     asyncio.run(scenario())
 
 
-def test_what_is_wrong_usage_is_said_before_anything_is_served(lockwarden: Lockwarden, tmp_path: Path) -> None:
+def test_usage_errors_are_reported_before_serving(lockwarden: Lockwarden, tmp_path: Path) -> None:
     assert "--bsae" in lockwarden.run("serve", "--bsae", "main", folder=tmp_path, expected=2).err
-    assert "--demo stands alone" in lockwarden.run("serve", "--demo", "--write", folder=tmp_path, expected=2).err
+    assert "`--demo`" in lockwarden.run("serve", "--demo", "--write", folder=tmp_path, expected=2).err
     assert "port" in lockwarden.run("serve", "--port", "70000", folder=tmp_path, expected=2).err

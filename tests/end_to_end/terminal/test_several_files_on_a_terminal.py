@@ -10,7 +10,7 @@ from servers.terminal import Terminal
 from servers.terraform import Workspace
 
 _ALTERNATE_SCREEN_LEFT = b"\x1b[?1049l"
-_TOO_EARLY = b"nothing was decided"
+_TOO_EARLY = b"results just changed"
 _PLANTED = b"zh:" + b"5a" * 32
 
 
@@ -44,7 +44,7 @@ def _answer(terminal: Terminal, keys: bytes, *texts: bytes) -> bytes:
     return terminal.shown[begin:]
 
 
-def test_one_decision_mends_two_files_that_hold_the_same_planted_hash(
+def test_one_decision_fixes_two_files_with_the_same_planted_hash(
     workspace: Workspace, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     _planted(workspace.lock_file)
@@ -54,16 +54,16 @@ def test_one_decision_mends_two_files_that_hold_the_same_planted_hash(
     before = workspace.lock_file.read_bytes()
 
     with lockwarden.in_terminal(workspace.folder, other, tmp_path / "gone", folder=tmp_path) as terminal:
-        terminal.wait_for(b"2 with findings", seconds=PATIENCE)
-        terminal.wait_for(b"Cannot be read", seconds=PATIENCE)
+        terminal.wait_for(b"2 failed", seconds=PATIENCE)
+        terminal.wait_for(b"Unreadable", seconds=PATIENCE)
         terminal.wait_for(b"3/3 providers", seconds=PATIENCE)
         _after(terminal, b"\r", b"Signed by")
-        _after(terminal, b"n", b"drop it")
-        _dropped(terminal, b"also in 1")
-        _after(terminal, b"q", b"2 decisions unwritten")
+        _after(terminal, b"n", b"remove this hash")
+        _dropped(terminal, b"also applied to 1")
+        _after(terminal, b"q", b"2 decisions unsaved")
         _after(terminal, b"w", b"drops 2 in 2 files")
         assert workspace.lock_file.read_bytes() == before
-        _after(terminal, b"\x1b[C\r", b"2 nothing to object to")
+        _after(terminal, b"\x1b[C\r", b"2 passed")
         terminal.press(b"q")
         assert terminal.process.wait(timeout=PATIENCE) == 2
         terminal.wait_for(_ALTERNATE_SCREEN_LEFT, seconds=PATIENCE)

@@ -1,4 +1,4 @@
-"""Twenty tasks in a real terminal by the keys that docs/tasks.md names, with the installed command."""
+"""Run the key sequences in tasks.md against the installed command in a real terminal."""
 
 from __future__ import annotations
 
@@ -15,11 +15,9 @@ import pytest
 from servers.installed import PROGRAM
 from servers.tmux import Tmux, Window, running, shell
 
-PAGE: Final = Path(__file__).parents[3] / "docs" / "tasks.md"
-SIZES: Final = {(80, 24): 1, (120, 40): 2}
-"""Which column of the table has the keys for a terminal of a size."""
+PAGE: Final = Path(__file__).with_name("tasks.md")
 NAMES: Final = {"enter": "Enter", "esc": "Escape", "→": "Right", "space": "Space", "ctrl+p": "C-p"}
-KEY_LINE: Final = "q Leave"
+KEY_LINE: Final = "q Quit"
 LOCKED: Final = """# This file is maintained automatically by "tofu init".
 # Manual edits may be lost in future updates.
 
@@ -48,34 +46,34 @@ def task(*shown: str, back: tuple[str, ...] = (), **meanwhile: str) -> Task:
 
 FILTER: Final = {"/": "text, verdict:new"}
 TASKS: Final = (
-    task("and this is not one of them", "line 33"),
+    task("this hash is not among", "line 33"),
     task("line 34"),
-    task("Disposition", back=("esc",)),
-    task("requests that failed in a way that may pass", back=("esc", "esc"), **{"/": "any word that you see"}),
-    task("shown, esc clears", "Why unexplained", back=("esc",), **FILTER),
-    task("shown, esc clears", back=("esc",), **FILTER),
+    task("Verification", back=("esc",)),
+    task("repeated after a temporary failure", back=("esc", "esc"), **{"/": "search for a term"}),
+    task("shown, esc to clear", "Why unexplained", back=("esc",), **FILTER),
+    task("shown, esc to clear", back=("esc",), **FILTER),
     task("acme/gauge 0.3.7", "Why", gauge="Go to acme/gauge 0.3.7"),
     task("fingerprint", "t Trust", back=("esc",)),
-    task("Would a client install with this lock file?", "acme/gauge 0.3.7", back=("esc",)),
-    task("of acme/gauge", "1 decision unwritten"),
+    task("succeed with this lock file?", "acme/gauge 0.3.7", back=("esc",)),
+    task("of acme/gauge", "1 decision unsaved"),
     task("undone: drop"),
-    task("accepted; "),
-    task("The decisions add", back=("esc",)),
-    task("written: ", w="Writing adds"),
-    task("taken back: the lock file is as it was", z="This takes the last write back", back=("z",)),
-    task("written: approvals.hcl", R="Record an approval", enter2="One approval is recorded"),
+    task("accepted ", "hashes for"),
+    task("Your decisions add", back=("esc",)),
+    task("wrote ", w="Writing adds"),
+    task("reverted the lock file", z="Reverts the last write", back=("z",)),
+    task("wrote approvals.hcl", R="Record an approval", enter2="Adds one approval"),
     task(
-        "written: ",
+        "wrote ",
         s="Sources",
         t="Trust mirror.example.test for which providers?",
-        enter="The policy gets one rule more",
-        enter2="written: .lockwarden.hcl",
+        enter="Adds one rule to the policy",
+        enter2="wrote .lockwarden.hcl",
         esc=KEY_LINE,
         A="accepted",
         w="Writing adds",
     ),
-    task("nothing was changed in the editor"),
-    task("written: lockwarden-review.md", E="Export this review"),
+    task("the lock file was not changed"),
+    task("wrote lockwarden-review.md", E="Export this review"),
     task("against", "hashes swapped", b="Compare the lock file with"),
 )
 
@@ -94,8 +92,7 @@ def keys(cell: str) -> list[str]:
 def test_the_table_counts_the_keys_that_it_names() -> None:
     assert len(rows()) == len(TASKS) == 20
     for cells in rows():
-        for column in SIZES.values():
-            assert sum(len(each) - 2 if each[0] == "“" else 1 for each in keys(cells[column])) == int(cells[3]), cells
+        assert sum(len(key) - 2 if key[0] == "“" else 1 for key in keys(cells[1])) == int(cells[2]), cells
 
 
 @pytest.fixture(scope="module")
@@ -169,7 +166,7 @@ def test_every_task_is_done_by_its_keys(tmux: Tmux, repository: Path, size: tupl
     window.wait_for("11/11 providers", "line 33")
     *in_the_demo, in_the_repository = zip(rows(), TASKS, strict=True)
     for cells, done in in_the_demo:
-        walk(window, cells[SIZES[size]], done)
+        walk(window, cells[1], done)
     line, file = (tmp_path / "edited").read_text().splitlines()
     assert re.fullmatch(r"\+\d+", line)
     assert file.endswith("infra/.terraform.lock.hcl")
@@ -186,6 +183,6 @@ def test_every_task_is_done_by_its_keys(tmux: Tmux, repository: Path, size: tupl
     window.press("Enter")
     window.wait_for("1/1 providers", KEY_LINE)
     cells, done = in_the_repository
-    walk(window, cells[SIZES[size]], done)
+    walk(window, cells[1], done)
     window.press("q")
     window.wait_for_end("shell:")

@@ -33,7 +33,7 @@ PASTED = b"\x1b[200~\x1b[31m" + b"q" * 40 + b"caf\xe9 " * 30_000 + b"\x1b[201~"
 QUIT = b"\x11"
 DROPPED = b"drop\x1b"
 """A cell of the table of hashes: the word and the end of its style. The reasons say it with others behind it."""
-TOO_EARLY = b"changed just now"
+TOO_EARLY = b"results just changed"
 BROKEN = """
 from lockwarden.tui.screens.choice import ChoiceScreen
 def broken(self):
@@ -76,15 +76,15 @@ def drop_one(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> None:
         terminal.press(b" ")
         terminal.wait_until(lambda shown: DROPPED in shown[begin:] or TOO_EARLY in shown[begin:], seconds=PATIENCE)  # noqa: B023
     terminal.press(QUIT)
-    terminal.wait_for(b"1 decision would be lost", seconds=PATIENCE)
+    terminal.wait_for(b"Quit without saving 1 decision", seconds=PATIENCE)
 
 
-def test_what_is_no_key_neither_decides_nor_ends_the_demo_which_removes_its_world(
+def test_demo_ignores_invalid_input_and_cleans_up(
     lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     with lockwarden.in_terminal("demo", folder=tmp_path) as terminal:
         terminal.wait_for(b"demo: infra/.terraform.lock.hcl", seconds=PATIENCE)
-        terminal.wait_for(b"Do not commit yet", seconds=PATIENCE)
+        terminal.wait_for(b"Failed", seconds=PATIENCE)
         for key in NO_KEYS:
             terminal.press(key)
         terminal.press(PASTED)
@@ -96,7 +96,7 @@ def test_what_is_no_key_neither_decides_nor_ends_the_demo_which_removes_its_worl
     assert lockwarden.leftovers() == []
 
 
-def test_a_fault_ends_the_review_with_a_sentence_and_names_what_was_not_written(
+def test_crash_prints_the_error_and_unsaved_decisions(
     lockwarden: Lockwarden, locked: Path
 ) -> None:
     environment = lockwarden.environment
@@ -105,14 +105,14 @@ def test_a_fault_ends_the_review_with_a_sentence_and_names_what_was_not_written(
         terminal.press(b"\x1b")
         assert terminal.process.wait(timeout=PATIENCE) == 2
         terminal.wait_for(b"ValueError: a fault", seconds=PATIENCE)
-        terminal.wait_for(b"what was decided is not in the lock file", seconds=PATIENCE)
+        terminal.wait_for(b"these decisions were not saved", seconds=PATIENCE)
         terminal.wait_for(b"  drop ", seconds=PATIENCE)
     assert b"Traceback" not in terminal.shown
     assert b"s3cr3t" not in terminal.shown
     assert lockwarden.leftovers() == []
 
 
-def test_a_signal_names_what_was_not_written_also_after_one_to_go_on_after_no_stop(
+def test_sighup_after_sigcont_prints_unsaved_decisions(
     lockwarden: Lockwarden, locked: Path
 ) -> None:
     """The system sends both together when the terminal is gone."""
@@ -122,7 +122,7 @@ def test_a_signal_names_what_was_not_written_also_after_one_to_go_on_after_no_st
         drop_one(terminal)
         terminal.process.send_signal(signal.SIGHUP)
         assert terminal.process.wait(timeout=PATIENCE) == 128 + signal.SIGHUP
-        terminal.wait_for(b"what was decided is not in the lock file", seconds=PATIENCE)
+        terminal.wait_for(b"these decisions were not saved", seconds=PATIENCE)
     assert lockwarden.leftovers() == []
 
 

@@ -30,16 +30,16 @@ def test_the_usual_keys_do_not_clash() -> None:
 @pytest.mark.parametrize(
     ("chosen", "entry", "message"),
     [
-        ({"review.wirte": "x"}, "review.wirte", "nothing is called that"),
-        ({"review.write": "nokey"}, "review.write", "there is no key “nokey”"),
-        ({"review.write": "d,,"}, "review.write", "there is no key “”"),
-        ({"review.write": "\x1b"}, "review.write", "there is no key “<U+001B>”"),
-        ({"review.write": "space"}, "review.write", "space is that of review.decide as well"),
-        ({"review.write": "x", "review.undo": "x"}, "review.write", "x is that of review.mark as well"),
-        ({"review.write": "/"}, "review.write", "slash is that of review.filter as well"),
+        ({"review.wirte": "x"}, "review.wirte", "unknown action"),
+        ({"review.write": "nokey"}, "review.write", "unknown key “nokey”"),
+        ({"review.write": "d,,"}, "review.write", "unknown key “”"),
+        ({"review.write": "\x1b"}, "review.write", "unknown key “<U+001B>”"),
+        ({"review.write": "space"}, "review.write", "space is already bound to review.decide"),
+        ({"review.write": "x", "review.undo": "x"}, "review.write", "x is already bound to review.mark"),
+        ({"review.write": "/"}, "review.write", "slash is already bound to review.filter"),
     ],
 )
-def test_what_is_wrong_with_a_choice(chosen: dict[str, str], entry: str, message: str) -> None:
+def test_invalid_keymap_names_the_entry(chosen: dict[str, str], entry: str, message: str) -> None:
     with pytest.raises(KeymapError) as caught:
         validate_keymap(chosen)
     assert caught.value.entry == entry

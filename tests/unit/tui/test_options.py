@@ -95,7 +95,7 @@ def test_what_is_no_host_is_refused_with_an_example(tmp_path: Path, option: str,
 
 @pytest.mark.parametrize("jobs", [0, -1, 65])
 def test_a_number_of_jobs_out_of_range_is_refused(tmp_path: Path, jobs: int) -> None:
-    with pytest.raises(InputError, match="from 1 to 64"):
+    with pytest.raises(InputError, match="1 to 64"):
         options(tmp_path, jobs=jobs)
 
 
@@ -106,7 +106,7 @@ def test_the_cache_can_be_left_alone_and_its_knowledge_ignored(tmp_path: Path) -
 
 @pytest.mark.parametrize("seconds", [0, -1, 86_401])
 def test_a_time_out_of_range_is_refused(tmp_path: Path, seconds: int) -> None:
-    with pytest.raises(InputError, match="from 1 to 86400") as refused:
+    with pytest.raises(InputError, match="1 to 86400") as refused:
         options(tmp_path, timeout=seconds)
     assert refused.value.hint == "the default is 600"
 

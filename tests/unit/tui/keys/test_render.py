@@ -71,12 +71,12 @@ def test_a_good_key_is_valid_now_and_was_valid_when_it_signed() -> None:
 
     assert f"fingerprint         {GROUPED}" in text
     assert "key ID              FCAC63569E8F3F24" in text
-    assert "claims to be        Example Releases <releases@example.test>" in text
+    assert "claimed user ID     Example Releases <releases@example.test>" in text
     assert "created             2024-01-02" in text
     assert "expires             2031-01-02" in text
     assert "valid now           ✓ yes" in text
-    assert "✓ acme/kiln 2.2.0: good signature, on SHA256SUMS of direct" in text
-    assert "signed on 2025-03-01, valid when it signed  covers 2 hashes" in text
+    assert "✓ acme/kiln 2.2.0: good signature, on SHA256SUMS from direct" in text
+    assert "signed on 2025-03-01, key valid at that time  covers 2 hashes" in text
     assert zh("a").text in text
 
 
@@ -85,8 +85,8 @@ def test_a_key_that_expired_after_signing_was_valid_then_and_is_not_now() -> Non
     text = told(EXPIRED, signing(SignatureState.EXPIRED_KEY, detail=detail))
 
     assert "valid now           ! no, expired: the key expired on 2025-12-31" in text
-    assert "! acme/kiln 2.2.0: expired key, the key expired on 2025-12-31, on SHA256SUMS of direct" in text
-    assert "signed on 2025-03-01, valid when it signed" in text
+    assert "! acme/kiln 2.2.0: expired key, the key expired on 2025-12-31, on SHA256SUMS from direct" in text
+    assert "signed on 2025-03-01, key valid at that time" in text
     assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY))[1] == "  FCAC63569E8F3F24  expired, signed 1"
 
 
@@ -99,7 +99,7 @@ def test_a_key_that_had_expired_before_signing_was_not_valid_then() -> None:
     )
     text = told(EXPIRED, late)
 
-    assert "signed on 2026-02-01, not valid when it signed  covers 0 hashes" in text
+    assert "signed on 2026-02-01, key not valid at that time  covers 0 hashes" in text
     assert "valid now           ! no, expired" in text
 
 
@@ -115,7 +115,7 @@ def test_a_revoked_key_says_why(reason: str) -> None:
     text = told(REVOKED, signing(SignatureState.REVOKED, detail=reason, hashes=frozenset()))
 
     assert f"valid now           ✗ no, revoked{': ' if reason else ''}{reason}\n" in text
-    assert f"✗ acme/kiln 2.2.0: revoked key{', ' if reason else ''}{reason}, on SHA256SUMS of direct" in text
+    assert f"✗ acme/kiln 2.2.0: revoked key{', ' if reason else ''}{reason}, on SHA256SUMS from direct" in text
     assert row(REVOKED, signing(SignatureState.REVOKED))[0].startswith("✗ ")
 
 
@@ -130,25 +130,25 @@ def test_a_subkey_that_signed_is_named_beside_the_primary_key() -> None:
     text = told(replace(key(), signing_subkeys=(SUBKEY,)), signing(signing_fingerprint=SUBKEY))
 
     assert "signing subkey      5B5B 5B5B" in text
-    assert "made by the subkey 5B5B 5B5B" in text
-    assert "made by the subkey" not in told(key(), signing())
+    assert "signed with subkey 5B5B 5B5B" in text
+    assert "signed with subkey" not in told(key(), signing())
 
 
 def test_of_two_keys_one_signed_and_the_other_was_merely_offered() -> None:
     offered = signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="", signed_at=None, hashes=frozenset())
 
-    assert "· acme/kiln 2.2.0: offered, and did not sign SHA256SUMS of direct\n" in f"{told(key(), offered)}\n"
-    assert row(key(), offered)[1] == "  FCAC63569E8F3F24  signed nothing"
+    assert "· acme/kiln 2.2.0: key is published, but did not sign SHA256SUMS from direct\n" in f"{told(key(), offered)}\n"
+    assert row(key(), offered)[1] == "  FCAC63569E8F3F24  no signatures"
     assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  signed 1"
 
 
-def test_a_bad_signature_is_by_nobody() -> None:
+def test_bad_signature_is_not_attributed_to_the_key() -> None:
     bad = signing(SignatureState.BAD, valid_when_signed=False, hashes=frozenset())
     text = told(key(), bad)
 
-    assert "✗ acme/kiln 2.2.0: bad signature, on SHA256SUMS of direct" in text
+    assert "✗ acme/kiln 2.2.0: bad signature, on SHA256SUMS from direct" in text
     assert "signed on" not in text
-    assert row(key(), bad)[1] == "  FCAC63569E8F3F24  signed nothing"
+    assert row(key(), bad)[1] == "  FCAC63569E8F3F24  no signatures"
 
 
 def test_keys_that_look_alike_are_told_apart_by_their_whole_fingerprints() -> None:
@@ -157,8 +157,8 @@ def test_keys_that_look_alike_are_told_apart_by_their_whole_fingerprints() -> No
     other = KeyUse(key=key("22" * 20, "Nobody <no@example.test>"), signings=())
     text = told(key(), others=(KeyUse(key=key(), signings=()), namesake, short, other))
 
-    assert "! another key claims the same name:\n  0B5E 7C9F" in text
-    assert "! another key ends with the same digits:\n  1111 1111" in text
+    assert "! another key has the same user ID:\n  0B5E 7C9F" in text
+    assert "! another key has the same short key ID:\n  1111 1111" in text
     assert "2222" not in text
 
 
@@ -170,39 +170,39 @@ def test_who_trusts_a_key_is_named_by_the_rule() -> None:
     assert not is_distrusted(POLICY, KeyUse(key=key(), signings=(signing(),)))
 
 
-def test_a_key_that_signs_in_the_place_of_the_named_one_is_an_alarm() -> None:
+def test_unpinned_signing_key_is_distrusted() -> None:
     stranger = key(NAMESAKE)
     signs = signing(signing_fingerprint=NAMESAKE)
     text = told(stranger, signs, policy=POLICY)
 
-    assert "✗ signs for acme/kiln, for which .lockwarden.hcl line 2 names another key" in text
-    assert "ask the maintainers" in text
+    assert "✗ signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in text
+    assert "confirm the key change" in text
     assert row(stranger, signs, policy=POLICY)[0].startswith("✗ ")
     assert row(stranger, signs, policy=POLICY)[1] == "  B2C3D4E5F6071829  not trusted, signed 1"
     assert is_distrusted(POLICY, KeyUse(key=stranger, signings=(signs,)))
 
 
-def test_a_key_that_was_merely_offered_beside_the_named_one_is_no_alarm() -> None:
+def test_unpinned_key_that_did_not_sign_is_not_flagged() -> None:
     stranger, offered = key(NAMESAKE), signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="")
     text = told(stranger, offered, policy=POLICY)
 
-    assert "· not trusted for acme/kiln: .lockwarden.hcl line 2 names another key" in text
+    assert "· not trusted for acme/kiln: .lockwarden.hcl line 2 pins a different key" in text
     assert not is_distrusted(POLICY, KeyUse(key=stranger, signings=(offered,)))
 
 
-def test_without_a_policy_any_key_counts_and_the_screen_says_so() -> None:
-    assert "so any key counts that its registry offers" in " ".join(told(key(), signing()).split())
+def test_any_published_key_is_accepted_without_a_policy() -> None:
+    assert "any key published by the registry is accepted" in " ".join(told(key(), signing()).split())
 
 
 def test_a_key_without_facts_says_what_is_missing() -> None:
     bare = replace(key(), user_ids=(), created=None, expires=None, notes=("a photograph was left out",))
     text = told(bare)
 
-    assert "claims to be        none" in text
-    assert "created             at an unknown time" in text
+    assert "claimed user ID     none" in text
+    assert "created             unknown date" in text
     assert "expires             never" in text
     assert "a photograph was left out" in text
-    assert "offered for nothing that was looked at" in text
+    assert "not published for any audited release" in text
     assert row(bare)[0] == "✓ no user ID"
 
 
@@ -212,7 +212,7 @@ def test_a_wide_list_has_a_line_for_each_key() -> None:
     ]
 
 
-def test_an_unknown_issuer_is_told_beside_the_keys_that_were_offered() -> None:
+def test_unknown_issuer_is_shown_with_the_published_keys() -> None:
     stranger = UnknownIssuer(
         address=KILN.address,
         version=KILN.version,
@@ -223,10 +223,10 @@ def test_an_unknown_issuer_is_told_beside_the_keys_that_were_offered() -> None:
     )
     text = render_unknown_issuer_detail(stranger, 100).plain
 
-    assert "✗ SHA256SUMS of acme/kiln 2.2.0 at direct is signed by a key that the registry does not offer" in text
-    assert "signature says      0B5E 7C9F" in text
-    assert f"registry offers     {GROUPED}" in text
-    assert "registry offers     none" in render_unknown_issuer_detail(replace(stranger, offered=()), 100).plain
+    assert "✗ SHA256SUMS of acme/kiln 2.2.0 at direct is signed by a key that the registry does not publish" in text
+    assert "claimed issuer      0B5E 7C9F" in text
+    assert f"published key       {GROUPED}" in text
+    assert "published key       none" in render_unknown_issuer_detail(replace(stranger, offered=()), 100).plain
     assert render_unknown_issuer_row(stranger, 40).plain == "✗ unknown issuer\n  B2C3D4E5F6071829  acme/kiln"
 
 
@@ -234,11 +234,11 @@ def test_a_release_without_a_key_says_why() -> None:
     (answer,) = keyless(held().get_provider(KILN_UP.address).audit).source_answers  # type: ignore[arg-type]
     found = KeylessRelease(name="acme/kiln 2.3.0", reason=explain_missing_key(answer))
 
-    assert "No key for acme/kiln 2.3.0: the registry offers none" in render_keyless_detail(found, 100).plain
+    assert "No key for acme/kiln 2.3.0: the registry provides no signing key" in render_keyless_detail(found, 100).plain
     assert render_keyless_row(found, 40).plain == "– no key\n  acme/kiln 2.3.0"
 
 
-def test_of_a_release_that_a_registry_did_not_answer_for_no_key_is_known() -> None:
+def test_key_is_unknown_when_the_registry_is_unavailable() -> None:
     silent = KeylessRelease(
         name="acme/kiln 2.3.0",
         reason="no answer, the name acme.test cannot be resolved",
@@ -247,10 +247,10 @@ def test_of_a_release_that_a_registry_did_not_answer_for_no_key_is_known() -> No
     )
     told = render_keyless_detail(silent, 100).plain
 
-    assert "? No key known for acme/kiln 2.3.0: no answer, the name" in told
-    assert "whether anybody signed it is not known; check the name" in told
-    assert "nobody" not in told
-    assert render_keyless_row(silent, 40).plain == "? no key known\n  acme/kiln 2.3.0"
+    assert "? Key unknown for acme/kiln 2.3.0: no answer, the name" in told
+    assert "could not determine whether this release is signed; check the name" in told
+    assert "no verified signature" not in told
+    assert render_keyless_row(silent, 40).plain == "? key unknown\n  acme/kiln 2.3.0"
 
 
 @pytest.mark.parametrize("width", [16, 24, 40, 63, 64, 120])

@@ -42,7 +42,7 @@ def row(provider: ProviderReview, hash_: Hash) -> HashRow:
     return next(hash_row for hash_row in provider.rows if hash_row.hash == hash_)
 
 
-def test_the_loudest_about_the_file_is_told_first_and_what_is_gone_last() -> None:
+def test_file_notes_are_sorted_by_severity_with_removals_last() -> None:
     review = held(keeper(problems=(RENAMED, CHANGED)))
     odd = replace(review, lock_file=replace(review.lock_file, warnings=(replace(ODD, severity=Severity.NOTE), ODD)))
 
@@ -51,8 +51,8 @@ def test_the_loudest_about_the_file_is_told_first_and_what_is_gone_last() -> Non
         "line 3: something is odd",
         "it was old",
         "line 3: something is odd",
-        "acme/lantern 5.1.0 is not locked any more",
-        "held against: no policy; no approvals",
+        "acme/lantern 5.1.0 was removed from the lock file",
+        "policy: no policy; no approvals",
     ]
     assert [remark.text for remark in collect_banner_notes(odd)] == [
         "the policy changes",
@@ -75,13 +75,13 @@ def test_pane_and_details_name_the_rule_that_trusts_a_key_and_say_where_none_doe
     progress = ProviderProgress()
     for address, told in (
         (GAUGE.address, "trusted by .lockwarden.hcl line 2"),
-        (KILN.address, "not a key that the policy names for this provider"),
+        (KILN.address, "not pinned by the policy for this provider"),
     ):
         provider = REVIEW.get_provider(address)
         assert told in render_provider_explanation(provider, progress, (), 200, review_context=STANDARDS).plain
         assert told in render_provider_detail(provider, progress, (), 200, review_context=STANDARDS).plain
     lens = render_provider_detail(REVIEW.get_provider(LENS.address), progress, (), 200, review_context=STANDARDS).plain
-    assert "trust               no policy names keys for this provider" in lens
+    assert "trust               no keys are pinned for this provider" in lens
     assert "before              not locked at origin/main" in lens
     kiln = render_provider_detail(REVIEW.get_provider(KILN.address), progress, (), 200, review_context=STANDARDS).plain
     assert "before              2.2.0, 7 hashes at origin/main" in kiln
@@ -96,8 +96,8 @@ def test_an_approved_finding_looks_approved_and_needs_no_decision() -> None:
     assert looks.describe_row_verdict(approved, waiting=True)[1] == "waiting"
     assert looks.describe_decision(Decision.UNDECIDED, approved, explicit=False) == ("keep", ColorRole.MUTED, False)
     told = render_hash_detail(anvil, approved, Decision.UNDECIDED, 200, review_context=review.context).plain
-    assert "verdict             ✓ unexplained, approved on record" in told
-    assert "approved by Ada Example <ada@example.test> on 2026-05-20, until 2026-12-31: built by us" in told
+    assert "verdict             ✓ unexplained, approved\n" in told
+    assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31: built by us" in told
 
 
 def test_only_what_the_change_does_not_touch_and_nobody_has_to_look_at_is_left_out() -> None:

@@ -42,7 +42,7 @@ def test_without_a_base_the_verdicts_are_counted_alone_beside_what_objects() -> 
     assert texts(build_counts(review_of(audited()))) == [
         "✗ 1 disowned",
         "✗ 1 unexplained",
-        "✗ 1 other bytes",
+        "✗ 1 package mismatch",
         "? 1 unchecked",
         "+ 7 new",
         "✓ 33 confirmed",

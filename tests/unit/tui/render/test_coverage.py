@@ -44,12 +44,12 @@ def test_where_there_is_no_room_for_columns_each_cell_has_a_line() -> None:
     assert f"✓ linux_amd64 from {DIRECT.id}: accepted" in text
 
 
-def test_cells_with_one_reason_are_told_together_with_one_remedy() -> None:
+def test_cells_with_the_same_reason_share_one_hint() -> None:
     text = " ".join(text_of("time").split())
 
     assert f"✗ darwin_arm64, windows_amd64, linux_arm64, darwin_amd64 from {MIRROR.id}: the source has" in text
     assert text.count("but not for this platform") == 1
-    assert "s looks at darwin_arm64, too; likewise for the other platforms" in text
+    assert "press s to check darwin_arm64 too; repeat for the other platforms" in text
 
 
 def test_the_overview_counts_providers_by_their_worst() -> None:

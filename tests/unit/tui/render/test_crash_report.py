@@ -30,11 +30,11 @@ def printed(error: Exception) -> str:
     return out.getvalue()
 
 
-def test_of_a_traceback_only_the_error_and_its_place_are_told() -> None:
+def test_traceback_is_reduced_to_the_error_and_its_location() -> None:
     told = summarize_traceback(printed(ValueError("a fault")))
 
     assert told.endswith("ValueError: a fault")
-    assert "test_unfinished.py:" in told
+    assert "test_crash_report.py:" in told
     assert "out =" not in told
 
 

@@ -110,8 +110,13 @@ def test_tui_text_names_no_cli_option() -> None:
 
 def test_hints_that_name_a_cli_option_have_an_action() -> None:
     assert list(find_cli_terms(ast.parse('fail(hint="omit --offline")'), NAMED_IN_MESSAGES)) == ["--offline"]
-    for name, tree in parse_sources("core").items():
-        assert name.startswith(NOT_ON_THE_SCREEN) or not list(find_cli_terms(tree, NAMED_IN_MESSAGES)), name
+    terms = {
+        name: set(find_cli_terms(tree, NAMED_IN_MESSAGES))
+        for name, tree in parse_sources("core").items()
+        if not name.startswith(NOT_ON_THE_SCREEN)
+    }
+    terms["core/conflicts/merge.py"].discard("--take")  # only the `resolve` command parses this option
+    assert not {name: options for name, options in terms.items() if options}
 
 
 def test_every_hint_renders_without_its_cli_text() -> None:

@@ -76,14 +76,14 @@ def test_no_line_is_longer_than_the_width_it_is_told_for(width: int) -> None:
             assert max(line.cell_length for line in content.split("\n")) <= width
 
 
-def test_of_a_hash_that_nobody_was_heard_about_no_signer_is_denied() -> None:
+def test_signer_of_an_unchecked_hash_is_unknown() -> None:
     told = []
     for answer in (silent(DIRECT, "reset"), origin(EDGE)):
         provider = reviewed(audit(EDGE, answer))
         told.append(render_hash_detail(provider, provider.rows[0], Decision.UNDECIDED, 100).plain)
-    assert "signed by           not known\nregistry reports    not known" in told[0]
-    assert "nobody that counts" not in told[0]
-    assert "not known" not in told[1]
+    assert "signed by           unknown\nlisted by registry  unknown" in told[0]
+    assert "no accepted signature" not in told[0]
+    assert "unknown" not in told[1]
 
 
 @pytest.mark.parametrize("width", [16, 40, 200])
@@ -135,7 +135,7 @@ def test_a_waiting_hash_says_that_nothing_is_known_yet() -> None:
     assert "waiting" in render_provider_explanation(provider, replace(WAITING, activity=""), (), 100).plain
 
 
-def test_what_does_not_count_says_why() -> None:
+def test_rejected_evidence_shows_the_reason() -> None:
     said = origin(EDGE)
     hash_, signed = said.observations[0]
     assert isinstance(signed, SignedBy)
@@ -145,9 +145,9 @@ def test_what_does_not_count_says_why() -> None:
     provider = reviewed(audit(EDGE, replace(said, observations=((hash_, refused), (hash_, trusted)))))
     told = render_hash_detail(provider, row(provider, hash_.text), Decision.UNDECIDED, 200).plain
 
-    assert "does not count      the settings refuse it" in told
+    assert "rejected because    the settings refuse it" in told
     assert "signing subkey      BBBB BBBB" in told
-    assert "signed on           not said" in told
+    assert "signed on           not specified" in told
     assert "reported by trusted mirror" in told
 
 
@@ -169,11 +169,11 @@ def test_keys_tell_what_they_signed_their_state_and_their_subkeys() -> None:
     short = render_provider_explanation(provider, WAITING, (), 200).plain
 
     assert "valid key, SHA256SUMS: good" in told
-    assert "expired key, offered, signed nothing here" in told
+    assert "expired key, published, but did not sign this release" in told
     assert "signing subkey      CCCC CCCC" in told
     assert "expires             never" in told
-    assert "claims to be        none" in told
-    assert "created             not said" in told
+    assert "claimed user ID     none" in told
+    assert "created             not specified" in told
     assert "no user ID" in short
 
 
@@ -214,9 +214,9 @@ def test_problems_and_remarks_come_with_what_to_do() -> None:
     ("answer", "glyph", "word"),
     [
         (origin(EDGE), "✓", ""),
-        (absent(MIRROR), looks.DASH, "not there"),
-        (silent(MIRROR, "reset"), "?", "no answer"),
-        (SourceResult(source=DIRECT, outcome=Outcome.NOT_ASKED), "?", "not asked"),
+        (absent(MIRROR), looks.DASH, "not found"),
+        (silent(MIRROR, "reset"), "?", "unavailable"),
+        (SourceResult(source=DIRECT, outcome=Outcome.NOT_ASKED), "?", "not queried"),
         (
             replace(
                 origin(EDGE),
@@ -235,7 +235,7 @@ def test_an_answer_has_a_glyph_and_a_word(answer: SourceResult, glyph: str, word
     assert (look.glyph, told) == (glyph, word)
 
 
-def test_a_provider_looks_like_the_worst_of_it() -> None:
+def test_provider_indicator_reflects_its_worst_finding() -> None:
     review, waiting = review_of(audited()), review_of(begun())
     told = {provider.address.type: found.describe_findings(provider) for provider in review.providers}
 
@@ -243,8 +243,8 @@ def test_a_provider_looks_like_the_worst_of_it() -> None:
     assert found.get_provider_indicator(waiting.get_provider(EDGE.address)).glyph == "…"
     assert found.get_provider_indicator(review.get_provider(NULL.address)).glyph == "+"
     assert found.get_provider_indicator(review.get_provider(RANDOM.address)).glyph == "✓"
-    assert told["edge"] == "1 disowned, other bytes, 2 new"
-    assert told["cloud"] == "1 unchecked, mirror.example.test: no answer"
+    assert told["edge"] == "1 disowned, package mismatch, 2 new"
+    assert told["cloud"] == "1 unchecked, mirror.example.test: unavailable"
     assert told["time"] == "7 confirmed"
     assert (
         found.get_provider_indicator(
@@ -258,7 +258,7 @@ def test_an_entry_without_a_hash_says_so() -> None:
     entry = replace(WORLD.lock_file().providers[0], hashes=())
     bare = review_provider(entry, None, settings=SETTINGS, platforms=frozenset())
 
-    assert found.describe_findings(replace(bare, problems=())) == "no hash"
+    assert found.describe_findings(replace(bare, problems=())) == "no hashes"
     assert found.describe_findings(bare) == "no protection"
 
 
@@ -310,15 +310,15 @@ def test_the_short_reasons_keep_the_evidence_on_one_line_each() -> None:
     assert FINGERPRINT[-16:] in "\n".join(told)
 
 
-def test_the_chain_of_an_oci_mirror_is_told_for_both_hashes_of_the_package() -> None:
+def test_oci_digest_chain_is_shown_for_zh_and_h1() -> None:
     provider = reviewed(through_oci().audits[0])
     way = chain(WIDGET, "linux_amd64")
     steps = (f"{way.repository}:1.4.0", way.index_digest, way.manifest_digest, way.layer_digests[0], CREDENTIALS)
     for hash_ in (WIDGET.zh("linux_amd64"), WIDGET.h1("linux_amd64")):
         short = render_hash_explanation(provider, row(provider, hash_.text), 100).plain
         whole = render_hash_detail(provider, row(provider, hash_.text), Decision.UNDECIDED, 200).plain
-        assert f"· {OCI.id} leads to the linux_amd64 package" in short
-        assert "Chain at OCI mirror" in whole
+        assert f"· {OCI.id} resolves the linux_amd64 package" in short
+        assert "Digest chain from OCI mirror" in whole
         for step in steps:
             assert step in short
             assert step in whole
@@ -326,12 +326,12 @@ def test_the_chain_of_an_oci_mirror_is_told_for_both_hashes_of_the_package() -> 
         assert f"layer = zh {way.layer_digests[0]}" in short
 
 
-def test_a_chain_that_ends_early_is_told_of_its_provider() -> None:
+def test_provider_details_show_an_incomplete_digest_chain() -> None:
     way = replace(chain(WIDGET, "linux_amd64"), platform=None, manifest_digest="", layer_digests=())
     failed = replace(silent(OCI, "is no provider"), chains=(way,))
     told = render_provider_detail(reviewed(audit(WIDGET, failed)), WAITING, (), 200).plain
     assert way.index_digest in told
-    assert "leads to" in told
+    assert "resolves to" in told
     whole = render_provider_detail(
         reviewed(audit(WIDGET, oci_mirror(WIDGET, listed=["darwin_arm64"]))), WAITING, (), 200
     )

@@ -48,10 +48,10 @@ def test_no_key_stands_twice() -> None:
 
 @pytest.mark.parametrize("action", sorted(NAMES - {"back", "help", "leave", "ask_again"}))
 def test_without_a_review_only_help_leaving_and_asking_again_mean_something(action: str) -> None:
-    assert explain_disabled(action, EMPTY, ReviewState()) == "there is no review yet"
+    assert explain_disabled(action, EMPTY, ReviewState()) == "no lock file is loaded"
     assert (
         explain_disabled(action, session.with_placeholder(audited(), build_loading_placeholder("x")), at(audited()))
-        == "there is no review yet"
+        == "no lock file is loaded"
     )
 
 
@@ -64,7 +64,7 @@ def test_help_leaving_and_asking_again_always_mean_something(action: str) -> Non
 def test_asking_again_waits_for_the_audit() -> None:
     running = session.restart_audit(begun())
 
-    assert explain_disabled("ask_again", running, at(running)) == "the audit is still running; ⟨back⟩ cancels it"
+    assert explain_disabled("ask_again", running, at(running)) == "the audit is still running; press ⟨back⟩ to cancel"
 
 
 @pytest.mark.parametrize("action", sorted(NAMES - {"undo", "redo", "diff", "write", "changes_only", "record"}))
@@ -75,10 +75,10 @@ def test_on_a_finding_nearly_everything_means_something(action: str) -> None:
 def test_a_provider_that_waits_cannot_be_decided() -> None:
     now = begun()
 
-    assert "not audited yet" in explain_disabled("decide", now, at(now))
-    assert explain_disabled("accept", now, at(now)) == "nothing is suggested for this provider"
-    assert explain_disabled("accept_all", now, at(now)) == "nothing is suggested for any provider"
-    assert explain_disabled("finding", now, at(now)) == "there is no finding here"
+    assert "not been audited yet" in explain_disabled("decide", now, at(now))
+    assert explain_disabled("accept", now, at(now)) == "no suggestions for this provider"
+    assert explain_disabled("accept_all", now, at(now)) == "no suggestions for any provider"
+    assert explain_disabled("finding", now, at(now)) == "no findings in this view"
 
 
 def test_undo_and_redo_need_something_to_go_to() -> None:
@@ -86,15 +86,15 @@ def test_undo_and_redo_need_something_to_go_to() -> None:
     done = decided(now, (SUSPECT, Decision.DROP))
     undone = session.apply_decisions(done, review_of(done).decisions.undo())
 
-    assert explain_disabled("undo", now, at(now)) == "nothing was decided yet"
-    assert explain_disabled("redo", done, at(done)) == "nothing was undone"
+    assert explain_disabled("undo", now, at(now)) == "nothing to undo"
+    assert explain_disabled("redo", done, at(done)) == "nothing to redo"
     assert not explain_disabled("undo", done, at(done))
     assert not explain_disabled("redo", undone, at(undone))
 
 
 @pytest.mark.parametrize("action", ["diff", "write"])
 def test_writing_needs_a_change(action: str) -> None:
-    assert explain_disabled(action, audited(), at(audited())) == "no decision changes the lock file yet"
+    assert explain_disabled(action, audited(), at(audited())) == "no unsaved changes"
     assert not explain_disabled(action, decided(audited(), (SUSPECT, Decision.DROP)), at(audited()))
 
 
@@ -110,8 +110,8 @@ def test_nothing_is_suggested_for_a_provider_without_new_hashes() -> None:
     now = audited()
     there = state.with_provider(at(now), review_of(now), RELAY.address)
 
-    assert explain_disabled("accept", now, there) == "nothing is suggested for this provider"
-    assert explain_disabled("accept", now, replace(there, provider=None)) == "nothing is suggested for this provider"
+    assert explain_disabled("accept", now, there) == "no suggestions for this provider"
+    assert explain_disabled("accept", now, replace(there, provider=None)) == "no suggestions for this provider"
 
 
 def test_a_hash_that_can_never_match_cannot_be_added() -> None:
@@ -127,15 +127,15 @@ def test_a_hash_that_can_never_match_cannot_be_added() -> None:
 
 @pytest.mark.parametrize("action", ["decide", "record", "mark", "copy"])
 @pytest.mark.parametrize("pane", [Pane.PROVIDERS, Pane.WHY])
-def test_while_the_provider_is_looked_at_nothing_is_about_a_hash(action: str, pane: Pane) -> None:
+def test_hash_actions_need_a_selected_hash(action: str, pane: Pane) -> None:
     now = audited()
     looking = state.with_pane(state.with_pane(at(now), Pane.PROVIDERS), pane)
 
-    assert "the provider has the focus" in explain_disabled(action, now, looking)
-    assert "the provider has the focus" not in explain_disabled(action, now, state.with_pane(looking, Pane.HASHES))
+    assert "select a hash first" in explain_disabled(action, now, looking)
+    assert "select a hash first" not in explain_disabled(action, now, state.with_pane(looking, Pane.HASHES))
 
 
-def test_of_each_hash_that_cannot_be_recorded_it_is_told_why() -> None:
+def test_each_verdict_explains_why_approval_is_disabled() -> None:
     told: dict[Verdict, set[str]] = {}
     now = audited()
     review = review_of(now)
@@ -147,19 +147,19 @@ def test_of_each_hash_that_cannot_be_recorded_it_is_told_why() -> None:
 
     assert told == {
         Verdict.UNEXPLAINED: {""},
-        Verdict.DISOWNED: {"a record never accepts a disowned hash: drop it"},
+        Verdict.DISOWNED: {"a disowned hash cannot be approved; press ⟨decide⟩ to drop it"},
         Verdict.UNCHECKED: {
-            "of an unchecked hash nobody knows yet what a record would accept: settle that first",
+            "an unchecked hash cannot be approved; complete the audit first",
         },
         Verdict.CONFIRMED: {
-            "this hash is confirmed and the policy requires no more, so there is nothing to record",
+            "this hash is confirmed and satisfies the policy, so it needs no approval",
         },
-        Verdict.NEW: {"this hash is neither in the lock file nor to be added, so there is nothing to record"},
-        Verdict.OFFERED: {"this hash is neither in the lock file nor to be added, so there is nothing to record"},
+        Verdict.NEW: {"only locked or added hashes can be approved"},
+        Verdict.OFFERED: {"only locked or added hashes can be approved"},
     }
 
 
-def test_of_a_range_without_anything_to_record_it_is_told_what_a_record_accepts() -> None:
+def test_approval_is_disabled_for_a_range_of_confirmed_hashes() -> None:
     now = audited()
     there = state.with_provider(at(now), review_of(now), RELAY.address)
     confirmed = [
@@ -167,12 +167,12 @@ def test_of_a_range_without_anything_to_record_it_is_told_what_a_record_accepts(
     ]
     ranged = state.toggle_mark(state.with_hash(there, review_of(now), confirmed[0]))
 
-    assert "none of these hashes can be recorded" in explain_disabled(
+    assert "none of these hashes can be approved" in explain_disabled(
         "record", now, state.with_hash(ranged, review_of(now), confirmed[1])
     )
 
 
-def test_undo_reaches_behind_a_write_while_the_file_is_what_was_written() -> None:
+def test_undo_reverts_a_write_unless_the_file_has_changed() -> None:
     now = decided(audited(), (SUSPECT, Decision.DROP))
     after = parse(review_of(now).render_lock_file(SECOND_READER), path="x.hcl")
     written = session.apply_write(now, after, SETTINGS)
@@ -182,7 +182,7 @@ def test_undo_reaches_behind_a_write_while_the_file_is_what_was_written() -> Non
     assert last.before == review_of(now).lock_file.data
     assert not explain_disabled("undo", written, at(written))
     other = session.start_review(written, parse(after.data + b"# another\n", path="x.hcl"), SETTINGS)
-    assert explain_disabled("undo", other, at(other)).startswith("the lock file is no longer what was written")
+    assert explain_disabled("undo", other, at(other)).startswith("cannot revert")
 
     back = session.apply_revert(session.apply_write(written, review_of(now).lock_file, SETTINGS), last)
     assert review_of(back).decisions == review_of(now).decisions

@@ -203,7 +203,7 @@ def test_progress_is_counted_once_for_each_release_and_told_for_each_file() -> N
     assert (now.progress.done, now.progress.total, now.progress.retries) == (1, 4, 1)
     own = now.session.progress
     assert (own.done, own.total) == (1, 3)
-    assert own.get_provider(TIME.address).summary == "asking direct"
+    assert own.get_provider(TIME.address).summary == "querying direct"
     old = files.select_file(now, OLD).session.progress
     assert old.get_provider(TIME_OLD.address).summary == "waiting"
     assert files.select_file(now, BROKEN).session.progress.total == 0
@@ -401,7 +401,7 @@ def test_hashes_of_the_version_that_other_files_lock_are_told_with_any_base_and_
 
 def test_hashes_of_another_files_provider_are_told_once_all_is_audited_and_by_whatever_policy() -> None:
     now = two(of(block(str(EDGE.address), "2.0.0", [TIME.zh(AMD)])), of(TIME_ENTRY))
-    owner = f"belongs to {TIME.address} 0.12.1, whose own sources have it"
+    owner = f"belongs to {TIME.address} 0.12.1, according to that provider's sources"
 
     def told(now: Files) -> list[str]:
         provider = review_of(now, PROD).get_provider(EDGE.address)

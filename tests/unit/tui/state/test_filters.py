@@ -129,7 +129,7 @@ def test_changes_and_problems_narrow_by_what_the_change_did_and_by_what_objects_
 
 
 @pytest.mark.parametrize(
-    ("text", "problem"), [("change:sideways", "change: is in or out"), ("problem:", "problem: needs a value")]
+    ("text", "problem"), [("change:sideways", "change:in or change:out"), ("problem:", "problem: needs a value")]
 )
 def test_a_property_that_means_nothing_says_so(text: str, problem: str) -> None:
     assert problem in parse_filter(text).problem
@@ -185,7 +185,7 @@ def test_what_waits_is_found_while_it_does() -> None:
     assert matches_provider(chosen, review(audited=False).get_provider(EDGE.address))
     assert not matches_provider(chosen, review().get_provider(EDGE.address))
     assert chosen.is_within(parse_filter("is:waiting"))
-    assert "is: there is waiting" in parse_filter("is:late").problem
+    assert "expected is:waiting" in parse_filter("is:late").problem
 
 
 @pytest.mark.parametrize("text", ["verdit:new", "!verdit:new", "plattform:linux"])
@@ -206,12 +206,12 @@ def test_what_only_looks_like_a_property_is_text(text: str) -> None:
     ("text", "told"),
     [
         ("platform:linux", ""),
-        ("platform:plan9", "no platform here has “plan9”; there are "),
-        ("!platform:plan9", "no platform here has “plan9”; there are "),
-        ("key:0000", "no key here has “0000”; there are "),
-        ("problem:new-signer", "no problem here has “new-signer”; there are other-bytes"),
+        ("platform:plan9", "no platform matches “plan9”; available: "),
+        ("!platform:plan9", "no platform matches “plan9”; available: "),
+        ("key:0000", "no key matches “0000”; available: "),
+        ("problem:new-signer", "no problem matches “new-signer”; available: other-bytes"),
     ],
 )
-def test_a_value_that_nothing_has_is_named_with_those_that_there_are(text: str, told: str) -> None:
+def test_unmatched_value_lists_the_available_values(text: str, told: str) -> None:
     assert explain_unmatched_value(parse_filter(text), review().providers).startswith(told)
     assert bool(explain_unmatched_value(parse_filter(text), review().providers)) is bool(told)

@@ -59,7 +59,7 @@ def test_at_first_every_provider_waits() -> None:
 
 def test_each_provider_tells_what_it_is_doing_and_how_far_it_is() -> None:
     progress = fold(BEGUN, [LOOKUP])
-    assert progress.get_provider(EDGE.address).summary == "asking direct"
+    assert progress.get_provider(EDGE.address).summary == "querying direct"
 
     progress = fold(progress, [received(500, 1000)])
     assert progress.get_provider(EDGE.address).summary == "linux_amd64 50%"
@@ -71,7 +71,7 @@ def test_each_provider_tells_what_it_is_doing_and_how_far_it_is() -> None:
     assert progress.get_provider(EDGE.address).summary == "linux_amd64 2.0 kB"
 
     progress = fold(progress, [checked(), checked()])
-    assert progress.get_provider(EDGE.address).summary == "2 packages looked at"
+    assert progress.get_provider(EDGE.address).summary == "2 packages inspected"
     assert progress.get_provider(RELAY.address).summary == "waiting"
 
 

@@ -20,11 +20,11 @@ WORLD = every_verdict()
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
 
-def test_a_lock_file_without_providers_has_a_face_that_says_what_to_do() -> None:
+def test_a_lock_file_without_providers_shows_a_placeholder_with_a_hint() -> None:
     now = session.start_review(Session(sources=SOURCES, platforms=AUTO), parse(HEADER.encode(), path="x.hcl"), SETTINGS)
 
     assert now.placeholder is not None
-    assert "locks no provider" in now.placeholder.title
+    assert "has no providers" in now.placeholder.title
     assert "tofu providers lock" in now.placeholder.rows[0][1]
 
 

@@ -84,20 +84,20 @@ def test_known_platforms_are_the_usual_ones_and_those_that_a_source_named() -> N
     assert MAC in list_platform_options(review(), SourceChoice.from_current(SOURCES, AUTO, LINUX))
 
 
-def test_each_source_tells_what_it_said_last() -> None:
+def test_each_source_shows_its_last_status() -> None:
     draft = SourceChoice.from_current(SOURCES, AUTO, LINUX).with_source(FOLDER)
     direct, mirror, folder = build_source_lines(draft, SOURCES, review())
 
-    assert direct.status == "answered for 6 providers"
-    assert mirror.status == "3 answered, 2 not there, 1 no answer: the connection was reset"
-    assert folder.status == "not asked yet"
-    assert {line.status for line in build_source_lines(draft, SOURCES, None)} == {"not asked yet"}
+    assert direct.status == "responded for 6 providers"
+    assert mirror.status == "3 available, 2 not found, 1 unavailable: the connection was reset"
+    assert folder.status == "not queried yet"
+    assert {line.status for line in build_source_lines(draft, SOURCES, None)} == {"not queried yet"}
 
 
 def test_a_source_that_was_removed_and_added_again_keeps_what_it_said() -> None:
     draft = SourceChoice.from_current(SOURCES, AUTO, LINUX).without_source(SOURCES[0]).with_source(SOURCES[0])
 
-    assert [line.status for line in build_source_lines(draft, SOURCES, review())][1] == "answered for 6 providers"
+    assert [line.status for line in build_source_lines(draft, SOURCES, review())][1] == "responded for 6 providers"
 
 
 def test_without_a_configuration_no_source_says_whom_it_serves() -> None:
@@ -107,7 +107,7 @@ def test_without_a_configuration_no_source_says_whom_it_serves() -> None:
     assert {(line.configured, line.serves) for line in lines} == {("", None)}
 
 
-def test_a_configured_source_says_for_whom_it_is_and_where_that_stands() -> None:
+def test_a_configured_source_shows_its_providers_and_location() -> None:
     address = review().providers[0].address
     mirror = replace(
         FOLDER,
@@ -120,7 +120,7 @@ def test_a_configured_source_says_for_whom_it_is_and_where_that_stands() -> None
     draft = SourceChoice.from_current((SOURCES[0], mirror), AUTO, LINUX)
     direct, folder = build_source_lines(draft, (), None, address)
     assert (direct.configured, direct.serves) == ("", True)
-    assert folder.configured == f"for all providers but not {address}, /home/me/.tofurc:2"
+    assert folder.configured == f"for all providers except {address}, /home/me/.tofurc:2"
     assert folder.serves is False
     other = review().providers[1].address
     assert [line.serves for line in build_source_lines(draft, (), None, other)] == [True, True]
