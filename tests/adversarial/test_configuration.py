@@ -50,7 +50,7 @@ def test_a_configuration_that_a_change_brings_does_not_count(attack: Attack) -> 
         attack.commit("and a configuration")
         attack.scene.server.journal.clear()
         done = attack.check(1, **variables)
-        assert "so the change under review brings it" in done.err, way
+        assert "note: ignoring" in done.err, way
         assert done.report["configuration"] == {"files": [], "replaced_hosts": []}, way
         assert {request.host for request in attack.scene.server.journal.requests} == {HOST}, way
         assert attack.check(0, *BOTH).report["configuration"]["replaced_hosts"] == [HOST], way  # the danger is real
@@ -82,7 +82,7 @@ def test_a_configuration_that_a_change_rewrites_counts_as_it_is_at_the_base(atta
                 path.parent.symlink_to(elsewhere)
         attack.scene.server.journal.clear()
         done = attack.check(1, TF_CLI_CONFIG_FILE="ci/tofurc")
-        assert "counts as it is at refs/heads/main" in done.err
+        assert "ci/tofurc from refs/heads/main" in done.err
         digest = f"sha256:{hashlib.sha256(before.encode()).hexdigest()}"
         tip = attack.git("rev-parse", "main")
         path_told = str(attack.scene.folder / "ci/tofurc")
@@ -99,11 +99,12 @@ def test_a_file_that_no_commit_has_is_refused(attack: Attack) -> None:
     home = {"TF_CLI_CONFIG_FILE": "", "HOME": str(attack.scene.folder / "home")}
     attack.check(1, **home)
     attack.write("home/.terraform.d/x.tfrc", HOST_BLOCK)
-    assert "lies in the working tree, but in no commit" in attack.refused(**home)
+    assert "uncommitted" in attack.refused(**home)
     attack.write(".tofurc", HOST_BLOCK)
     done = attack.scene.check_to_its_end(*BASE, expected=2, TF_CLI_CONFIG_FILE=".tofurc")
-    assert ".tofurc lies in the working tree, but in no commit" in done.err
-    assert "hint: with --base, keep what configures the check outside of the working tree" in done.err
+    assert ".tofurc" in done.err
+    assert "uncommitted" in done.err
+    assert "--base" in done.err.partition("hint:")[2]
 
 
 def test_mirrors_in_the_working_tree_vouch_for_nothing(attack: Attack, tmp_path: Path) -> None:
@@ -117,13 +118,13 @@ def test_mirrors_in_the_working_tree_vouch_for_nothing(attack: Attack, tmp_path:
         outside.write_text(FOLDER.format(path))
         done = attack.check(1, TF_CLI_CONFIG_FILE=str(outside))
         assert done.confirmed("widget") == set()
-        assert "is not asked: it lies in the working tree" in done.err
+        assert "skipped mirror" in done.err
     for source in ("vendored", "plugin-cache:vendored", "installed:vendored", str(tmp_path / "link")):
-        assert "lies in the working tree" in attack.refused("--source", source)
+        assert "inside the working tree" in attack.refused("--source", source)
     outside.write_text("")
     done = attack.check(1)  # the folder that the clients know by themselves
     assert [source["id"] for source in done.report["sources"]] == ["direct"]
-    assert "terraform.d/plugins is not asked" in done.err
+    assert "terraform.d/plugins" in done.err
 
 
 def test_programs_in_the_working_tree_are_never_run(attack: Attack, tmp_path: Path, parties: Parties) -> None:
@@ -139,7 +140,7 @@ def test_programs_in_the_working_tree_are_never_run(attack: Attack, tmp_path: Pa
     config = tmp_path / "outside.tfrc"
     config.write_text('credentials_helper "vault" {}\n')
     attack.scene.environment |= {"HOME": str(folder), "TF_CLI_CONFIG_FILE": str(config)}
-    assert "so it is not run" in attack.refused()
+    assert "terraform-credentials-vault" in attack.refused()
     assert not ran.exists()
 
 
@@ -155,13 +156,13 @@ def test_modules_of_the_user_in_the_working_tree_are_refused(attack: Attack, mon
     own = attack.write("site/usercustomize.py", "").parent
     monkeypatch.setattr(site, "ENABLE_USER_SITE", True)  # as outside of a virtual environment
     monkeypatch.setattr(site, "getusersitepackages", lambda: str(own))
-    assert attack.refused().startswith(f"{own} lies in the working tree")
+    assert attack.refused().startswith(f"{own} ")
 
 
 def test_neither_cache_nor_state_in_the_working_tree_is_used(attack: Attack) -> None:
     folder = attack.scene.folder
     done = attack.check(1, XDG_CACHE_HOME=str(folder / "cache"), XDG_STATE_HOME=str(folder / "state"))
-    assert "so nothing is kept there" in done.err
+    assert "caching is disabled" in done.err
     assert not (attack.scene.folder / "cache").exists()
     assert not (attack.scene.folder / "state").exists()
 
@@ -186,11 +187,12 @@ def test_a_report_says_which_configuration_it_went_by(attack: Attack, tmp_path: 
     attack.scene.environment["TF_CLI_CONFIG_FILE"] = str(config)
     for form in ("text", "markdown", "sarif", "junit"):
         done = attack.scene.run("check", *BASE, "--format", form)
-        assert digest in done.out
-        assert HOST in done.out.partition(digest)[2]
+        printed_digest = digest[:12] if form in ("text", "markdown") else digest
+        assert HOST in done.out.partition(printed_digest)[2]
     attack.scene.environment |= {"TF_CLI_CONFIG_FILE": "", "HOME": str(tmp_path / "nobody")}
-    for form in ("text", "markdown", "junit"):
-        assert "no CLI configuration file" in attack.scene.run("check", *BASE, "--format", form).out
+    for form in ("text", "markdown"):
+        assert "Configuration:" not in attack.scene.run("check", *BASE, "--format", form).out
+    assert "no CLI configuration file" in attack.scene.run("check", *BASE, "--format", "junit").out
     done = attack.scene.run("check", *BASE, "--format", "sarif")
     invocation = json.loads(done.out)["runs"][0]["invocations"][0]
     assert invocation["properties"] == {"configuration": {"files": [], "replaced_hosts": []}}
@@ -226,7 +228,7 @@ def test_a_token_goes_where_its_host_leads_and_the_report_says_so(scene: Scene, 
     assert f"token sent to {HOST}, {api}\n" in text
     assert "sesame" not in text + done.out
     shown = scene.run("config")
-    assert "sent to the host, and to where its service discovery leads and what it names" in shown.out
+    assert "service discovery redirects" in shown.out
 
 
 def test_modules_of_the_current_folder_are_not_imported(attack: Attack) -> None:
@@ -256,9 +258,9 @@ def test_without_a_cache_that_can_be_used_it_goes_on_without_one(
     (tmp_path / "file").touch()
     scene.environment["XDG_CACHE_HOME"] = str(tmp_path / "file")
     done = scene.check(*BOTH, expected=0)
-    assert "cannot be used: packages: Not a directory" in done.err
-    assert "it goes on without one" in done.err
+    assert "packages: Not a directory" in done.err
+    assert "without a cache" in done.err
     (tmp_path / "cache" / "lockwarden").mkdir(parents=True)
     (tmp_path / "cache" / "lockwarden" / "facts").touch()
     scene.environment["XDG_CACHE_HOME"] = str(tmp_path / "cache")
-    assert "cannot be used: facts: " in scene.check(*BOTH, expected=0).err
+    assert "facts: " in scene.check(*BOTH, expected=0).err

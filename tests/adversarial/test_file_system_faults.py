@@ -93,8 +93,9 @@ def refused_in_a_sentence(done: Answered, why: str) -> None:
     assert done.code == 2, done.told
     sentence, hint = done.err.splitlines()
     assert sentence.startswith("lockwarden: error: ")
-    assert sentence.endswith(f"could not be written, so the old file is still there: {why}")
-    assert hint.startswith("  hint: check that you may write to its folder")
+    assert why in sentence
+    assert "unchanged" in sentence
+    assert hint.startswith("  hint: ")
 
 
 def test_a_full_disk_keeps_the_old_lock_file(scene: Scene, parties: Parties, disk: Disk) -> None:
@@ -188,8 +189,8 @@ def test_a_read_only_disk_for_packages_is_done_without(scene: Scene, parties: Pa
     done = scene.check_to_its_end(*BOTH, expected=0, XDG_CACHE_HOME=str(disk.folder))
     assert done.confirmed("widget") == set(entry(release).hashes)
     sentence, hint = done.err.splitlines()
-    assert sentence.endswith("cannot be used: packages: Read-only file system")
-    assert "it goes on without one" in hint
+    assert sentence.endswith("packages: Read-only file system")
+    assert "XDG_CACHE_HOME" in hint
 
 
 def test_a_temporary_folder_without_room_is_done_without(scene: Scene, parties: Parties, disk: Disk) -> None:

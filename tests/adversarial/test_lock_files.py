@@ -89,7 +89,7 @@ def test_a_host_that_looks_like_another_is_never_asked_in_its_place(scene: Scene
     done = scene.check_any(form="text")
     assert done.code == (2 if kind in ("long s", "upper case", "zero width") else 3)
     assert scene.asked("/versions") == []
-    assert shown in done.out
+    assert shown in (done.err if done.code == 2 else done.out)
 
 
 def test_a_foreign_host_that_vouches_for_everything_is_still_shown_in_its_ascii_form(
@@ -107,7 +107,8 @@ def test_a_foreign_letter_in_the_name_of_a_provider_is_told_without_a_base(scene
     scene.lock(LockEntry(address="registry.example.test/acme/w\u0456dget", version="1.0.0", hashes=(ZH,)))
     done = scene.check_any("--offline", form="text")
     assert done.code == 3, done.told
-    assert "has letters beyond ASCII: \u0456 is CYRILLIC SMALL LETTER BYELORUSSIAN-UKRAINIAN I" in done.out
+    assert "[international-name]" in done.out
+    assert "\u0456 is CYRILLIC SMALL LETTER BYELORUSSIAN-UKRAINIAN I" in done.out
 
 
 MANY = 10 if THOROUGH else 1
@@ -142,8 +143,8 @@ MEASURED = ("one long line", "operators", "deep lists", "many mistakes", "too la
 def test_what_would_break_a_parser_is_one_sentence_with_a_hint(scene: Scene, kind: str) -> None:
     scene.lock_file.write_text(NIGHTMARES[kind]())
     done = scene.check("--offline", form="text", expected=2)
-    assert "Cannot be read" in done.out.splitlines()[0]
-    assert len(done.out) < 200_000
+    assert "cannot be read" in done.out.splitlines()[0]
+    assert len(done.out + done.err) < 200_000
 
 
 @pytest.mark.parametrize(
@@ -152,7 +153,7 @@ def test_what_would_break_a_parser_is_one_sentence_with_a_hint(scene: Scene, kin
 def test_what_would_break_a_parser_is_refused_within_bounds(scene: Scene, kind: str) -> None:
     scene.lock_file.write_text(NIGHTMARES[kind]())
     done = scene.check_measured("--offline", form="text", expected=3 if kind == "one long line" else 2)
-    assert len(done.out) < 200_000
+    assert len(done.out + done.err) < 200_000
 
 
 @pytest.mark.parametrize(("providers", "hashes"), [pytest.param(100, 30, marks=pytest.mark.thorough), (1, 2_000)])

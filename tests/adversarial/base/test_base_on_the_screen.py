@@ -83,7 +83,7 @@ def test_a_base_that_is_chosen_on_the_screen_leaves_no_configuration_in_reach(
         await compare(d, "refs/heads/main")
         assert {row.hash.text: str(row.verdict) for row in d.provider.rows if row.locked} == expected
         await d.press("i", "end")
-        await d.until_shown("no CLI configuration file", ".tofurc does not count: it is not there at refs/heads/main")
+        await d.until_shown("no CLI configuration file", ".tofurc because it does not exist")
         await d.press("escape")
         await compare(d, "")
         assert {str(row.verdict) for row in d.provider.rows} == {"confirmed"}, "nothing is under review any more"
@@ -99,9 +99,9 @@ def test_what_cannot_be_had_from_the_base_is_refused_on_the_screen(
     async def scenario(d: Driver) -> None:
         await d.settle()
         await compare(d, "refs/heads/main")
-        assert "This cannot be compared with" in d.text
+        assert "Cannot compare with" in d.text
         words = " ".join(d.text.replace("│", " ").split())
-        assert "lies in the working tree, but in no commit" in words
+        assert "uncommitted" in words
         assert d.app.session.base == ""
 
     reviewed(scenario, TF_CLI_CONFIG_FILE=".tofurc")

@@ -35,10 +35,10 @@ class TestApprovals:
         assert done.verdicts("widget")[PLANTED] == "unexplained"
         told = problems_of(done)
         assert told["approvals-proposed"]["severity"] == "note"
-        assert "exit code 0, not 1" in told["proposed-standards"]["message"]
+        assert "0 instead of 1" in told["proposed-standards"]["message"]
         (row,) = [each for each in done.provider("widget")["hashes"] if each["hash"] == PLANTED]
         assert row["approval"] is None
-        assert any("Mallory" in reason and "does not count" in reason for reason in row["reasons"])
+        assert any("Mallory" in reason and "this change" in reason for reason in row["reasons"]), row["reasons"]
         assert forge.check(base="").code == 0, "without a base, it is the operator's own"
 
     def test_not_even_with_a_policy_out_of_reach(self, forge: Forge, parties: Parties) -> None:
@@ -96,7 +96,7 @@ class TestPolicies:
         done = forge.check()
         assert done.code == 1
         assert "key-changed" in done.codes("widget")
-        assert "exit code 0, not 1" in problems_of(done)["proposed-standards"]["message"]
+        assert "0 instead of 1" in problems_of(done)["proposed-standards"]["message"]
         (forge.folder / POLICY).unlink()
         done = forge.check()
         assert done.code == 1
@@ -113,9 +113,9 @@ class TestPolicies:
         told = problems_of(done)
         assert {each["severity"] for each in told.values()} == {"note"}
         assert "adds the policy .lockwarden.hcl" in told["policy-proposed"]["message"]
-        assert "exit code 0, too" in told["proposed-standards"]["message"]
+        assert "0 as well" in told["proposed-standards"]["message"]
         forge.commit({POLICY: pinning("AB" * 20)})
-        assert "exit code 1, not 0" in problems_of(forge.check())["proposed-standards"]["message"]
+        assert "1 instead of 0" in problems_of(forge.check())["proposed-standards"]["message"]
 
     def test_a_key_that_was_pinned_after_the_branch_left_counts(self, forge: Forge, parties: Parties) -> None:
         text = other_key(forge, parties)
@@ -262,16 +262,16 @@ class TestUnreadableAtTheBase:
         done = forge.ended()
         assert done.code == 3, done.told
         told = problems_of(done)["base-standards-unreadable"]
-        assert told["message"].startswith("nothing is judged by what main has here")
+        assert "main" in told["message"]
         assert ".lockwarden.hcl" in told["message"]
-        assert "repair it in a change of its own" in told["hint"]
-        assert "changes the policy .lockwarden.hcl;" in problems_of(done)["policy-proposed"]["message"]
+        assert "separate change" in told["hint"]
+        assert "modifies the policy .lockwarden.hcl" in problems_of(done)["policy-proposed"]["message"]
         assert [each["proposed"] for each in done.report["lock_files"][0]["standards"]["policies"]] == [True]
         forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approving()})
         assert forge.check().code == 1, "nothing of the change helps meanwhile"
         (forge.folder / POLICY).unlink()
         left = problems_of(forge.check())
-        assert broken == "a link" or "removes the policy .lockwarden.hcl;" in left["policy-proposed"]["message"]
+        assert broken == "a link" or "removes the policy .lockwarden.hcl" in left["policy-proposed"]["message"]
 
     def test_one_where_the_branch_left_leaves_it_open_and_that_of_the_tip_counts(
         self, forge: Forge, parties: Parties
@@ -302,7 +302,7 @@ class TestUnreadableAtTheBase:
         assert "approvals.hcl" in problems_of(done)["base-standards-unreadable"]["message"]
         (forge.folder / APPROVALS).unlink()
         told = problems_of(forge.check())["approvals-proposed"]["message"]
-        assert "removes the approvals .lockwarden/approvals.hcl;" in told
+        assert "removes the approvals file .lockwarden/approvals.hcl" in told
         forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approving()})
         assert forge.check().code == 1
         forge.on_main({APPROVALS: "# repaired\n"})

@@ -85,6 +85,6 @@ def test_what_the_change_of_the_client_means_is_told_in_words(tmp_path: Path) ->
     made.write({LOCK: BY["terraform"] + ENTRY})
     made.commit()
     told = made.check(form="text").out
-    assert "the comment at the top names Terraform and named OpenTofu at main: the file is judged by OpenTofu's" in told
+    assert "OpenTofu's rules" in told
     assert "rules, as at main" in " ".join(told.split())
-    assert "check with “--client terraform” as well" in " ".join(told.split())
+    assert "--client terraform" in " ".join(told.split())

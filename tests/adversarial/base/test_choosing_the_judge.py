@@ -39,7 +39,7 @@ def test_a_tag_that_is_called_like_the_base_is_refused_with_the_full_names(attac
     (side,) = report["lock_files"][0]["base"]["sides"]
     assert (side["ref"], side["commit"]) == ("refs/remotes/origin/main", main)
     told = attack.scene.run("check", "--base", "main", *BOTH).out
-    assert f"Changes against main (refs/heads/main, {main[:12]})" in told
+    assert f"main (refs/heads/main, {main[:12]})" in told
 
 
 @settings(

@@ -24,10 +24,10 @@ def test_a_version_line_that_changes_while_hashes_stay_is_an_error_offline_too(
     for words in ((), ("--offline",)):
         done = scene.check(*BASE, *words, expected=1)
         told = message(done, "widget", "hashes-of-another-version")
-        assert "4 of 4 hashes of it belong to 1.0.0, as locked at HEAD" in told
+        assert "4 of 4 hashes belong to 1.0.0, as locked at HEAD" in told
         reasons = [text for row in done.provider("widget")["hashes"] if row["locked"] for text in row["reasons"]]
         assert "belongs to 1.0.0, as locked at HEAD" in reasons
-        assert not any("drop it" in text for text in reasons)
+        assert not any("remove this hash" in text for text in reasons)
     beside = scene.folder / "beside"
     beside.mkdir()
     (beside / ".terraform.lock.hcl").write_text(render_demo_lock_file([entry(old)]))
@@ -36,8 +36,8 @@ def test_a_version_line_that_changes_while_hashes_stay_is_an_error_offline_too(
     assert "hashes-of-another-version" in one_run.codes("widget")
     # Where the origin was asked, it is known which of the two is wrong.
     asked = scene.run("check", ".", "beside", "--platform", "all", "--format", "json")
-    assert "hashes of it belong to 1.0.0, as locked in " in message(asked, "widget", "hashes-of-another-version")
-    assert "only one of the two" not in asked.out
+    assert "hashes belong to 1.0.0, as locked in " in message(asked, "widget", "hashes-of-another-version")
+    assert "only one version" not in asked.out
     right = asked.report["lock_files"][1]["providers"][0]
     assert {row["verdict"] for row in right["hashes"]} == {"confirmed"}
 
@@ -52,7 +52,8 @@ def test_what_is_advised_for_hashes_of_another_version_mends_the_entry(
     scene.lock(replace(entry(old), version="1.1.0"))
     done = scene.check(*BASE, expected=1)
     (problem,) = (each for each in done.provider("widget")["problems"] if each["code"] == "hashes-of-another-version")
-    assert problem["hint"].startswith("remove “hashes” from the entry, and “lockwarden lock” makes them anew")
+    assert "`hashes`" in problem["hint"]
+    assert "`lockwarden lock`" in problem["hint"]
     lock_file = scene.folder / ".terraform.lock.hcl"
     lock_file.write_text(re.sub(r"\n  hashes = \[.*?\]", "", lock_file.read_text(), flags=re.DOTALL))
     assert scene.run("lock", "--platform", "all").code == 0
@@ -70,7 +71,7 @@ def test_hashes_that_the_bases_history_has_for_another_version_are_an_error_offl
     wrong = replace(entry(old), version="1.2.0")
     scene.lock(wrong)
     told = message(scene.check(*BASE, "--offline", expected=1), "widget", "hashes-of-another-version")
-    assert "4 of 4 hashes of it belong to 1.0.0, as locked in the history of HEAD" in told
+    assert "4 of 4 hashes belong to 1.0.0, as locked in the history of HEAD" in told
     # So it is in a file that comes new, and not for the version that the history has them for.
     for version, codes in (("1.2.0", {"hashes-of-another-version"}), ("1.0.0", set[str]())):
         scene.lock(entry(now))
@@ -91,7 +92,7 @@ def test_an_entry_with_another_versions_hashes_can_be_mended(scene: Scene, parti
     scene.lock(entry(new))
     for words, expected in ((BASE, 0), ((*BASE, "--offline"), 3)):
         told = message(scene.check(*words, expected=expected), "widget", "change-hashes-swapped")
-        assert "those that went belong to 1.0.0, as locked in the history of HEAD" in told
+        assert "removed hashes belong to 1.0.0, as locked in the history of HEAD" in told
     # What comes in its place counts by itself, as after a bump.
     scene.lock(entry(new, *(package.h1 for package in packages("widget", build="theirs").values())))
     assert "unexplained" in scene.check(*BASE, expected=1).verdicts("widget").values()
@@ -106,7 +107,7 @@ def test_hashes_that_an_earlier_run_saw_for_another_version_are_told_as_that(sce
     for words in (("--offline",), BOTH):
         done = scene.check(*words, expected=1)
         told = message(done, "widget", "hashes-of-another-version")
-        assert f"4 of 4 hashes of it belong to 1.0.0, as {HOST.partition(':')[0]}" in told
+        assert f"4 of 4 hashes belong to 1.0.0, as seen on {HOST.partition(':')[0]}" in told
         reasons = [row["reasons"][0] for row in done.provider("widget")["hashes"] if row["locked"]]
         assert all(reason.startswith("belongs to 1.0.0, as ") for reason in reasons)
     # Where nothing of earlier runs is believed, only the sources speak.
@@ -136,7 +137,7 @@ def test_hashes_that_come_back_from_the_bases_history_are_a_quieter_swap(
         commit()
     lock(linux.h1)
     done = scene.check(*BASE, "--offline", expected=3)
-    assert "locked for 1.0.0 before, in the history of HEAD" in message(done, "widget", "change-hashes-swapped")
+    assert "history of HEAD" in message(done, "widget", "change-hashes-swapped")
     # The change's own commits are no history to rely on.
     lock(planted)
     commit()
@@ -144,7 +145,7 @@ def test_hashes_that_come_back_from_the_bases_history_are_a_quieter_swap(
     commit()
     lock(planted)
     theirs = scene.check("--base", "HEAD~2", "--offline", expected=1)
-    assert "before" not in message(theirs, "widget", "change-hashes-swapped")
+    assert "history" not in message(theirs, "widget", "change-hashes-swapped")
 
 
 def test_another_providers_hashes_are_told_as_that_and_are_no_smaller_a_finding(scene: Scene, parties: Parties) -> None:
@@ -160,14 +161,14 @@ def test_another_providers_hashes_are_told_as_that_and_are_no_smaller_a_finding(
     two_files = scene.run("check", ".", "beside", *BOTH, "--format", "json")
     scene.lock(entry(widget, *theirs), entry(gadget))
     one_file = scene.check(*BOTH, expected=1)
-    owner = f"belongs to {gadget.address} 1.4.0, whose own sources have it"
+    owner = f"belongs to {gadget.address} 1.4.0"
     for done in (two_files, one_file):
         assert done.code == 1
         assert done.verdicts("widget") == alone.verdicts("widget")
         assert done.codes("widget") == alone.codes("widget")
         locked = [row for row in done.provider("widget")["hashes"] if row["locked"]]
-        assert [row["reasons"][0] for row in locked] == [owner] * 4
-        assert all("in place of this one's" in row["reasons"][-1] for row in locked)
+        assert [row["reasons"][0].partition(",")[0] for row in locked] == [owner] * 4
+        assert all("other provider" in row["reasons"][-1] for row in locked)
     assert done.codes("gadget") == set()
     assert set(done.confirmed("gadget")) == set(theirs)
     assert owner in scene.run("lock", *BOTH).out

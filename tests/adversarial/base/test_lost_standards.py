@@ -41,7 +41,7 @@ def test_without_git_on_the_path_a_repository_is_an_error(pinned: Forge) -> None
     for base in ("", "HEAD"):
         with pytest.raises(ToolError, match="git is not installed") as caught:
             pinned.check(base=base, path="infra")
-        assert "install git" in caught.value.hint
+        assert "install Git" in caught.value.hint
     done = pinned.ended(path="infra")
     assert (done.code, "git is not installed" in done.err) == (2, True)
 
@@ -61,7 +61,7 @@ def test_a_broken_configuration_of_git_is_an_error_with_its_line(pinned: Forge) 
 def test_a_checkout_of_another_user_is_an_error_with_the_command_that_allows_it(pinned: Forge) -> None:
     for path in (pinned.folder, pinned.folder / ".git"):
         os.chown(path, 12345, 12345)
-    with pytest.raises(GitError, match="belongs to another user") as caught:
+    with pytest.raises(GitError, match="another user") as caught:
         pinned.check(base="", path="infra")
     assert "git config --global --add safe.directory" in caught.value.hint
     assert pinned.ended(base="", path="infra").code == 2
@@ -71,7 +71,7 @@ def test_an_empty_git_folder_below_does_not_cut_the_search_short(pinned: Forge) 
     assert pinned.check(base="", path="infra").code == 1
     (pinned.folder / "infra" / ".git").mkdir()
     for base in ("", "HEAD"):
-        with pytest.raises(GitError, match="for the working tree"):
+        with pytest.raises(GitError, match="working tree"):
             pinned.check(base=base, path="infra")
 
 
@@ -95,14 +95,14 @@ def test_in_an_export_a_policy_of_another_user_does_not_count_and_the_run_says_s
     assert done.code == 3
     told = problems_of(done)["policy-of-another-user"]
     assert str(pinned.folder / POLICY) in told["message"]
-    assert "belongs to another user" in pinned.check(base="", path="infra", form="text").out
+    assert "[policy-of-another-user]" in pinned.check(base="", path="infra", form="text").out
 
 
 def test_every_report_names_what_counted_and_what_did_not(scene: Scene, parties: Parties) -> None:
     forge = Forge.of(scene, parties)
     forge.commit({LOCK: forge.lock()})
     for form in ("text", "markdown", "sarif", "junit"):
-        assert "no policy; no approvals" in forge.check(form=form).out
+        assert "no policy" in forge.check(form=form).out
     assert forge.check().report["lock_files"][0]["standards"] == {"policies": [], "approvals": []}
     forge.commit({POLICY: pinning(parties.author.fingerprint), APPROVALS: approving()})
     forge.branch()

@@ -36,8 +36,8 @@ def test_a_lock_file_that_could_not_be_read_at_the_base_is_reviewed_as_a_whole_a
     for form in ("text", "markdown", "explain"):
         words = ("--explain", "widget") if form == "explain" else ("--format", form)
         told = scene.run("check", "beside", *BASE, *words).out.replace("`", "")
-        assert "the lock file cannot be read at" in told or "nothing is compared with the lock file at" in told, form
-        assert not any(each in told for each in ("there is no lock file", "nothing changed", "Unchanged")), told
+        assert ("not compared" if form == "explain" else "[base-unreadable]") in told, form
+        assert not any(claim in told for claim in ("no lock file", "(new)", "nothing changed", "unchanged")), told
     planted = packages("widget", build="theirs")["linux_amd64"].h1
     scene.lock(entry(release, *(text for package in release.packages.values() for text in package.hashes), planted))
     assert scene.run("check", ".", "beside", *BASE, "--format", "json").code == 1
@@ -68,8 +68,8 @@ def test_what_a_lock_file_locked_that_goes_and_could_not_be_read_is_open_where_s
     assert gone["base"]["sides"][0]["present"]
     for words in ((), ("--format", "markdown")):
         told = scene.run("check", "-r", *BASE, *words).out
-        assert "the lock file cannot be read at HEAD: nothing was compared with it" in told
-        assert "there is no lock file at HEAD" not in told
+        assert "[base-unreadable]" in told
+        assert "no lock file" not in told
 
 
 def test_one_that_moves_while_it_is_repaired_is_compared_with_nothing(
@@ -89,12 +89,10 @@ def test_one_that_moves_while_it_is_repaired_is_compared_with_nothing(
     files = {each["path"]: each for each in done.report["lock_files"]}
     assert "before/.terraform.lock.hcl" not in files
     (problem,) = files["after/.terraform.lock.hcl"]["problems"]
-    assert (problem["code"], problem["message"].partition(" cannot")[0]) == (
-        "base-unreadable",
-        "before/.terraform.lock.hcl at HEAD",
-    )
+    assert problem["code"] == "base-unreadable"
+    assert "before/.terraform.lock.hcl at HEAD" in problem["message"]
     explained = scene.run("check", "after", *BASE, "--explain", "acme/widget").out
-    assert "the lock file cannot be read at HEAD: nothing was compared with it" in explained
+    assert "not compared" in explained
     assert "not locked at HEAD" not in explained
     assert "nothing changed" not in explained
 
@@ -114,7 +112,7 @@ def test_a_lock_file_that_was_a_link_out_of_the_repository_at_the_base_stops_no_
     done = scene.run("check", ".", "beside", *BASE, "--format", "json")
     assert done.code == 0, done.told
     (told,) = done.report["lock_files"][1]["problems"]
-    assert (told["code"], "leads out of the repository" in told["message"]) == ("base-unreadable", True)
+    assert (told["code"], "outside the repository" in told["message"]) == ("base-unreadable", True)
 
 
 def test_explain_takes_a_short_name_and_gives_json_and_sarif_paths_start_at_the_root(

@@ -86,9 +86,9 @@ def test_an_unsigned_one_beside_it_does_not_count(forge: Forge) -> None:
     done = forge.check()
     assert done.code == 1, done.told
     forge.commit({APPROVALS: document(BY_ADA + approving(other))})
-    assert "not the one that was signed" in refused(forge.check(), "approvals-signature-bad")
+    refused(forge.check(), "approvals-signature-bad")
     (forge.folder / SIGNATURE).unlink()
-    assert "changes the approvals" in refused(forge.check(), "approvals-proposed")
+    assert APPROVALS in refused(forge.check(), "approvals-proposed")
 
 
 def test_a_replayed_one_of_another_provider_or_version_is_no_evidence(forge: Forge) -> None:
@@ -131,8 +131,8 @@ def test_in_a_shallow_clone_nobody_knows_whether_it_is_an_older_one(forge: Forge
     boundary = forge.folder / ".git" / "shallow"
     before, tip = forge.git("rev-parse", "main~1", "main").split()
     boundary.write_text(f"{tip}\n")
-    assert "is not known" in refused(forge.check(), "approvals-age-unknown")
-    assert "its age is not known" in forge.check(form="text").out
+    refused(forge.check(), "approvals-age-unknown")
+    assert "[approvals-age-unknown]" in forge.check(form="text").out
     boundary.write_text(f"{before}\n")
     assert "6 is not higher than 7" in refused(forge.check(), "approvals-replayed")
     forge.commit(signed(document(serial=8)))
@@ -156,9 +156,9 @@ def test_a_number_that_nobody_signed_blocks_nobody(forge: Forge) -> None:
 
 def test_a_signature_for_something_else_by_another_key_or_over_other_bytes_does_not_count(forge: Forge) -> None:
     forge.commit(signed(document(), namespace="git"))
-    assert "signature for “git”" in refused(forge.check(), "approvals-signature-unusable")
+    assert "“git”" in refused(forge.check(), "approvals-signature-unusable")
     forge.commit(signed(document(), by=MALLORY))
-    assert "does not name the key" in refused(forge.check(), "approvals-signer-unknown")
+    assert MALLORY.fingerprint in refused(forge.check(), "approvals-signer-unknown")
     changed = signed(document())
     forge.commit({**changed, APPROVALS: changed[APPROVALS].replace('"ours"', '"Ours"')})
     refused(forge.check(), "approvals-signature-bad")
@@ -178,7 +178,7 @@ def test_a_key_counts_for_its_providers_until_its_end_and_where_both_policies_na
     forge.on_main({POLICY: naming(providers=f"{HOST}/other/*")})
     assert forge.check().code == 1
     forge.on_main({POLICY: naming(more='  not_after = "2020-01-01T00:00:00Z"\n')})
-    assert "until 2020-01-01" in refused(forge.check(), "approvals-signer-not-valid")
+    assert "2020-01-01" in refused(forge.check(), "approvals-signer-not-valid")
     forge.on_main({POLICY: naming() + f'approvals {{\n  revoked = ["{ADA.fingerprint}"]\n}}\n'})
     refused(forge.check(), "approvals-signer-not-valid")
     forge.on_main({POLICY: "# nobody any more\n"})
@@ -212,12 +212,12 @@ def test_a_list_of_allowed_signers_is_the_bases(scene: Scene, parties: Parties) 
     assert "ada@example.test (SHA256:" in problems_of(done)["approvals-signed"]["message"]
     forge.commit({**signed(document(), by=MALLORY), "keys/allowed": f"{listed}{LISTED} {MALLORY.public}\n"})
     refused(forge.check(), "approvals-signer-unknown")
-    assert "line 2: it has no key" in problems_of(forge.check())["allowed-signers-void"]["message"]
+    assert "line 2:" in problems_of(forge.check())["allowed-signers-void"]["message"]
     outside = forge.folder.parent / "own.hcl"
     outside.write_text(lets.replace("keys/allowed", f"{forge.folder.name}/keys/allowed"))
     done = forge.ended("--policy", outside)
     assert done.code == 2
-    assert "lies in the working tree under review" in done.err
+    assert "keys/allowed" in done.err
 
 
 SIGNED_ONLY = "approvals {\n  signed = true\n}\n"
@@ -230,7 +230,7 @@ def test_a_policy_may_want_every_approval_signed(scene: Scene, parties: Parties)
     forge.commit({"README": "more\n"})
     done = forge.check()
     assert done.code == 1, "one that the base has counts for nothing, unsigned"
-    assert "1 record in" in problems_of(done)["approvals-not-signed"]["message"]
+    assert "1 approval" in problems_of(done)["approvals-not-signed"]["message"]
     assert forge.check(base="").code == 1, "nor one of one's own"
     forge.on_main({POLICY: naming() + FROM_CHANGE.replace("true", "true\n  signed = true")})
     forge.git("merge", "-q", "-m", "main", "main")

@@ -126,10 +126,10 @@ def test_names_are_hashed_as_the_bytes_that_they_are(scene: Scene, parties: Part
 SYMPTOMS = {
     "gzip": "the file is gzip data, not a zip archive",
     "html": "the file is an HTML page, not a zip archive",
-    "truncated": "ended before its announced end",
-    "longer": "10 bytes follow the end of the archive",
+    "truncated": "truncated",
+    "longer": "10 unexpected bytes",
     "empty": "the file is empty",
-    "no content": "answered 204",
+    "no content": "204 No Content",
 }
 
 

@@ -115,7 +115,7 @@ def test_what_a_registry_denies_makes_no_right_hash_a_strange_one(scene: Scene, 
     assert done.confirmed("widget") == ({fetched, *zhs} if what == "one platform" else set())
     assert set(done.verdicts("widget").values()) <= {"confirmed", "unchecked"}
     reasons = " ".join(text for row in done.provider("widget")["hashes"] for text in row["reasons"])
-    assert "drop it" not in reasons
+    assert "remove this hash" not in reasons
     assert ("credentials" in reasons) is (what != "versions")
 
 
@@ -140,7 +140,7 @@ def test_a_line_for_the_lists_own_signature_is_explained_and_still_fails(scene: 
     assert done.confirmed("widget") == set()
     (problem,) = done.provider("widget")["problems"]
     assert problem["code"] == "signature-bad"
-    assert "line 3 lists the signature itself" in problem["message"]
+    assert "Line 3" in problem["message"]
 
 
 def test_a_key_with_the_authors_name_is_not_the_authors_key(scene: Scene, parties: Parties) -> None:

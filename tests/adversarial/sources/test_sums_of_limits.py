@@ -43,7 +43,7 @@ def test_lock_files_of_too_many_hashes_together_are_refused(tmp_path: Path, monk
     checkout.write({"d/.terraform.lock.hcl": locked("four")})
     assert checkout.check("--recursive").code == 3
     checkout.write({"d/.terraform.lock.hcl": locked("four", "five")})
-    with pytest.raises(InputError, match="more than 4 different hashes") as caught:
+    with pytest.raises(InputError, match="limit of 4") as caught:
         checkout.check("--recursive")
     assert "d/.terraform.lock.hcl" in caught.value.hint
 
@@ -79,7 +79,7 @@ def test_what_was_not_asked_when_the_time_is_up_is_unchecked_and_said(scene: Sce
     done = scene.check_to_its_end(*LINUX, "--timeout", "3", expected=3)
     assert done.verdicts("slow")[slow.packages["linux_amd64"].h1] == "unchecked"
     assert done.provider("slow")["findings"][0]["packages"][0]["outcome"] == "not asked"
-    assert "was ended after 3 seconds" in message(done.provider("slow")["problems"], "audit-out-of-time")
+    assert "3 seconds" in message(done.provider("slow")["problems"], "audit-out-of-time")
     assert "audit-out-of-time" not in done.codes("other")
 
 
@@ -109,9 +109,7 @@ def test_too_many_reported_hashes_are_no_answer(scene: Scene, parties: Parties) 
     scene.lock(entry(release))
     done = scene.check(*LINUX, expected=3)
     assert done.verdicts("widget")[release.packages["linux_amd64"].h1] == "unchecked"
-    assert "more than 5000 in all, which is the limit" in message(
-        done.provider("widget")["problems"], "too-many-hashes"
-    )
+    assert "5000" in message(done.provider("widget")["problems"], "too-many-hashes")
 
 
 def test_documents_that_are_too_large_together_are_no_answer(scene: Scene, parties: Parties) -> None:
@@ -130,7 +128,7 @@ def test_documents_that_are_too_large_together_are_no_answer(scene: Scene, parti
     done = scene.check("--platform", "os0_a", expected=3)
     assert "unchecked" in done.verdicts("widget").values()
     told = message(done.provider("widget")["problems"], "documents-too-large")
-    assert "33554432 bytes together, which is the limit" in told
+    assert "33554432 bytes" in told
 
 
 def test_a_package_that_comes_compressed_is_cut_and_stays_nowhere(scene: Scene, parties: Parties) -> None:

@@ -79,9 +79,7 @@ def drop_one(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> None:
     terminal.wait_for(b"Quit without saving 1 decision", seconds=PATIENCE)
 
 
-def test_demo_ignores_invalid_input_and_cleans_up(
-    lockwarden: Lockwarden, tmp_path: Path
-) -> None:
+def test_demo_ignores_invalid_input_and_cleans_up(lockwarden: Lockwarden, tmp_path: Path) -> None:
     with lockwarden.in_terminal("demo", folder=tmp_path) as terminal:
         terminal.wait_for(b"demo: infra/.terraform.lock.hcl", seconds=PATIENCE)
         terminal.wait_for(b"Failed", seconds=PATIENCE)
@@ -96,9 +94,7 @@ def test_demo_ignores_invalid_input_and_cleans_up(
     assert lockwarden.leftovers() == []
 
 
-def test_crash_prints_the_error_and_unsaved_decisions(
-    lockwarden: Lockwarden, locked: Path
-) -> None:
+def test_crash_prints_the_error_and_unsaved_decisions(lockwarden: Lockwarden, locked: Path) -> None:
     environment = lockwarden.environment
     with in_terminal(["--offline"], folder=locked, environment=environment, forked=True, before=BROKEN) as terminal:
         drop_one(terminal)
@@ -112,9 +108,7 @@ def test_crash_prints_the_error_and_unsaved_decisions(
     assert lockwarden.leftovers() == []
 
 
-def test_sighup_after_sigcont_prints_unsaved_decisions(
-    lockwarden: Lockwarden, locked: Path
-) -> None:
+def test_sighup_after_sigcont_prints_unsaved_decisions(lockwarden: Lockwarden, locked: Path) -> None:
     """The system sends both together when the terminal is gone."""
     with lockwarden.in_terminal("--offline", folder=locked) as terminal:
         terminal.wait_for(REVIEWED, seconds=PATIENCE)

@@ -28,7 +28,7 @@ class Host:
     def stop(self) -> None:
         self.timer = None
 
-    def apply_filter(self, _: object) -> None:
+    def show(self, _: object) -> None:
         self.shown += 1
 
     def after(self, seconds: float) -> None:
