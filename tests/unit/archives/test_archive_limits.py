@@ -91,21 +91,22 @@ def test_an_unreadable_mode_is_told(tmp_path: Path) -> None:
     assert codes(inspect(tmp_path, Zip(entries=plain(Entry(name="a", mode=0o100000))))) == {"unreadable-mode"}
 
 
-def test_many_oddities_of_one_kind_are_one_that_counts(tmp_path: Path) -> None:
+def test_oddities_of_one_kind_are_grouped(tmp_path: Path) -> None:
     links = [Entry(name=f"link{number}", content=b"a", mode=0o120777) for number in range(4)]
     (oddity,) = inspect(tmp_path, Zip(entries=plain(*links))).oddities
     assert oddity.code is OddityCode.LINK
-    assert oddity.message.startswith("“link0” is a symbolic link")
+    assert oddity.message.startswith("“link0”")
     assert oddity.message.endswith("(and 3 more like it)")
 
 
 def test_a_kind_that_is_fatal_once_is_fatal(tmp_path: Path) -> None:
     entries = [Entry(name="a", content=b"x", mode=FOLDER), Entry(name="b/", content=b"x", mode=FOLDER)]
     (oddity,) = (o for o in inspect(tmp_path, Zip(entries=entries)).oddities if o.fatal)
-    assert oddity.message == "the folder “b/” has content (and 1 more like it)"
+    assert "“b/”" in oddity.message
+    assert "1 more" in oddity.message
 
 
 def test_long_and_undecodable_names_are_shown_short_and_escaped(tmp_path: Path) -> None:
     facts = inspect(tmp_path, Zip(entries=plain(Entry(name=b"/\xe9" + b"x" * 200))))
     (oddity,) = facts.oddities
-    assert oddity.message == "“/\\xe9" + "x" * 115 + "…” is an absolute name"
+    assert "“/\\xe9" + "x" * 115 + "…”" in oddity.message

@@ -82,7 +82,7 @@ def test_an_archive_that_two_readers_read_differently_is_not_compared(tmp_path: 
         archive.writestr("name", b"1")
     data = (tmp_path / "a.zip").read_bytes()
     (tmp_path / "a.zip").write_bytes(data.replace(b"name", b"mane", 1))
-    with pytest.raises(ArchiveError, match="its members cannot be listed"):
+    with pytest.raises(ArchiveError, match=r"“name”.*“mane”"):
         inspect_package_path(tmp_path / "a.zip", "a")
     (tmp_path / "folder").mkdir()
     with pytest.raises(ArchiveError, match="not a regular file"):

@@ -158,10 +158,10 @@ def test_what_is_hostile_is_refused_and_leaves_nothing_outside(tmp_path: Path, n
 @pytest.mark.parametrize(
     ("change", "words"),
     [
-        (lambda data: data[:40], "ends too early"),
-        (lambda data: data[:20] + bytes(20) + data[40:], "damaged"),
-        (lambda _: b"no stream at all", "damaged"),
-        (lambda _: b"", "ends too early"),
+        (lambda data: data[:40], "truncated"),
+        (lambda data: data[:20] + bytes(20) + data[40:], "corrupt"),
+        (lambda _: b"no stream at all", "corrupt"),
+        (lambda _: b"", "truncated"),
     ],
     ids=["cut", "zeros within", "other bytes", "empty"],
 )
@@ -174,8 +174,8 @@ def test_streams_that_are_damaged_are_refused(
 
 
 @pytest.mark.parametrize("kind", ["gz", "bz2", "xz"])
-def test_a_single_file_that_is_compressed_is_no_package(tmp_path: Path, kind: str) -> None:
-    assert "no package of a module" in refusal(tmp_path, gzip.compress(b"x"), kind).message
+def test_single_compressed_file_is_rejected(tmp_path: Path, kind: str) -> None:
+    assert f"({kind})" in refusal(tmp_path, gzip.compress(b"x"), kind).message
 
 
 def test_xz_that_wants_all_memory_is_refused(tmp_path: Path) -> None:

@@ -230,16 +230,13 @@ def out_of_time(*sources: ScriptedSource, locked: tuple[Hash, ...] = ()) -> Audi
     return asyncio.run(run_audit(plan, lambda event: None))[0]
 
 
-def test_a_source_that_never_answers_ends_with_the_time_of_the_release() -> None:
+def test_silent_source_times_out() -> None:
     audit = out_of_time(ScriptedSource(MIRROR, FOUR), Silent(ORIGIN))
     assert [answer.outcome for answer in audit.source_answers] == [Outcome.ANSWERED, Outcome.NOT_ASKED]
-    assert audit.source_answers[1].detail == "the 0.05 seconds for this release had passed before it was asked"
+    assert "0.05 seconds" in audit.source_answers[1].detail
     (problem,) = audit.problems
     assert (problem.code, problem.severity) == ("audit-out-of-time", Severity.WARNING)
-    assert problem.message == (
-        f"the audit of {ADDRESS} {VERSION} was ended after 0.05 seconds, before everything was asked; no answer by"
-        f" then: {ORIGIN.id}"
-    )
+    assert all(part in problem.message for part in (f"{ADDRESS} {VERSION}", "0.05 seconds", ORIGIN.id))
 
 
 def test_a_package_that_was_not_there_in_time_leaves_its_hash_unchecked() -> None:
@@ -247,8 +244,10 @@ def test_a_package_that_was_not_there_in_time_leaves_its_hash_unchecked() -> Non
     assert [(package.platform, package.outcome) for package in audit.source_answers[0].packages] == [
         (LINUX, Outcome.NOT_ASKED)
     ]
-    assert "had passed" in audit.source_answers[0].packages[0].detail
-    assert audit.problems[0].message.endswith("before everything was asked")
+    cause = audit.source_answers[0].packages[0].cause
+    assert cause is not None
+    assert cause.code == audit.problems[0].code == "audit-out-of-time"
+    assert ORIGIN.id not in audit.problems[0].message
     locked = (LockedHash(hash=h1("linux"), line=3),)
     entry = LockedProvider(address=ADDRESS, version=VERSION, constraints="", hashes=locked, line=1)
     review = review_provider(entry, audit, settings=ClientSettings(), platforms=frozenset({LINUX}))

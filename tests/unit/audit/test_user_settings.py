@@ -83,31 +83,29 @@ def test_the_default_that_is_printed_sets_what_counts_without_it() -> None:
 @table(
     ("text", "line", "message", "hint"),
     [
-        ('\nthem = "x"', 2, "them: there is no such setting", "did you mean theme?"),
-        ("xyz = 1", 1, "xyz: there is no such setting", "there are theme, signs, color,"),
-        ("[theme]", 1, "theme: it is a table and has to be a text", 'write theme = "…"'),
-        ("sources = 'direct'", 1, "sources: it is a text and has to be a list of texts", 'write sources = ["…"]'),
-        ("platforms = [1]", 1, "platforms: it is a list and has to be a list of texts", ""),
-        ("keys = true", 1, "keys: it is true or false and has to be a table", "write [keys]"),
-        ("[keys]\n'review.write' = 3", 2, "keys.review.write: it is a number and has to be a text", ""),
-        ("theme = 2026-01-01", 1, "theme: it is a time and has to be a text", ""),
-        ('signs = "unicod"', 1, "signs: there is no “unicod”", "did you mean unicode?"),
-        ('color = "allways"', 1, "color: there is no “allways”", "did you mean always?"),
-        ('columns = [\n"locl"]', 1, "columns: there is no column “locl”", "did you mean local?"),
-        ('platforms = ["linux"]', 1, "platforms: “linux” is not a platform", "such as linux_amd64"),
-        ('sources = ["nowhere/at/all"]', 1, "sources: “nowhere/at/all” is not a source", ""),
+        ('\nthem = "x"', 2, "them: unknown", "did you mean theme?"),
+        ("xyz = 1", 1, "xyz: unknown", "theme, signs, color,"),
+        ("[theme]", 1, "theme: expected a string", 'theme = "…"'),
+        ("sources = 'direct'", 1, "sources: expected a list", 'sources = ["…"]'),
+        ("platforms = [1]", 1, "platforms: expected a list of strings, got a list containing a number", ""),
+        ("keys = true", 1, "keys: expected a table", "[keys]"),
+        ("[keys]\n'review.write' = 3", 2, "keys.review.write: expected a string", ""),
+        ("theme = 2026-01-01", 1, "theme: expected a string", ""),
+        ('signs = "unicod"', 1, "signs: invalid value “unicod”", "did you mean unicode?"),
+        ('color = "allways"', 1, "color: invalid value “allways”", "did you mean always?"),
+        ('columns = [\n"locl"]', 1, "columns: unknown column “locl”", "did you mean local?"),
+        ('platforms = ["linux"]', 1, "platforms: invalid platform “linux”", "linux_amd64"),
+        ('sources = ["nowhere/at/all"]', 1, "sources: invalid source “nowhere/at/all”", ""),
         ('sources = ["http://mirror.example.test/"]', 1, "sources: ", ""),
-        ('theme = "x', 1, "it is not TOML: ", "lockwarden settings"),
-        ("\n\n= 1", 3, "it is not TOML: ", "lockwarden settings"),
-        (b"theme = 1\n\xff", 2, "it is not UTF-8", "save it as UTF-8"),
-        ("#" * 70_000, 0, "it has more than 65536 bytes", ""),
-        ("[" * 5_000, 1, "it is not TOML: ", ""),
-        ('"\\u001b[2J" = 1', 0, "<U+001B>[2J: there is no such setting", ""),
+        ('theme = "x', 1, "invalid TOML", "lockwarden settings"),
+        ("\n\n= 1", 3, "invalid TOML", "lockwarden settings"),
+        (b"theme = 1\n\xff", 2, "the file is not valid UTF-8", "save it as UTF-8"),
+        ("#" * 70_000, 0, "the file is larger than the limit of 65536", ""),
+        ("[" * 5_000, 1, "invalid TOML", ""),
+        ('"\\u001b[2J" = 1', 0, "<U+001B>[2J: unknown", ""),
     ],
 )
-def test_what_is_wrong_is_told_with_its_line_and_what_may_have_been_meant(
-    text: str | bytes, line: int, message: str, hint: str
-) -> None:
+def test_invalid_setting_reports_line_and_hint(text: str | bytes, line: int, message: str, hint: str) -> None:
     (found,) = faults(text)
     assert found[0] == line
     assert found[1].startswith(message)
@@ -132,4 +130,4 @@ def test_where_entries_begin() -> None:
 
 def test_a_hint_names_the_nearest_or_all() -> None:
     assert suggest_choice("drk", ("dark", "light")) == "did you mean dark?"
-    assert suggest_choice("xyz", ("dark", "light")) == "there are dark, light"
+    assert suggest_choice("xyz", ("dark", "light")).endswith("dark, light")

@@ -84,7 +84,7 @@ def shown(lines: tuple[DescribedLine, ...], section: Section) -> list[str]:
     return [f"{line.name}: {line.value}" + (f" [{line.origin.line}]" if line.origin else "") for line in found]
 
 
-SENT = "sent to the host, and to where its service discovery leads and what it names"
+SENT = "sent to the host and to its service discovery redirects and service URLs"
 
 
 def test_everything_is_shown_with_its_line_and_without_secrets(read_config: ReadConfig) -> None:
@@ -108,9 +108,9 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
     assert [line.section for line in lines] == sorted((line.section for line in lines), key=list(Section).index)
     assert shown(lines, Section.FILES) == ["read: /home/.tofurc"]
     assert shown(lines, Section.INSTALLATION) == [
-        "dev_overrides: registry.opentofu.org/acme/dev from /builds, whatever the lock file says [30]",
+        "dev_overrides: registry.opentofu.org/acme/dev from /builds, ignoring the lock file [30]",
         "1: filesystem mirror /m, for acme/* [32]",
-        "2: network mirror https://m.test/p/, all of whose hashes are trusted, for all providers but not acme/* [36]",
+        "2: network mirror https://m.test/p/ (all hashes trusted), for all providers except acme/* [36]",
         "3: OCI mirror r.test/${hostname}/${namespace}/${type}, for all providers [41]",
     ]
     assert shown(lines, Section.CACHE) == [
@@ -121,16 +121,16 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
     assert shown(lines, Section.HOSTS) == [
         "a.test: providers.v1 at https://b.test/v1/ [8]",
         "a.test: no modules.v1 [8]",
-        "b.test: no services at all [11]",
+        "b.test: no services [11]",
     ]
     assert shown(lines, Section.TOKENS) == [
         f"c.test: token (secret), {SENT} [0]",
-        f"d.test: an empty token, which is sent and helps nobody, {SENT} [0]",
-        "a.test: token (secret), sent to the host and to b.test, as its host block says [12]",
-        "b.test: no usable token, so that the host is asked without one [15]",
-        "c.test: not used, because a variable has a token [16]",
+        f"d.test: empty token, {SENT} [0]",
+        "a.test: token (secret), sent to the host and to b.test, according to its `host` block [12]",
+        "b.test: no usable token, so requests to this host are anonymous [15]",
+        "c.test: overridden by a TF_TOKEN_* environment variable [16]",
         (
-            "any other host: credentials helper “h”: the program /plugins/terraform-credentials-h with 2 arguments"
+            "any other host: credentials helper “h”: /plugins/terraform-credentials-h with 2 arguments"
             f" (not shown), {SENT} [17]"
         ),
     ]
@@ -140,17 +140,17 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
         "t.test: Docker credential helper “t” [26]",
         "any registry: Docker credential helper “d” [27]",
         "r.test/x: user “me” with password (secret) [0]",
-        "y.test: the entry “y.test” of /docker.json is no user name and password [0]",
+        "y.test: the entry “y.test” in /docker.json is not in username:password format [0]",
         "s.test: Docker credential helper “c” [0]",
         "any registry: Docker credential helper “store” [0]",
     ]
-    assert shown(lines, Section.IGNORED) == ["colour: no client knows it [4]"]
+    assert shown(lines, Section.IGNORED) == ["colour: not recognized by Terraform or OpenTofu [4]"]
     assert shown(lines, Section.PROBLEMS) == [
         (
-            "warning: User name or password in a URL: the URL of the network mirror at m.test holds a user name or a"
-            " password, so that it is not asked here [37]"
+            "warning: Credentials in URL: Lockwarden will not query the network mirror at m.test because its URL"
+            " contains a username or password [37]"
         ),
-        "error: Invalid provider_installation method block: there is no provider installation method “torrent” [42]",
+        "error: Invalid provider_installation method block: unknown provider installation method “torrent” [42]",
     ]
     assert SECRET not in str(lines)
     assert SECRET not in repr(config)
@@ -186,36 +186,38 @@ def test_no_configuration_is_shown_as_the_clients_defaults(read_config: ReadConf
     ]
 
 
-def test_implied_folders_keep_their_providers_from_the_registries(read_config: ReadConfig, tmp_path: Path) -> None:
+def test_implied_mirrors_exclude_their_providers_from_direct(read_config: ReadConfig, tmp_path: Path) -> None:
     config = read_config(None)
     installation = build_implied_installation([tmp_path])
     lines = describe_config(
         ResolvedConfig(config=config, installation=installation, variables={}, helper=None, containers=ContainerFiles())
     )
     assert shown(lines, Section.INSTALLATION)[-1] == (
-        "2: origin registries (direct), for all providers that are in none of the folders above [0]"
+        "2: origin registries (direct), for all providers not found in the directories above [0]"
     )
 
 
-def test_what_leaves_a_user_without_anything_is_said(read_config: ReadConfig) -> None:
+def test_empty_settings_are_described(read_config: ReadConfig) -> None:
     config = read_config(
         "provider_installation {}\noci_default_credentials { discover_ambient_credentials = false }\n"
         'credentials_helper "h" {}\noci_credentials "r.test" {\n  username = ""\n  password = ""\n}\n'
     )
     lines = describe_config(facts(config))
-    assert shown(lines, Section.INSTALLATION) == ["none: no method at all, so that no provider can be installed [1]"]
+    assert shown(lines, Section.INSTALLATION) == ["none: no installation methods, so providers cannot be installed [1]"]
     assert shown(lines, Section.OCI) == [
-        "r.test: the oci_credentials block has an empty username [4]",
-        "container tools: not looked for [2]",
+        "r.test: the `oci_credentials` block has an empty `username` [4]",
+        "container tools: credential discovery is disabled [2]",
     ]
     assert shown(lines, Section.TOKENS) == [
-        "any other host: credentials helper “h”: no such program, so it is passed over [3]"
+        "any other host: credentials helper “h”: skipped because it is not installed [3]"
     ]
 
 
-def test_files_of_container_tools_that_cannot_be_used_are_named_with_the_consequence(read_config: ReadConfig) -> None:
+def test_unusable_container_files_are_described(read_config: ReadConfig) -> None:
     config = read_config("")
     warned = describe_config(facts(config, containers=ContainerFiles(warning="/a cannot be read")))
     failed = describe_config(facts(config, containers=ContainerFiles(error="/a cannot be read")))
-    assert shown(warned, Section.OCI) == ["container tools: /a cannot be read, so that none of these files counts"]
-    assert shown(failed, Section.OCI) == ["container tools: /a cannot be read, so that no registry is asked"]
+    assert shown(warned, Section.OCI) == [
+        "container tools: /a cannot be read, so all discovered credential files are ignored"
+    ]
+    assert shown(failed, Section.OCI) == ["container tools: /a cannot be read, so OCI registries cannot be queried"]

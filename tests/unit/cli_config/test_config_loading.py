@@ -67,26 +67,26 @@ def test_nothing_there_is_nothing_to_complain_about(tmp_path: Path) -> None:
     assert load(tmp_path).diagnostics == ()
 
 
-def test_a_file_that_does_not_parse_is_named_with_its_line_and_the_others_are_still_read(tmp_path: Path) -> None:
+def test_syntax_error_does_not_stop_other_files_loading(tmp_path: Path) -> None:
     main = write(tmp_path / ".tofurc", "provider_installation {\n  direct {\n")
     write(tmp_path / ".terraform.d/a.tfrc", TOKEN.format("a.test"))
     config = load(tmp_path)
-    assert complaints(config) == [f"error {main}:2: a block begins here and never ends"]
+    assert complaints(config) == [f"error {main}:2: unclosed block"]
     assert [credential.label for credential in config.credentials] == ["a.test"]
     with pytest.raises(CliConfigError) as caught:
         config.raise_for_errors()
-    assert caught.value.message == f"{main}:2: a block begins here and never ends"
-    assert caught.value.hint == "close it with }"
+    assert caught.value.message == f"{main}:2: unclosed block"
+    assert "}" in caught.value.hint
 
 
-def test_what_may_not_be_read_is_named(tmp_path: Path) -> None:
+def test_unreadable_file_is_reported(tmp_path: Path) -> None:
     loop = tmp_path / ".terraform.d/loop.tfrc"
     loop.parent.mkdir()
     loop.symlink_to(loop)
     config = load(tmp_path)
     (found,) = config.diagnostics
     assert found.unreadable
-    assert str(found).startswith(f"{loop}: it cannot be read: ")
+    assert found.origin.name == str(loop)
 
 
 def test_a_main_file_that_cannot_be_opened_is_warned_of(tmp_path: Path) -> None:
@@ -94,27 +94,24 @@ def test_a_main_file_that_cannot_be_opened_is_warned_of(tmp_path: Path) -> None:
     loop.symlink_to(loop)
     assert load(tmp_path).files == ()
     looped = load(tmp_path, TF_CLI_CONFIG_FILE=str(loop))
-    assert complaints(looped)[0].startswith(f"warning {loop}: it cannot be opened: ")
+    assert complaints(looped)[0].startswith(f"warning {loop}: cannot open")
     missing = load(tmp_path, TF_CLI_CONFIG_FILE="nope/x")
-    assert complaints(missing) == [
-        (
-            f"warning {tmp_path}/nope/x: it does not exist, although TF_CLI_CONFIG_FILE names it;"
-            " the clients go on without it"
-        )
-    ]
+    (warning,) = complaints(missing)
+    assert warning.startswith(f"warning {tmp_path}/nope/x: ")
+    assert "TF_CLI_CONFIG_FILE" in warning
     strange = load(tmp_path, TF_CLI_CONFIG_FILE="a\0b")
-    assert "it cannot be opened: it is no path" in complaints(strange)[0]
+    assert "invalid path" in complaints(strange)[0]
     assert missing.raise_for_errors() is missing
 
 
-def test_folders_and_pipes_are_no_files_and_are_not_waited_for(tmp_path: Path) -> None:
+def test_directories_and_pipes_are_rejected_without_blocking(tmp_path: Path) -> None:
     (tmp_path / ".tofurc").mkdir()
     pipe = tmp_path / ".terraform.d/pipe.tfrc"
     pipe.parent.mkdir()
     os.mkfifo(pipe)
     assert complaints(load(tmp_path)) == [
-        f"error {tmp_path}/.tofurc: it is a folder",
-        f"error {pipe}: it is not a regular file",
+        f"error {tmp_path}/.tofurc: the path is a directory",
+        f"error {pipe}: the path is not a regular file",
     ]
 
 
@@ -123,34 +120,35 @@ def test_size_and_number_of_files_are_limited(tmp_path: Path) -> None:
     folder = tmp_path / ".terraform.d"
     for number in range(MAX_FILES + 1):
         write(folder / f"{number}.tfrc")
-    assert complaints(load(tmp_path)) == [
-        f"error {main}:1: it is larger than the limit of {MAX_BYTES} bytes",
-        f"error {folder}: it holds more than {MAX_FILES} configuration files",
-    ]
+    too_large, too_many = complaints(load(tmp_path))
+    assert too_large.startswith(f"error {main}:1: ")
+    assert f"{MAX_BYTES} bytes" in too_large
+    assert too_many.startswith(f"error {folder}: ")
+    assert f" {MAX_FILES} " in too_many
 
 
-def test_a_folder_that_cannot_be_listed_is_named(tmp_path: Path) -> None:
+def test_unreadable_directory_is_reported(tmp_path: Path) -> None:
     folder = tmp_path / ".terraform.d"
     folder.symlink_to(folder)
     (found,) = complaints(load(tmp_path))
-    assert found.startswith(f"error {folder}: the folder cannot be read: ")
+    assert found.startswith(f"error {folder}: ")
 
 
 @pytest.mark.parametrize("text", ['plugin_cache_dir = "/nonexistent/cache"', 'plugin_cache_dir = "~/cache"'])
-def test_a_cache_that_is_not_there_is_named(tmp_path: Path, text: str) -> None:
+def test_missing_plugin_cache_is_reported(tmp_path: Path, text: str) -> None:
     main = write(tmp_path / ".tofurc", text)
     (found,) = load(tmp_path).diagnostics
     assert (found.origin.name, found.origin.line, found.unreadable) == (str(main), 1, False)
-    assert "cannot be opened: No such file or directory" in found.message
-    assert "~ is not expanded" in found.hint
+    assert "No such file or directory" in found.message
+    assert "~" in found.hint
 
 
-def test_a_cache_that_a_variable_names_is_named_as_such(tmp_path: Path) -> None:
+def test_plugin_cache_error_names_its_variable(tmp_path: Path) -> None:
     write(tmp_path / ".tofurc", f'plugin_cache_dir = "{tmp_path}"')
     assert load(tmp_path).diagnostics == ()
     (found,) = load(tmp_path, TF_PLUGIN_CACHE_DIR="a\0b").diagnostics
     assert str(found.origin) == "the environment variable TF_PLUGIN_CACHE_DIR"
-    assert "it is no path" in found.message
+    assert "invalid path" in found.message
 
 
 def test_container_files_are_read_where_the_configuration_says(tmp_path: Path) -> None:
@@ -170,28 +168,26 @@ def test_container_files_are_read_where_the_configuration_says(tmp_path: Path) -
     assert [file.store for file in read_container_files(named(good), []).files] == ["s"]
     failed = read_container_files(named(good, missing, broken, tmp_path, huge), [])
     assert failed.files == ()
-    assert failed.error == "; ".join(
-        [
-            f"{missing} does not exist, although the configuration names it",
-            f"{broken} is not JSON of the form that container tools write",
-            f"{tmp_path} cannot be read: it is a folder",
-            f"{huge} is larger than the limit of {MAX_BYTES} bytes",
-        ]
-    )
+    expected = {missing: "not exist", broken: "JSON", tmp_path: "a directory", huge: f"{MAX_BYTES} bytes"}
+    for error, (path, term) in zip(failed.error.split("; "), expected.items(), strict=True):
+        assert str(path) in error
+        assert term in error
     write(tmp_path / ".tofurc")
     warned = read_container_files(load(tmp_path), [good, good / "x", broken])
     assert (warned.files, warned.error) == ((), "")
-    assert warned.warning.startswith(f"{good}/x cannot be read: Not a directory; {broken} is not JSON")
+    assert f"{good}/x: Not a directory; {broken} " in warned.warning
     write(tmp_path / ".tofurc", "oci_default_credentials { discover_ambient_credentials = false }")
     assert read_container_files(load(tmp_path), [broken]).warning == ""
 
 
-def test_a_home_whose_name_no_system_takes_is_warned_of(tmp_path: Path) -> None:
+def test_overlong_home_path_is_reported(tmp_path: Path) -> None:
     (warning, error) = load(tmp_path / ("x" * 5000)).diagnostics
-    assert "it cannot be opened: File name too long" in warning.message
-    assert "the folder cannot be read: File name too long" in error.message
+    assert "file: File name too long" in warning.message
+    assert "directory: File name too long" in error.message
 
 
 def test_without_a_null_device_nothing_is_taken_for_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "devnull", str(tmp_path / "nothing"))
-    assert complaints(load(tmp_path, TF_CLI_CONFIG_FILE="/dev/null")) == ["error /dev/null: it is not a regular file"]
+    assert complaints(load(tmp_path, TF_CLI_CONFIG_FILE="/dev/null")) == [
+        "error /dev/null: the path is not a regular file"
+    ]

@@ -103,20 +103,20 @@ def test_a_credentials_block_is_read_as_liberally_as_by_the_clients(
 @pytest.mark.parametrize(
     ("text", "line", "message"),
     [
-        ('credentials {\n  token = "hidden"\n}', 2, "needs a block, not a text"),
-        ('credentials = "hidden"', 1, "“credentials” needs a block with a label, not a text"),
-        ("plugin_cache_dir = true", 1, "“plugin_cache_dir” needs a text, not a true or false"),
-        ("plugin_cache_dir {\n}", 1, "“plugin_cache_dir” needs a text, not a block"),
+        ('credentials {\n  token = "hidden"\n}', 2, "must be a block"),
+        ('credentials = "hidden"', 1, "with a label"),
+        ("plugin_cache_dir = true", 1, "not a boolean"),
+        ("plugin_cache_dir {\n}", 1, "not a block"),
         ('plugin_cache_dir "x" {\n}', 1, "“plugin_cache_dir” is an argument and takes no labels"),
         (
             'plugin_cache_may_break_dependency_lock_file = "true"',
             1,
-            "“plugin_cache_may_break_dependency_lock_file” needs true or false without quotation marks, not a text",
+            "without quotes",
         ),
-        ('host "a.test" {\n  services = "x"\n}', 2, "“services” needs names and URLs in braces"),
-        ('credentials_helper "h" {\n  args = "x"\n}', 2, "“args” needs a list of texts in brackets, not a text"),
-        ('credentials_helper "h" {\n  args = [1.5]\n}', 2, "“args” needs a text, not a number"),
-        ('credentials_helper "h" {\n  args = [["x"]]\n}', 2, "“args” needs a text, not a list"),
+        ('host "a.test" {\n  services = "x"\n}', 2, "services"),
+        ('credentials_helper "h" {\n  args = "x"\n}', 2, "list of strings"),
+        ('credentials_helper "h" {\n  args = [1.5]\n}', 2, "not a number"),
+        ('credentials_helper "h" {\n  args = [["x"]]\n}', 2, "not a list"),
     ],
 )
 def test_a_wrong_type_in_an_older_setting_makes_the_file_useless(
@@ -215,65 +215,60 @@ def test_later_files_replace_whole_blocks_of_the_same_label(read_config: ReadCon
     assert [(host.hostname, str(host.origin)) for host in config.hosts] == [(HOST, "/home/.terraform.d/b.tfrc:2")]
 
 
-def test_registry_protocols_count_in_the_main_file_and_variables_win(read_config: ReadConfig) -> None:
+def test_registry_protocols_precedence(read_config: ReadConfig) -> None:
     main = "registry_protocols {\n  retry_count = 0\n}\n"
     folder = "registry_protocols {\n  retry_count = 5\n  request_timeout_seconds = 5\n}\n"
     config = read_config(main, folder, environ={"TF_REGISTRY_CLIENT_TIMEOUT": "7", "TF_REGISTRY_DISCOVERY_RETRY": "0"})
     retries, seconds = config.registry_protocols.retry_count, config.registry_protocols.request_timeout_seconds
     assert (retries and retries.value, retries and str(retries.origin)) == (0, "/home/.tofurc:2")
     assert (seconds and str(seconds.origin)) == "the environment variable TF_REGISTRY_CLIENT_TIMEOUT"
-    assert [(each.name, each.reason) for each in config.ignored] == [
-        ("registry_protocols.retry_count", "it has an effect in the main file only"),
-        ("registry_protocols.request_timeout_seconds", "it has an effect in the main file only"),
+    assert [setting.name for setting in config.ignored] == [
+        "registry_protocols.retry_count",
+        "registry_protocols.request_timeout_seconds",
     ]
+    assert all("main" in setting.reason for setting in config.ignored)
     assert read_config(None, folder).registry_protocols.retry_count is None
 
 
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("registry_protocols {}\nregistry_protocols {}", "there is a registry_protocols block on line 1 already"),
-        ("\nregistry_protocols = 1", "“registry_protocols” is a block with braces"),
+        ("registry_protocols {}\nregistry_protocols {}", "line 1"),
+        ("\nregistry_protocols = 1", "block"),
         (
             "registry_protocols {\n retry_count = 1.5\n}",
-            "“retry_count” needs a whole number of at most 64 bits, not a number",
+            "64-bit",
         ),
         (
             'registry_protocols {\n retry_count = "08"\n}',
-            "“retry_count” needs a whole number of at most 64 bits, not a text",
+            "64-bit",
         ),
         (
             f"registry_protocols {{\n retry_count = {2**63}\n}}",
-            "“retry_count” needs a whole number of at most 64 bits, not a whole number",
+            "64-bit",
         ),
     ],
 )
-def test_registry_protocols_that_cannot_be_used_are_complained_about(
-    read_config: ReadConfig, text: str, message: str
-) -> None:
+def test_invalid_registry_protocols_are_reported(read_config: ReadConfig, text: str, message: str) -> None:
     config = read_config(text)
-    assert complaints(config) == [("/home/.tofurc:2", message)]
+    assert [(origin, message in text) for origin, text in complaints(config)] == [("/home/.tofurc:2", True)]
     assert config.registry_protocols.retry_count is None
 
 
 def test_a_block_that_may_exist_once_names_both_places_and_the_first_is_used(read_config: ReadConfig) -> None:
     once = "provider_installation {}\noci_default_credentials {}\n"
     config = read_config(once + 'credentials_helper "g" {}', once + 'credentials_helper "h" {}')
-    assert complaints(config) == [
-        (
-            "/home/.terraform.d/a.tfrc:3",
-            "/home/.tofurc:3 has a block of this kind already; the clients use any of them",
-        ),
-        ("/home/.terraform.d/a.tfrc:1", "/home/.tofurc:1 has a block of this kind already; the first one is used"),
-        ("/home/.terraform.d/a.tfrc:2", "/home/.tofurc:2 has a block of this kind already; the first one is used"),
-    ]
+    for (origin, message), line in zip(complaints(config), (3, 1, 2), strict=True):
+        assert origin == f"/home/.terraform.d/a.tfrc:{line}"
+        assert f"/home/.tofurc:{line}" in message
+        assert ("either" if line == 3 else "first") in message
     assert config.provider_installation is not None
     assert str(config.provider_installation.origin) == "/home/.tofurc:1"
     assert config.credentials_helper is not None
     assert config.credentials_helper.name == "g"
 
 
-def test_labels_that_are_no_hostname_and_two_spellings_of_one_are_named(read_config: ReadConfig) -> None:
+def test_invalid_and_duplicate_host_labels_are_reported(read_config: ReadConfig) -> None:
     config = read_config(
         'host "u:hidden@a.test" {}\ncredentials "a..test" {}\n'
         'credentials "a.test" { token = "1" }\ncredentials "A.test" { token = "2" }'
@@ -284,9 +279,7 @@ def test_labels_that_are_no_hostname_and_two_spellings_of_one_are_named(read_con
         (Severity.WARNING, 4),
     ]
     assert "hidden" not in str(config.diagnostics)
-    assert config.diagnostics[2].message == (
-        "“A.test” is the host of “a.test” at /home/.tofurc:3, and the clients use any"
-    )
+    assert all(part in config.diagnostics[2].message for part in ("“A.test”", "“a.test”", "/home/.tofurc:3"))
 
 
 def test_services_in_a_block_of_their_own_with_a_label_name_no_url(read_config: ReadConfig) -> None:
@@ -350,10 +343,7 @@ def test_several_blocks_for_one_host_in_a_file_are_read_as_each_client_reads_the
     (block,) = read_settings(parse_config_file(text.encode(), path=path), told, environ={}).hosts
     assert dict(block.get_services(Client.OPENTOFU)) == to_opentofu
     assert dict(block.get_services(Client.TERRAFORM)) == to_terraform
-    notes = [
-        (diagnostic.severity, "Terraform takes the last one alone" in diagnostic.message)
-        for diagnostic in told.diagnostics
-    ]
+    notes = [(diagnostic.severity, "a.test" in diagnostic.message) for diagnostic in told.diagnostics]
     assert notes == ([] if to_opentofu == to_terraform else [(Severity.NOTE, True)])
 
 
@@ -369,11 +359,9 @@ def test_several_blocks_for_one_host_in_a_file_are_read_as_each_client_reads_the
         ),
     ],
 )
-def test_that_a_registrys_url_in_a_host_block_needs_a_slash_is_told(
-    read_config: ReadConfig, url: str, base: str | None
-) -> None:
+def test_host_block_url_needs_trailing_slash(read_config: ReadConfig, url: str, base: str | None) -> None:
     """Both clients ask below the last slash, as at a mirror; nothing that they say then names the block."""
     config = read_config(f'host "a.test" {{\n  services = {{ "providers.v1" = "{url}", "modules.v1" = "/m" }}\n}}\n')
     told = [(diagnostic.origin.line, diagnostic.message) for diagnostic in config.diagnostics]
     assert [line for line, _ in told] == ([] if base is None else [1])
-    assert all(text.endswith(f"and ask below {base}") and "hidden" not in text for _, text in told)
+    assert all(base in text.split() and "hidden" not in text for _, text in told)

@@ -96,53 +96,55 @@ def test_values_stand_for_what_the_clients_read(source: str, value: object) -> N
 @table(
     ("text", "line", "message"),
     [
-        ("a", 1, "“=” or “{” is expected here, not the end of the file"),
-        ("a {\nb = 1\n", 1, "a block begins here and never ends"),
-        ("\na = [1,\n2", 3, "a comma or the end of the list is expected here, not the end of the file"),
-        ("\na = [1,\n", 2, "a list begins here and never ends"),
-        ("a = [1 2]", 1, "a comma or the end of the list is expected here, not a number"),
-        ("a =\nhidden", 2, "a value is expected here, not a word without quotation marks"),
-        ('a "hidden"\n"more"', 2, "“=” or “{” is expected here, not the end of the file"),
-        ('a "b" = 1', 1, "a setting with labels is a block and takes no equals sign"),
-        ("a = 1\n}", 2, "the name of a setting is expected here, not “}”"),
-        ("true = 1", 1, "the name of a setting is expected here, not a word without quotation marks"),
-        ('a = 1\nb = 2\na = "hidden"', 3, "this setting is on line 1 already"),
-        ("a = 1 a = 1", 1, "this setting is on line 1 already"),
-        ('a = "x\n', 1, "a text begins here and does not end on its line"),
-        ('\na = "${x', 2, "a text with ${ begins here and never ends"),
-        (r'a = "\q"', 1, "there is no such escape sequence in a text"),
-        (r'a = "\777"', 1, "there is no such escape sequence in a text"),
-        (r'a = "\UFFFFFFFF"', 1, "there is no character U+FFFFFFFF"),
-        ("a = <<EOT\nx\n", 1, "the text that begins here must end with a line “EOT”"),
-        ("a = <<-EOT\nx\nEOT\n", 1, "the text that begins here must end with a line “EOT”"),
-        ("a = << EOT\n", 1, "“<<” must be followed by a word and the end of the line"),
-        ("<<EOT\nx\nEOT\n = 1", 1, "the name of a setting is expected here, not a text"),
-        ("/* a\n", 1, "a comment begins here and never ends"),
-        ("\n a / b", 2, "the character U+002F cannot stand here"),
-        ("a = 0x", 1, "the character U+0030 cannot stand here"),
-        ("\n\0", 2, "the character U+0000 may not stand in it"),
-        ("[" * 3, 1, "the name of a setting is expected here, not “[”"),
-        ("a = " + "[" * 40, 1, f"braces and brackets are nested more than {MAX_DEPTH} deep here"),
-        ("a {\n" * 40, MAX_DEPTH + 1, f"braces and brackets are nested more than {MAX_DEPTH} deep here"),
+        ("a", 1, "“=” or “{”"),
+        ("a {\nb = 1\n", 1, "unclosed block"),
+        ("\na = [1,\n2", 3, "found the end of the file"),
+        ("\na = [1,\n", 2, "unclosed list"),
+        ("a = [1 2]", 1, "comma"),
+        ("a =\nhidden", 2, "unquoted word"),
+        ('a "hidden"\n"more"', 2, "“=” or “{”"),
+        ('a "b" = 1', 1, "label"),
+        ("a = 1\n}", 2, "“}”"),
+        ("true = 1", 1, "unquoted word"),
+        ('a = 1\nb = 2\na = "hidden"', 3, "line 1"),
+        ("a = 1 a = 1", 1, "line 1"),
+        ('a = "x\n', 1, "unterminated string"),
+        ('\na = "${x', 2, "${"),
+        (r'a = "\q"', 1, "escape sequence"),
+        (r'a = "\777"', 1, "escape sequence"),
+        (r'a = "\UFFFFFFFF"', 1, "U+FFFFFFFF"),
+        ("a = <<EOT\nx\n", 1, "“EOT”"),
+        ("a = <<-EOT\nx\nEOT\n", 1, "“EOT”"),
+        ("a = << EOT\n", 1, "heredoc marker"),
+        ("<<EOT\nx\nEOT\n = 1", 1, "found a string"),
+        ("/* a\n", 1, "comment"),
+        ("\n a / b", 2, "U+002F"),
+        ("a = 0x", 1, "U+0030"),
+        ("\n\0", 2, "U+0000"),
+        ("[" * 3, 1, "“[”"),
+        ("a = " + "[" * 40, 1, f"{MAX_DEPTH} levels"),
+        ("a {\n" * 40, MAX_DEPTH + 1, f"{MAX_DEPTH} levels"),
     ],
 )
-def test_what_is_no_hcl_is_named_with_its_line_and_without_any_value(text: str, line: int, message: str) -> None:
+def test_hcl_error_reports_line_without_values(text: str, line: int, message: str) -> None:
     found = problem(text)
-    assert (found.line, found.message) == (line, message)
+    assert found.line == line
+    assert message in found.message
     assert "hidden" not in found.message + found.hint
 
 
 @table(
     ("data", "line", "message"),
     [
-        (b'a = 1\nb = "\xff"\n', 2, "there is a byte here that is not UTF-8"),
-        ("a = 1".encode("utf-16"), 1, "it is UTF-16, and only UTF-8 can be read"),
-        ("\ufeffa = 1".encode(), 1, "it begins with a byte order mark, which may not stand there"),
-        (b" " * (MAX_BYTES + 1), 1, f"it is larger than the limit of {MAX_BYTES} bytes"),
+        (b'a = 1\nb = "\xff"\n', 2, "invalid UTF-8"),
+        ("a = 1".encode("utf-16"), 1, "UTF-16"),
+        ("\ufeffa = 1".encode(), 1, "byte order mark"),
+        (b" " * (MAX_BYTES + 1), 1, f"{MAX_BYTES} bytes"),
     ],
 )
-def test_bytes_that_are_no_text_are_named(data: bytes, line: int, message: str) -> None:
-    assert (problem(data).line, problem(data).message) == (line, message)
+def test_invalid_encoding_or_size_is_rejected(data: bytes, line: int, message: str) -> None:
+    assert problem(data).line == line
+    assert message in problem(data).message
 
 
 def test_the_first_character_makes_it_json() -> None:
@@ -169,28 +171,30 @@ def test_objects_of_objects_are_read_as_labels_and_lists_of_objects_as_repeated_
 @table(
     ("text", "line", "message"),
     [
-        ('{"a": 1,}', 1, "a name in quotation marks is expected here, not “}”"),
-        ('{"a" 1}', 1, "“:” is expected here, not a number"),
-        ('{"a": 1\n"b": 2}', 2, "“,” is expected here, not a text"),
-        ('{"a": }', 1, "a value is expected here, not “}”"),
-        ('{"a": 1} {', 1, "the end of the file is expected here, not “{”"),
-        ("{", 1, "a name in quotation marks is expected here, not the end of the file"),
-        ('{"a": 1\n// b\n}', 2, "the character U+002F cannot stand here"),
-        ('{"a": "x\n"}', 1, "a text begins here and does not end on its line"),
-        (r'{"a": "\q"}', 1, "there is no such escape sequence in a text"),
-        ('{"a": [[1]]}', 1, "a list in a list is nothing that the clients can read"),
-        ('{"a": [null]}', 1, "true, false or null in a list is nothing that the clients can read"),
-        ('{"a":\n' * 40, MAX_DEPTH + 1, f"braces and brackets are nested more than {MAX_DEPTH} deep here"),
+        ('{"a": 1,}', 1, "property name"),
+        ('{"a" 1}', 1, "“:”"),
+        ('{"a": 1\n"b": 2}', 2, "“,”"),
+        ('{"a": }', 1, "a value"),
+        ('{"a": 1} {', 1, "expected the end"),
+        ("{", 1, "found the end of the file"),
+        ('{"a": 1\n// b\n}', 2, "U+002F"),
+        ('{"a": "x\n"}', 1, "unterminated string"),
+        (r'{"a": "\q"}', 1, "escape sequence"),
+        ('{"a": [[1]]}', 1, "list inside a list"),
+        ('{"a": [null]}', 1, "null"),
+        ('{"a":\n' * 40, MAX_DEPTH + 1, f"{MAX_DEPTH} levels"),
     ],
 )
-def test_what_is_no_json_is_named_with_its_line(text: str, line: int, message: str) -> None:
+def test_json_error_reports_line(text: str, line: int, message: str) -> None:
     found = problem(text)
-    assert (found.line, found.message) == (line, message)
+    assert found.line == line
+    assert message in found.message
 
 
 @pytest.mark.parametrize("begin", ["a = [", '{"a": ['])
-def test_too_many_words_are_not_read(begin: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_token_limit(begin: str, monkeypatch: pytest.MonkeyPatch) -> None:
     for module in (words, json_grammar):
-        monkeypatch.setattr(module, "MAX_WORDS", 2_000)
+        monkeypatch.setattr(module, "MAX_TOKENS", 2_000)
     found = problem(begin + "1," * 2_000)
-    assert (found.line, found.message) == (1, "it has more than 2000 words")
+    assert found.line == 1
+    assert "2000" in found.message

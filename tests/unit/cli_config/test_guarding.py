@@ -69,7 +69,7 @@ def test_settings_of_git_in_reach_are_not_read(tree: Path, variables: dict[str, 
 )
 def test_whom_servers_are_known_to_and_who_we_are_is_nothing_that_a_change_may_say(tree: Path, name: str) -> None:
     reach = UntrustedPaths.from_paths([str(tree)])
-    with pytest.raises(InputError, match=f"{name} names own.pem, which lies in the working tree"):
+    with pytest.raises(InputError, match=f"{name} .*own.pem"):
         sanitize_environment({name: "own.pem"}, str(tree), reach)
     assert sanitize_environment({name: "/etc/own.pem"}, str(tree), reach) == {name: "/etc/own.pem"}
 
@@ -94,7 +94,7 @@ def test_mirrors_in_reach_go_and_keep_no_origin_from_being_asked(tree: Path) -> 
 
 
 def test_a_source_in_reach_is_refused_and_another_is_not(tree: Path) -> None:
-    with pytest.raises(InputError, match="lies in the working tree") as caught:
+    with pytest.raises(InputError, match="working tree") as caught:
         check_source_path(str(tree / "m"), tree, UntrustedPaths.from_paths([str(tree)]))
     assert "outside" in caught.value.hint
     check_source_path("/m", tree, UntrustedPaths.from_paths([str(tree)]))
@@ -102,7 +102,7 @@ def test_a_source_in_reach_is_refused_and_another_is_not(tree: Path) -> None:
 
 @pytest.mark.parametrize("name", ["PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE"])
 def test_folders_whose_code_python_runs_before_ours_are_refused(tree: Path, name: str) -> None:
-    with pytest.raises(InputError, match=f"{name} leads into the working tree"):
+    with pytest.raises(InputError, match=name):
         sanitize_environment({name: str(tree / "x")}, str(tree), UntrustedPaths.from_paths([str(tree)]))
 
 

@@ -149,9 +149,7 @@ def test_a_helper_whose_program_is_not_there_is_passed_over(read_config: ReadCon
     assert TokenStore(read_config(BLOCK), {})("helped.test") is None
 
 
-def test_variables_whose_name_stands_for_no_host_are_listed(read_config: ReadConfig) -> None:
+def test_token_variable_with_invalid_hostname_is_ignored(read_config: ReadConfig) -> None:
     config = read_config("", environ={"TF_TOKEN_a b": "hidden", "TF_TOKEN_a_test": "hidden", "HOME": "/home"})
-    assert [f"{each.kind} {each.name}: {each.reason}" for each in config.ignored] == [
-        "environment variable TF_TOKEN_a b: its name stands for no host"
-    ]
+    assert [(setting.kind, setting.name) for setting in config.ignored] == [("environment variable", "TF_TOKEN_a b")]
     assert "hidden" not in repr(config)

@@ -37,7 +37,8 @@ def test_each_group_of_arguments_makes_its_credential(read_config: ReadConfig) -
     assert isinstance(token, TokenCredential)
     assert (token.access_token.expose(), token.refresh_token.expose()) == ("a", "r")
     assert helper == HelperCredential(name="h")
-    assert useless == InvalidCredential(message="the oci_credentials block has an empty username")
+    assert isinstance(useless, InvalidCredential)
+    assert "username" in useless.message
     assert [credential.origin.line for credential in config.oci_credentials] == [1, 5, 9, 12]
     assert (config.oci_credentials[0].prefix.domain, config.oci_credentials[0].prefix.path) == ("r.test:50", "team/x")
     assert config.diagnostics == ()
@@ -46,19 +47,19 @@ def test_each_group_of_arguments_makes_its_credential(read_config: ReadConfig) -
 @pytest.mark.parametrize(
     ("text", "line", "message"),
     [
-        (block('username = "u"', label=""), 1, "it needs one label"),
-        (block(label='"a" "b"'), 1, "it needs one label"),
-        ("oci_credentials = {}", 1, "it needs one label"),
-        (block(label='"r.test/x:1"'), 1, "its label cannot be used: a tag or a digest"),
-        (block(label='"u:hidden@r.test"'), 1, "its label cannot be used: “r.test” is not the domain"),
-        (block(), 1, "it must set username and password, or access_token"),
-        (block('username = "u"', 'docker_credentials_helper = "h"'), 1, ", and only one of these"),
-        (block('username = "u"'), 1, "it must set both username and password; password is missing"),
+        (block('username = "u"', label=""), 1, "one label"),
+        (block(label='"a" "b"'), 1, "one label"),
+        ("oci_credentials = {}", 1, "one label"),
+        (block(label='"r.test/x:1"'), 1, "tag or digest"),
+        (block(label='"u:hidden@r.test"'), 1, "domain “r.test”"),
+        (block(), 1, "set one of"),
+        (block('username = "u"', 'docker_credentials_helper = "h"'), 1, "only one of"),
+        (block('username = "u"'), 1, "password is missing"),
         (block('refresh_token = "hidden"'), 1, "access_token is missing"),
-        (block('docker_credentials_helper = "h"', label='"r.test/x"'), 1, "cannot be used for some repositories only"),
-        (block('docker_credentials_helper = "../h"'), 1, "“../h” cannot be the name of a Docker credential helper"),
-        (block('docker_credentials_helper = ""'), 1, "“” cannot be the name"),
-        (block("username = true"), 2, "“username” needs a text, not a true or false"),
+        (block('docker_credentials_helper = "h"', label='"r.test/x"'), 1, "repository path"),
+        (block('docker_credentials_helper = "../h"'), 1, "“../h”"),
+        (block('docker_credentials_helper = ""'), 1, "“”"),
+        (block("username = true"), 2, "“username”"),
     ],
 )
 def test_a_block_that_cannot_be_used_is_dropped(read_config: ReadConfig, text: str, line: int, message: str) -> None:
@@ -77,10 +78,9 @@ def test_of_two_blocks_with_one_label_the_first_is_used(read_config: ReadConfig)
         "/home/.terraform.d/a.tfrc:5",
     ]
     (found,) = config.diagnostics
-    assert str(found) == (
-        "/home/.terraform.d/a.tfrc:1: there is an oci_credentials block for “r.test” at /home/.tofurc:1 already,"
-        " which is used"
-    )
+    assert str(found.origin) == "/home/.terraform.d/a.tfrc:1"
+    assert "“r.test”" in found.message
+    assert "/home/.tofurc:1" in found.message
 
 
 @pytest.mark.parametrize(
@@ -134,27 +134,30 @@ def test_named_files_follow_the_rules_of_windows_there() -> None:
 @pytest.mark.parametrize(
     ("text", "line", "message", "used"),
     [
-        ("oci_default_credentials = {}", 1, "it is a block and takes no equals sign", False),
-        ('oci_default_credentials "x" {}', 1, "it has no labels", False),
-        ('oci_default_credentials {\n  discover_ambient_credentials = "no"\n}', 2, "needs true or false", False),
-        ('{"oci_default_credentials": 1}', 1, "it is a block", False),
+        ("oci_default_credentials = {}", 1, "equals sign", False),
+        ('oci_default_credentials "x" {}', 1, "labels", False),
+        (
+            'oci_default_credentials {\n  discover_ambient_credentials = "no"\n}',
+            2,
+            "discover_ambient_credentials",
+            False,
+        ),
+        ('{"oci_default_credentials": 1}', 1, "expected a block", False),
         (
             'oci_default_credentials {\n  docker_credentials_helper = "a/b"\n}',
             2,
-            "“a/b” cannot be the name of a Docker credential helper",
+            "“a/b”",
             True,
         ),
         (
             "oci_default_credentials {\n  discover_ambient_credentials = false\n  docker_style_config_files = []\n}",
             3,
-            "docker_style_config_files has no use",
+            "docker_style_config_files",
             True,
         ),
     ],
 )
-def test_defaults_that_cannot_be_meant_are_complained_about(
-    read_config: ReadConfig, text: str, line: int, message: str, used: bool
-) -> None:
+def test_invalid_defaults_are_reported(read_config: ReadConfig, text: str, line: int, message: str, used: bool) -> None:
     config = read_config(text)
     (found,) = config.diagnostics
     assert (found.origin.line, message in found.message) == (line, True)

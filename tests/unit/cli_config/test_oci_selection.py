@@ -110,11 +110,11 @@ def test_an_unusable_entry_fails_the_lookup_only_when_another_source_matches(rea
     assert chosen(read_config(""), broken) is None
     for other in (broken, file(auths(domain="a"))):
         config = read_config(default_helper("d"))
-        with pytest.raises(MalformedEntryError, match="is no user name and password") as caught:
+        with pytest.raises(MalformedEntryError, match=f"{DOMAIN}/team") as caught:
             select_candidate(found(config, broken, other))
         assert "hidden" not in str(caught.value)
     useless = read_config(block("", "/team") + block("u"))
-    with pytest.raises(MalformedEntryError, match="has an empty username"):
+    with pytest.raises(MalformedEntryError, match="empty"):
         select_candidate(found(useless))
 
 

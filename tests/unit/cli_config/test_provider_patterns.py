@@ -38,26 +38,26 @@ def test_a_pattern_matches_normalised_parts_and_whole_wildcards(pattern: str, ad
 @table(
     ("text", "reason"),
     [
-        ("plain", "two or three parts"),
-        ("a/b/c/d", "two or three parts"),
-        ("", "two or three parts"),
-        ("https://example.test/acme/plain", "two or three parts"),
-        ("acme/pl*", "its type must be a name"),
-        ("ac me/plain", "its namespace must be a name"),
-        ("acme/", "its type must be a name without dots"),
-        ("acme/a.b", "its type must be a name without dots"),
-        ("a--b/c", "its namespace must be a name"),
-        ("/acme/plain", "is not a hostname"),
-        ("a b/acme/plain", "is not a hostname"),
+        ("plain", "NAMESPACE/TYPE"),
+        ("a/b/c/d", "NAMESPACE/TYPE"),
+        ("", "NAMESPACE/TYPE"),
+        ("https://example.test/acme/plain", "NAMESPACE/TYPE"),
+        ("acme/pl*", "invalid type"),
+        ("ac me/plain", "invalid namespace"),
+        ("acme/", "the type must"),
+        ("acme/a.b", "the type must"),
+        ("a--b/c", "the namespace must"),
+        ("/acme/plain", "invalid hostname"),
+        ("a b/acme/plain", "invalid hostname"),
         ("xn--caf-dma.test/acme/plain", "punycode"),
-        ("*/acme/plain", "a host of * needs *"),
-        ("*/*/plain", "a host of * needs *"),
-        ("example.test/*/plain", "a namespace of * needs *"),
-        ("*/plain", "a namespace of * needs *"),
+        ("*/acme/plain", "hostname is `*`"),
+        ("*/*/plain", "hostname is `*`"),
+        ("example.test/*/plain", "namespace is `*`"),
+        ("*/plain", "namespace is `*`"),
         ("a/" + "b" * 2000, "too long"),
     ],
 )
-def test_what_is_no_pattern_is_named(text: str, reason: str) -> None:
+def test_invalid_pattern_is_rejected(text: str, reason: str) -> None:
     with pytest.raises(InvalidAddressError, match=reason.replace("*", r"\*")):
         ProviderPattern.parse(text)
 

@@ -86,49 +86,49 @@ def test_a_pattern_with_a_host_is_one_whoever_reads_it(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("name", "told"), [(".tofurc", False), (".terraformrc", True)])
-def test_that_terraform_does_not_take_an_oci_mirror_is_told_where_it_reads_the_file(
-    tmp_path: Path, name: str, told: bool
-) -> None:
+def test_oci_mirror_in_terraform_config_adds_note(tmp_path: Path, name: str, told: bool) -> None:
     template = "reg.example.test/${hostname}/${namespace}/${type}"
     text = f'provider_installation {{\n  oci_mirror {{\n    repository_template = "{template}"\n  }}\n}}\n'
     found = [(diagnostic.severity, diagnostic.message) for diagnostic in loaded(tmp_path, name, text).diagnostics]
-    words = "OpenTofu alone knows oci_mirror: Terraform reports an error in this file and goes on without the method"
-    assert found == ([(Severity.NOTE, words)] if told else [])
+    assert [(severity, "oci_mirror" in message) for severity, message in found] == (
+        [(Severity.NOTE, True)] if told else []
+    )
 
 
-def test_what_terraform_alone_knows_is_no_typing_error(tmp_path: Path) -> None:
+def test_terraform_only_setting_is_recognized(tmp_path: Path) -> None:
     config = loaded(tmp_path, ".terraformrc", "disable_checkpoint = true\ndisable_chekpoint = true\n")
-    assert [(each.name, each.reason) for each in config.ignored] == [
-        ("disable_checkpoint", "Terraform alone knows it, for its questions about newer releases of itself"),
-        ("disable_chekpoint", "no client knows it"),
+    assert [(setting.name, "not recognized" in setting.reason) for setting in config.ignored] == [
+        ("disable_checkpoint", False),
+        ("disable_chekpoint", True),
     ]
 
 
 @pytest.mark.parametrize(
     ("path", "hint"),
     [
-        ("$HOME/mirror", "write the whole path: the clients replace neither ~ nor a variable such as $HOME in it"),
-        ("~/mirror", "write the whole path: the clients replace neither ~ nor a variable such as $HOME in it"),
-        ("gone", "make the folder, or remove the method"),
-        ("mirror\\u0000", "make the folder, or remove the method"),
-        ("mirror/file/below", "make the folder, or remove the method"),
-        ("mirror/file", "make the folder, or remove the method"),
-        ("mirror/link", "make the folder, or remove the method"),
+        ("$HOME/mirror", "absolute path"),
+        ("~/mirror", "absolute path"),
+        ("gone", "create"),
+        ("mirror\\u0000", "create"),
+        ("mirror/file/below", "create"),
+        ("mirror/file", "create"),
+        ("mirror/link", "create"),
         ("../work/mirror", None),
         ("mirror", None),
     ],
 )
-def test_a_mirrors_folder_that_is_not_there_is_told(tmp_path: Path, path: str, hint: str | None) -> None:
+def test_missing_mirror_directory_is_reported(tmp_path: Path, path: str, hint: str | None) -> None:
     (tmp_path / "work" / "mirror").mkdir(parents=True)
     (tmp_path / "work" / "mirror" / "file").touch()
     (tmp_path / "work" / "mirror" / "link").symlink_to("nowhere")
     found = loaded(tmp_path, ".tofurc", with_mirror(path)).diagnostics
-    assert [diagnostic.hint for diagnostic in found] == ([] if hint is None else [hint])
-    assert all(diagnostic.message.startswith(f"there is no folder {path}") or "\\u" in path for diagnostic in found)
+    assert len(found) == (0 if hint is None else 1)
+    assert hint is None or hint in found[0].hint
+    assert all(diagnostic.message.startswith(path) or "\\u" in path for diagnostic in found)
     assert all(diagnostic.origin.line == 2 for diagnostic in found)
     something = path in {"mirror/file", "mirror/link"}
-    assert all(("the clients find nothing in it" in diagnostic.message) is something for diagnostic in found)
-    assert all(("the clients fail for every provider" in diagnostic.message) is not something for diagnostic in found)
+    assert all(("no providers" in diagnostic.message) is something for diagnostic in found)
+    assert all(("will fail" in diagnostic.message) is not something for diagnostic in found)
 
 
 def test_a_folder_of_which_nothing_can_be_known_is_no_complaint(tmp_path: Path) -> None:

@@ -39,20 +39,20 @@ def test_what_the_patterns_fix_need_not_be_in_the_template() -> None:
 @table(
     ("template", "include", "reason"),
     [
-        ("r.test/${namespace}/${type}", [], r"refer to \$\{hostname\} unless “include” selects exactly one host"),
-        ("r.test/${hostname}/${type}", [], r"refer to \$\{namespace\} unless"),
-        ("r.test/${hostname}/${namespace}", [], r"refer to \$\{type\} unless"),
-        ("r.test/x", ["example.test/acme/*"], r"refer to \$\{type\} unless"),
-        ("r.test/x", ["example.test/acme/plain", "example.test/acme/ed"], r"refer to \$\{type\} unless"),
-        ("r.test/$${hostname}/${namespace}/${type}", [], r"refer to \$\{hostname\}"),
-        (f"r.test/{ALL}/${{version}}", [], "the symbol “version” is not available"),
-        (f"r.test/{ALL}/${{version.x}}", [], "the symbol “version” is not available"),
-        ("r.test/${upper(hostname)}/${namespace}/${type}", [], "functions such as “upper” may not be called"),
-        (f"r.test/{ALL}/${{hostname", [], "begins with .* and never ends"),
-        (f"r.test/{ALL}:1", [], "a tag or a digest cannot stand in it"),
-        (f"https://r.test/{ALL}", [], "is not the path of a repository"),
-        (f"r.test/Mirror/{ALL}", [], "is not the path of a repository"),
-        (f"r test/{ALL}", [], "is not the domain of a registry"),
+        ("r.test/${namespace}/${type}", [], r"must use \$\{hostname\} unless"),
+        ("r.test/${hostname}/${type}", [], r"must use \$\{namespace\} unless"),
+        ("r.test/${hostname}/${namespace}", [], r"must use \$\{type\} unless"),
+        ("r.test/x", ["example.test/acme/*"], r"must use \$\{type\} unless"),
+        ("r.test/x", ["example.test/acme/plain", "example.test/acme/ed"], r"must use \$\{type\} unless"),
+        ("r.test/$${hostname}/${namespace}/${type}", [], r"must use \$\{hostname\}"),
+        (f"r.test/{ALL}/${{version}}", [], "“version”"),
+        (f"r.test/{ALL}/${{version.x}}", [], "“version”"),
+        ("r.test/${upper(hostname)}/${namespace}/${type}", [], "“upper”"),
+        (f"r.test/{ALL}/${{hostname", [], "unclosed"),
+        (f"r.test/{ALL}:1", [], "tag or digest"),
+        (f"https://r.test/{ALL}", [], "invalid repository path"),
+        (f"r.test/Mirror/{ALL}", [], "invalid repository path"),
+        (f"r test/{ALL}", [], "domain “r test”"),
         ("x" * 5000, [], "more than 4096 characters"),
     ],
 )
@@ -74,21 +74,21 @@ def test_patterns_that_cannot_be_read_leave_the_template_unchecked() -> None:
         'r.test/${"x"}',
     ],
 )
-def test_a_template_with_other_expressions_is_named_and_never_guessed_at(template: str) -> None:
+def test_unsupported_expression_is_not_expanded(template: str) -> None:
     found = parse_template(template, include=[])
-    with pytest.raises(InputError, match="cannot be expanded: Lockwarden reads"):
+    with pytest.raises(InputError, match="cannot expand"):
         found.expand(PLAIN)
 
 
 @pytest.mark.parametrize(
     ("template", "address", "reason"),
     [
-        (f"r.test/{ALL}", "example.test:8443/acme/plain", "no address: a tag or a digest"),
-        (f"r.test/{ALL}", "example.test/straße/plain", "is not the path of a repository"),
-        ("r.test", "example.test/acme/plain", "names a registry and no repository"),
+        (f"r.test/{ALL}", "example.test:8443/acme/plain", "tag or digest"),
+        (f"r.test/{ALL}", "example.test/straße/plain", "invalid repository path"),
+        ("r.test", "example.test/acme/plain", "no repository path"),
     ],
 )
-def test_an_address_that_cannot_be_mapped_is_named(template: str, address: str, reason: str) -> None:
+def test_unmappable_address_is_rejected(template: str, address: str, reason: str) -> None:
     with pytest.raises(InputError, match=reason):
         parse_template(template, include=ONE).expand(ProviderAddress.parse(address))
 

@@ -27,7 +27,7 @@ def test_a_secret_is_handed_out_on_demand_and_shown_nowhere() -> None:
 
 
 def test_a_secret_cannot_be_written_anywhere() -> None:
-    with pytest.raises(TypeError, match="cannot be written"):
+    with pytest.raises(TypeError, match="secret"):
         pickle.dumps(Secret(VALUE))
     with pytest.raises(TypeError):
         json.dumps({"token": Secret(VALUE)})

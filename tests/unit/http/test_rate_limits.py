@@ -127,12 +127,12 @@ def test_a_host_that_fails_again_and_again_is_left_alone_for_longer_and_longer()
     run(clock, scene)
 
 
-def test_a_host_that_wants_a_long_pause_is_not_asked_any_more() -> None:
+def test_long_pause_stops_requests() -> None:
     clock = Clock(patience=100.0)
 
     async def scene() -> None:
         clock.slots.pause("dl.example.test", 101.0)
-        with pytest.raises(NoAnswerError, match="asks to be left alone for 101 seconds more") as caught:
+        with pytest.raises(NoAnswerError, match="101 seconds") as caught:
             await clock.starts(1)
         assert caught.value.code == ProblemCode.HOST_PAUSED
 
@@ -145,8 +145,9 @@ def test_only_hosts_that_may_be_asked_are() -> None:
 
     async def scene() -> None:
         assert await clock.starts(1) == [0]
-        with pytest.raises(NoAnswerError, match="is not among the hosts"):
+        with pytest.raises(NoAnswerError, match=r"storage\.example\.test") as caught:
             await clock.starts(1, OTHER)
+        assert caught.value.code == ProblemCode.REDIRECT_REFUSED
 
     run(clock, scene)
 

@@ -31,10 +31,10 @@ def test_a_redirect_is_followed_within_https_and_its_fragment_is_dropped() -> No
 @pytest.mark.parametrize(
     ("url", "location", "reason"),
     [
-        ("https://registry.example.test/", "http://plain.test/", "from https to plain http"),
-        ("https://registry.example.test/", "https://127.0.0.1/", "inside this machine"),
+        ("https://registry.example.test/", "http://plain.test/", "downgrade"),
+        ("https://registry.example.test/", "https://127.0.0.1/", "loopback"),
         ("https://registry.example.test/", "ftp://example.test/", "ftp"),
-        ("https://registry.example.test/", "/" + "a" * 20_000, "the limit is"),
+        ("https://registry.example.test/", "/" + "a" * 20_000, "too long"),
     ],
 )
 def test_a_redirect_that_leads_where_it_must_not_is_refused_with_the_reason(
@@ -47,8 +47,9 @@ def test_a_redirect_that_leads_where_it_must_not_is_refused_with_the_reason(
 
 def test_one_redirect_more_than_the_most_is_too_many() -> None:
     check_redirect_count(("https://a.test/",) * 2, 2, stage=Stage.VERSIONS)
-    with pytest.raises(NoAnswerError, match="more than 2 redirects, the last one"):
+    with pytest.raises(NoAnswerError, match=r"b\.test") as caught:
         check_redirect_count(("https://a.test/", "https://a.test/", "https://b.test/"), 2, stage=Stage.VERSIONS)
+    assert caught.value.code == "too-many-redirects"
 
 
 @pytest.mark.parametrize(

@@ -27,8 +27,8 @@ from lockwarden.core.http.server_messages import (
         (b"<html>Please log in</html>", ""),
         (b'{"message": "see https://me:pass@a.test/x?X-Signature=abc#y for more"}', "see https://a.test/x for more"),
         (b'{"message": "/x?Signature=abc is gone; why?"}', "/x is gone; why?"),
-        (b'{"message": "the token tok-1234 has expired"}', "(words that held the credentials that were sent)"),
-        (b'{"message": "at /log-in/tok%2d1234"}', "(words that held the credentials that were sent)"),
+        (b'{"message": "the token tok-1234 has expired"}', "(redacted because it contained the request's credentials)"),
+        (b'{"message": "at /log-in/tok%2d1234"}', "(redacted because it contained the request's credentials)"),
     ],
 )
 def test_the_words_are_those_of_the_errors(body: bytes, words: str) -> None:
@@ -70,5 +70,5 @@ def test_what_no_answer_may_repeat(headers: dict[str, str], secrets: set[str]) -
     assert extract_secrets(headers) == secrets
 
 
-def test_words_follow_a_sentence_as_the_servers() -> None:
-    assert (quote_server_message("no"), quote_server_message("")) == ("; the server says “no”", "")
+def test_quote_server_message() -> None:
+    assert (quote_server_message("no"), quote_server_message("")) == (" (server message: “no”)", "")

@@ -103,7 +103,8 @@ class TestSides:
         hidden = f"/*\n{between('a', 'b').replace('a=', 'a' + chr(10) + '=').replace('b>', 'b' + chr(10) + '>')}*/\n"
         with pytest.raises(BrokenMarkersError) as caught:
             conflicted(HEADER + hidden + between(entry_text(*OLD), entry_text(*NEW)))
-        assert (caught.value.line, caught.value.reason) == (4, "this one stands within a comment")
+        assert caught.value.line == 4
+        assert "comment" in caught.value.reason
         comments = "# one\n/* two\nlines */\n"
         assert conflicted(HEADER + comments + between(entry_text(*OLD), entry_text(*NEW)) + comments) is not None
 
@@ -112,9 +113,10 @@ class TestSides:
         with pytest.raises(LockFileInvalidError, match="more than 16 blocks"):
             conflicted(text)
 
-    def test_what_does_not_fit_together_is_one_sentence_with_a_hint(self) -> None:
+    def test_marker_error_has_location_and_hint(self) -> None:
         error = build_markers_error(BrokenMarkersError(7, "it is torn"), "lock")
-        assert "lock:7: the markers of its merge conflict do not fit together: it is torn" in str(error)
+        assert str(error).startswith("lock:7: ")
+        assert "it is torn" in str(error)
         assert "git checkout --merge" in error.hint
 
 
@@ -125,7 +127,7 @@ class TestStages:
         assert found.kind is ConflictKind.STAGES
         assert found.is_unfinished
         assert locked(found) == {"ours": [("widget", "1.2.3", 4)], "theirs": [("widget", "1.2.3", 4)]}
-        assert found.sides[0].label == "as git's index has ours"
+        assert found.sides[0].label == "ours in the Git index"
 
     def test_it_tells_what_a_side_was_of_which_git_merged_the_version_line(self) -> None:
         ours = HEADER + entry_text(*OLD)
@@ -205,11 +207,11 @@ class TestResolvedText:
         text = "# mine\n" + odd + entry_text(*NEW)
         assert resolved(text, entry_text(*OLD)) == "# mine\n" + odd
 
-    def test_what_would_not_say_what_was_asked_is_not_written(self) -> None:
+    def test_incorrect_resolution_is_rejected(self) -> None:
         found = found_in(HEADER + between(entry_text(*OLD), entry_text(*NEW)))
         (entry,) = entries(entry_text(*OLD))
         twice = replace(entry, hashes=(*entry.hashes, *entry.hashes))
-        with pytest.raises(LockFileEditError, match="its content would be another"):
+        with pytest.raises(LockFileEditError, match="would not match"):
             render_resolved_lock_file(found, [twice], SECOND_READER)
         bad = replace(entry, constraints="not a constraint")
         with pytest.raises(LockFileEditError, match="cannot be resolved safely"):

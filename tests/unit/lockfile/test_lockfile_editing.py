@@ -195,9 +195,9 @@ def test_one_hash_cannot_be_added_and_dropped() -> None:
         edit(CANONICAL, add="h1:b=", drop="h1:b=")
 
 
-def test_a_result_that_would_say_something_else_is_not_handed_out() -> None:
+def test_edit_that_does_not_round_trip_is_rejected() -> None:
     # The clients keep strings in Unicode form C, so this hash could not be read back as it was asked for.
-    with pytest.raises(LockFileEditError, match="its content would be another") as caught:
+    with pytest.raises(LockFileEditError, match="would not match") as caught:
         edit(CANONICAL, add="h9:e\u0301")
     assert caught.value.hint
 
@@ -216,12 +216,12 @@ def test_a_list_of_more_hashes_on_one_line_than_calls_may_be_nested_is_edited() 
     assert edit(text, add="h1:000500x", drop=f"h1:000000 {last}") == expected
 
 
-def test_a_canonical_file_that_would_not_stay_so_is_not_handed_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_edit_must_preserve_canonical_format(monkeypatch: pytest.MonkeyPatch) -> None:
     def untidy(layout: Layout, block: BlockNode, new: Iterable[str]) -> list[Replacement]:
         return [change._replace(text=f"{change.text}\n") for change in plan_insertions(layout, block, new)]
 
     monkeypatch.setattr("lockwarden.core.lockfile.edit.plan_insertions", untidy)
-    with pytest.raises(LockFileEditError, match="canonical"):
+    with pytest.raises(LockFileEditError, match="format"):
         edit(CANONICAL, add="h1:a=")
     assert edit(CANONICAL + "\n", add="h1:a=").count("h1:a=") == 1
 

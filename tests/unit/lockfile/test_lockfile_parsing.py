@@ -87,11 +87,11 @@ def test_a_string_stands_for_what_the_clients_read(value: str, expected: str | N
         assert read(text).providers[0].hashes[0].hash.text == expected
 
 
-def test_one_error_is_said_in_one_sentence_with_path_and_line() -> None:
+def test_error_has_path_and_line() -> None:
     with pytest.raises(LockFileInvalidError) as caught:
         read(WIDGET.replace("1.0.0", "1.0") + "}\n")
     assert str(caught.value).startswith("lock:2: ")
-    assert (caught.value.path, caught.value.hint) == ("lock", 'write "1.0.0"')
+    assert (caught.value.path, caught.value.hint) == ("lock", 'use "1.0.0"')
     assert str(caught.value.diagnostics[0]).startswith("line 2: ")
 
 
@@ -198,8 +198,8 @@ def test_the_header_comment_says_whose_file_it_is(top: str, client: Client) -> N
 
 def test_terraform_has_another_default_registry_and_fewer_built_in_providers() -> None:
     short = 'provider "acme/widget" {\n  version = "1.0.0"\n}\n'
-    assert problems(short, client=Client.OPENTOFU)[0].hint == 'write "registry.opentofu.org/acme/widget"'
-    assert problems(short, client=Client.TERRAFORM)[0].hint == 'write "registry.terraform.io/acme/widget"'
+    assert problems(short, client=Client.OPENTOFU)[0].hint == 'use "registry.opentofu.org/acme/widget"'
+    assert problems(short, client=Client.TERRAFORM)[0].hint == 'use "registry.terraform.io/acme/widget"'
     builtin = 'provider "opentofu.org/builtin/x" {\n  version = "1.0.0"\n}\n'
     assert problems(builtin, client=Client.OPENTOFU)[0].summary == "Invalid provider source address"
     assert len(read(builtin, client=Client.TERRAFORM).providers) == 1
@@ -353,13 +353,14 @@ def test_everything_that_is_wrong_has_a_hint_for_the_operator() -> None:
         ('mirror "https://a.test/" {\n}\n', 1, "mirror"),
     ],
 )
-def test_another_file_is_told_as_no_lock_file_with_one_error(text: str, line: int, kind: str) -> None:
+def test_other_hcl_file_gives_one_error(text: str, line: int, kind: str) -> None:
     with pytest.raises(LockFileInvalidError) as caught:
         parse(text.encode(), path="main.tf")
     (told,) = caught.value.diagnostics
     assert told.line == line
-    assert told.message == f"this is no lock file: it is a file with a {kind} block, and locks no provider"
-    assert "name the lock file" in told.hint
+    assert told.summary == "Not a lock file"
+    assert f"`{kind}`" in told.message
+    assert ".terraform.lock.hcl" in told.hint
 
 
 def test_a_lock_file_with_a_block_of_the_configuration_in_it_is_told_line_by_line() -> None:

@@ -46,21 +46,21 @@ def test_symbolic_links_to_files_and_folders_are_followed(tmp_path: Path) -> Non
     assert read(tmp_path / "link").data == CONTENT
 
 
-def test_a_lock_file_that_is_not_there_is_named(tmp_path: Path) -> None:
-    assert "there is no lock file" in str(refusal(tmp_path / "absent"))
+def test_missing_lock_file_is_reported(tmp_path: Path) -> None:
+    assert "not found" in str(refusal(tmp_path / "absent"))
     assert LOCK_FILE_NAME in str(refusal(tmp_path))
 
 
-def test_a_path_below_a_file_is_not_there(tmp_path: Path) -> None:
+def test_path_below_a_file_is_not_found(tmp_path: Path) -> None:
     (tmp_path / "file").write_bytes(CONTENT)
-    assert "there is no lock file" in str(refusal(tmp_path / "file" / "x"))
+    assert "not found" in str(refusal(tmp_path / "file" / "x"))
 
 
-def test_a_link_to_nothing_and_one_in_a_circle_are_called_what_they_are(tmp_path: Path) -> None:
+def test_broken_and_looping_symlinks_are_reported(tmp_path: Path) -> None:
     (tmp_path / "nothing").symlink_to("absent")
     (tmp_path / "circle").symlink_to("circle")
-    assert "a symbolic link to a file that is not there" in str(refusal(tmp_path / "nothing"))
-    assert "a symbolic link that leads in a circle" in str(refusal(tmp_path / "circle"))
+    assert "broken symlink" in str(refusal(tmp_path / "nothing"))
+    assert "levels of symlinks" in str(refusal(tmp_path / "circle"))
 
 
 @pytest.mark.skipif(not Path("/proc/self/fd").is_dir(), reason="nothing tells which files are open")
@@ -72,7 +72,7 @@ def test_what_is_refused_is_not_left_open(tmp_path: Path) -> None:
     assert len(list(Path("/proc/self/fd").iterdir())) == before
 
 
-def test_what_is_no_regular_file_is_refused_without_waiting_for_it(tmp_path: Path) -> None:
+def test_special_files_are_rejected_without_blocking(tmp_path: Path) -> None:
     os.mkfifo(tmp_path / "pipe")
     assert "not a regular file" in str(refusal(tmp_path / "pipe"))
     (tmp_path / LOCK_FILE_NAME).mkdir()
@@ -80,20 +80,20 @@ def test_what_is_no_regular_file_is_refused_without_waiting_for_it(tmp_path: Pat
     assert "not a regular file" in str(refusal(Path("/dev/null")))
     with socket.socket(socket.AF_UNIX) as server:
         server.bind(str(tmp_path / "s"))
-        assert "cannot be read" in str(refusal(tmp_path / "s"))
+        assert "cannot read" in str(refusal(tmp_path / "s"))
 
 
-def test_a_path_that_no_system_knows_is_refused() -> None:
-    with pytest.raises(LockFileError, match="is not a path"):
+def test_invalid_path_is_rejected() -> None:
+    with pytest.raises(LockFileError, match="invalid path"):
         read(Path("a\0b"))
-    assert "cannot be read" in str(refusal(Path("x" * 300)))
+    assert "cannot read" in str(refusal(Path("x" * 300)))
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
 def test_a_file_that_may_not_be_read_is_refused(tmp_path: Path) -> None:
     (tmp_path / LOCK_FILE_NAME).write_bytes(CONTENT)
     (tmp_path / LOCK_FILE_NAME).chmod(0)
-    assert "cannot be read" in str(refusal(tmp_path))
+    assert "cannot read" in str(refusal(tmp_path))
 
 
 def test_of_a_file_over_the_size_limit_no_more_than_that_is_read(tmp_path: Path) -> None:

@@ -101,7 +101,7 @@ def test_saving_what_is_there_writes_nothing(lock: Path) -> None:
 
 def test_a_file_that_was_changed_is_not_overwritten(lock: Path) -> None:
     lock.write_bytes(b"# theirs\n")
-    with pytest.raises(LockFileChangedError, match="was changed since") as caught:
+    with pytest.raises(LockFileChangedError, match="changed since") as caught:
         save_lock_file(lock, NEW, expected=OLD)
     assert caught.value.hint
     assert lock.read_bytes() == b"# theirs\n"
@@ -110,7 +110,7 @@ def test_a_file_that_was_changed_is_not_overwritten(lock: Path) -> None:
 
 def test_a_file_that_vanished_is_not_made_again(lock: Path) -> None:
     lock.unlink()
-    with pytest.raises(LockFileChangedError, match="cannot be read any more"):
+    with pytest.raises(LockFileChangedError, match="no longer readable"):
         save_lock_file(lock, NEW, expected=OLD)
     assert names(lock.parent) == []
 
@@ -134,9 +134,9 @@ def test_a_link_that_points_elsewhere_is_a_change(lock: Path, tmp_path: Path) ->
     assert (lock.read_bytes(), other.read_bytes()) == (OLD, b"# other\n")
 
 
-def test_a_circle_of_links_is_a_change(tmp_path: Path) -> None:
+def test_symlink_loop_is_a_change(tmp_path: Path) -> None:
     (tmp_path / "circle").symlink_to("circle")
-    with pytest.raises(LockFileChangedError, match="cannot be read any more"):
+    with pytest.raises(LockFileChangedError, match="no longer readable"):
         save_lock_file(tmp_path / "circle", NEW, expected=OLD)
 
 
@@ -147,13 +147,13 @@ def test_a_change_while_the_new_file_is_written_is_noticed(
         lock.write_bytes(b"# theirs\n")
 
     at_fsync(change)
-    with pytest.raises(LockFileChangedError, match="was changed since"):
+    with pytest.raises(LockFileChangedError, match="changed since"):
         save_lock_file(lock, NEW, expected=OLD)
     assert lock.read_bytes() == b"# theirs\n"
     assert names(lock.parent) == [LOCK_FILE_NAME]
 
 
-def test_a_link_that_moves_to_an_equal_file_while_the_new_one_is_written_is_noticed(
+def test_symlink_retargeted_during_save_is_detected(
     lock: Path, tmp_path: Path, at_fsync: Callable[[Callable[[], None]], None]
 ) -> None:
     twin = tmp_path / "twin"
@@ -166,7 +166,7 @@ def test_a_link_that_moves_to_an_equal_file_while_the_new_one_is_written_is_noti
         link.symlink_to(twin)
 
     at_fsync(move)
-    with pytest.raises(LockFileChangedError, match="points to another file"):
+    with pytest.raises(LockFileChangedError, match="different file"):
         save_lock_file(link, NEW, expected=OLD)
     assert (lock.read_bytes(), twin.read_bytes()) == (OLD, OLD)
     assert names(tmp_path) == [LOCK_FILE_NAME, "link", "twin"]
@@ -185,18 +185,18 @@ def test_an_interruption_leaves_the_old_file_and_no_other(
     assert names(lock.parent) == [LOCK_FILE_NAME]
 
 
-def test_a_disk_without_room_leaves_the_old_file_and_no_other(lock: Path) -> None:
-    with little_room(), pytest.raises(SaveError, match="could not be written") as caught:
+def test_full_disk_preserves_original(lock: Path) -> None:
+    with little_room(), pytest.raises(SaveError, match="File too large") as caught:
         save_lock_file(lock, NEW, expected=OLD)
     assert caught.value.hint
     assert lock.read_bytes() == OLD
     assert names(lock.parent) == [LOCK_FILE_NAME]
 
 
-def test_a_folder_that_takes_no_new_file_is_a_clear_error(tmp_path: Path) -> None:
+def test_temporary_file_failure_preserves_original(tmp_path: Path) -> None:
     longest = tmp_path / ("x" * 250)
     longest.write_bytes(OLD)
-    with pytest.raises(SaveError, match="the old file is still there"):
+    with pytest.raises(SaveError, match="File name too long"):
         save_lock_file(longest, NEW, expected=OLD)
     assert longest.read_bytes() == OLD
 
@@ -211,13 +211,13 @@ def test_a_folder_that_may_not_be_written_to_is_a_clear_error(lock: Path) -> Non
         lock.parent.chmod(0o755)
 
 
-def test_a_link_that_leads_out_of_the_working_tree_is_not_written_through(lock: Path, tmp_path: Path) -> None:
+def test_symlink_out_of_working_tree_is_rejected(lock: Path, tmp_path: Path) -> None:
     tree = tmp_path / "tree"
     (tree / ".git").mkdir(parents=True)
     (tree / "a").mkdir()
     link = tree / "a" / LOCK_FILE_NAME
     link.symlink_to(lock)
-    with pytest.raises(SaveError, match="leads out of the working tree") as caught:
+    with pytest.raises(SaveError, match="working tree") as caught:
         save_lock_file(link, NEW, expected=OLD)
     assert str(lock) in caught.value.hint
     assert lock.read_bytes() == OLD

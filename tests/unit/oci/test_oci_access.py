@@ -116,17 +116,17 @@ def test_a_token_is_asked_for_one_repository_with_what_the_realm_has_already() -
 @table(
     ("body", "reason"),
     [
-        ({}, "holds no token"),
-        ({"token": ""}, "holds no token"),
-        ({"token": "a\nb"}, "cannot be sent"),
-        ({"token": "ü"}, "cannot be sent"),
-        ({"token": "x" * 70_000}, "cannot be sent"),
-        ({"token": 5}, "JSON that was expected"),
+        ({}, "no token"),
+        ({"token": ""}, "no token"),
+        ({"token": "a\nb"}, "invalid characters"),
+        ({"token": "ü"}, "invalid characters"),
+        ({"token": "x" * 70_000}, "too long"),
+        ({"token": 5}, "JSON structure"),
         (b"<html><body>Sign in</body></html>", "web page"),
         (b"", "is empty"),
     ],
 )
-def test_an_answer_without_a_usable_token_is_an_error(body: Any, reason: str) -> None:
+def test_response_without_usable_token_is_rejected(body: Any, reason: str) -> None:
     with pytest.raises(BadAnswerError, match=reason) as caught:
         fetched(body)
     assert caught.value.code == "token-unusable"
@@ -205,15 +205,15 @@ def failure(answer: Answer, credential: OciCredential | None, name: str = f"{HOS
     return caught.value
 
 
-def test_a_password_that_there_is_none_for_is_named() -> None:
+def test_missing_password_is_reported() -> None:
     error = failure(challenging('Basic realm="r"'), None)
     assert (type(error), error.code) == (NoAnswerError, "credentials-required")
-    assert f"oci_credentials block for {HOST}" in error.hint
+    assert f"docker login {HOST}" in error.hint
 
 
-def test_an_access_token_is_no_password() -> None:
+def test_access_token_is_not_used_as_password() -> None:
     error = failure(challenging('Basic realm="r"'), OciCredential(origin="a file", access_token="t"))
-    assert (error.code, "a file holds an access token" in error.message) == ("credentials-unusable", True)
+    assert (error.code, "a file contains an access token" in error.message) == ("credentials-unusable", True)
 
 
 def test_an_access_token_that_cannot_be_sent_is_named_not_shown() -> None:
@@ -222,8 +222,8 @@ def test_an_access_token_that_cannot_be_sent_is_named_not_shown() -> None:
     assert "t0ken" not in error.message
 
 
-@pytest.mark.parametrize(("header", "told"), [("Negotiate", "“negotiate”"), ("", "does not say how")])
-def test_an_unknown_way_to_authenticate_is_named(header: str, told: str) -> None:
+@pytest.mark.parametrize(("header", "told"), [("Negotiate", "“negotiate”"), ("", "not specify")])
+def test_unknown_auth_scheme_is_reported(header: str, told: str) -> None:
     error = failure(challenging(header), PASSWORD)
     assert (error.code, told in error.message) == ("authentication-unknown", True)
 

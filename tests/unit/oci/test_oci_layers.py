@@ -162,5 +162,5 @@ def test_layers_have_limits_together(tmp_path: Path) -> None:
     named = [tar([file("x" * 100), link("y", "x" * 100)]), tar([file("z" * 100)])]
     assert inspect(tmp_path, *named, limits=ArchiveLimits(directory_size=301)).files == 3
     longer = refusal(tmp_path, *named, limits=ArchiveLimits(directory_size=300))
-    assert (longer.code, "longer names together" in longer.message) == ("too-many-members", True)
+    assert (longer.code, "file names" in longer.message) == ("too-many-members", True)
     assert refusal(tmp_path, *[PLAIN] * 128).code == "too-many-layers"

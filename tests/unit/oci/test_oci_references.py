@@ -67,8 +67,8 @@ def test_a_repository_has_a_registry_and_a_path(text: str, domain: str, path: st
         "registry.example.test/" + "a" * MAX_NAME,
     ],
 )
-def test_what_is_no_repository_is_refused(text: str) -> None:
-    with pytest.raises(InputError, match="is not"):
+def test_invalid_repository_is_rejected(text: str) -> None:
+    with pytest.raises(InputError, match="invalid OCI repository"):
         OciRepository.parse(text)
 
 

@@ -63,19 +63,19 @@ def changed(data: bytes, at: int, new: bytes, *, repair: bool = True) -> bytes:
 @pytest.mark.parametrize(
     ("layer", "reason"),
     [
-        (PLAIN[:300], "cut off in a header"),
-        (PLAIN[:515], "cut off in “a”"),
-        (PLAIN[:600], "cut off after the content"),
-        (b"x" * 1024, "number that is none"),
+        (PLAIN[:300], "truncated header"),
+        (PLAIN[:515], "“a”"),
+        (PLAIN[:600], "padding"),
+        (b"x" * 1024, "invalid number"),
         (changed(PLAIN, 0, b"b", repair=False), "checksum"),
-        (changed(PLAIN, 124, b"99999999"), "number that is none"),
+        (changed(PLAIN, 124, b"99999999"), "invalid number"),
         (changed(PLAIN, 124, b"\xff" * 12), "negative number"),
-        (changed(PLAIN, 156, b"x"), "pax header cannot be read"),
-        (changed(PLAIN, 156, b"L"), "belongs to another entry"),
-        (changed(PLAIN, 124, b"00100000000\0")[:512] + b"", "cut off"),
+        (changed(PLAIN, 156, b"x"), "malformed pax"),
+        (changed(PLAIN, 156, b"L"), "extended header"),
+        (changed(PLAIN, 124, b"00100000000\0")[:512] + b"", "truncated"),
     ],
 )
-def test_a_layer_that_is_no_whole_tar_is_refused(tmp_path: Path, layer: bytes, reason: str) -> None:
+def test_invalid_tar_is_rejected(tmp_path: Path, layer: bytes, reason: str) -> None:
     error = refusal(tmp_path, layer)
     assert (error.code, reason in error.message) == ("broken-tar", True), error.message
 
@@ -95,9 +95,9 @@ def pax(records: Mapping[str, str], kind: bytes = b"x") -> bytes:
     ("header", "reason"),
     [
         (pax({"GNU.sparse.major": "1"}), "sparse"),
-        (pax({"size": "-1"}), "size that is none"),
-        (pax({"path": "b"}, b"g"), "for all entries"),
-        (pax({"size": "9999999999"}), "cut off"),
+        (pax({"size": "-1"}), "invalid size"),
+        (pax({"path": "b"}, b"g"), "global"),
+        (pax({"size": "9999999999"}), "truncated"),
     ],
 )
 def test_a_pax_header_over_which_readers_disagree_is_refused(tmp_path: Path, header: bytes, reason: str) -> None:
@@ -130,7 +130,7 @@ def test_a_pax_header_that_cannot_be_read_is_refused(tmp_path: Path, data: bytes
     info = tarfile.TarInfo("pax")
     info.type, info.size = b"x", len(data)
     header = info.tobuf(tarfile.USTAR_FORMAT) + data + bytes(-len(data) % 512)
-    assert "pax header cannot be read" in refusal(tmp_path, header + PLAIN).message
+    assert "malformed pax" in refusal(tmp_path, header + PLAIN).message
 
 
 def test_a_name_with_a_nul_byte_is_refused(tmp_path: Path) -> None:
@@ -157,14 +157,14 @@ def test_bytes_after_the_end_of_the_archive_are_held_against_the_digest_too(tmp_
 @pytest.mark.parametrize(
     ("stored", "reason"),
     [
-        (gzip.compress(PLAIN)[:-20], "ends too early"),
-        (b"", "ends too early"),
-        (b"not gzip at all", "damaged"),
-        (gzip.compress(PLAIN) + b"junk" * 10, "damaged"),
+        (gzip.compress(PLAIN)[:-20], "truncated"),
+        (b"", "truncated"),
+        (b"not gzip at all", "corrupt"),
+        (gzip.compress(PLAIN) + b"junk" * 10, "corrupt"),
     ],
     ids=["cut", "empty", "other bytes", "more behind"],
 )
-def test_a_layer_that_is_no_whole_gzip_is_refused(tmp_path: Path, stored: bytes, reason: str) -> None:
+def test_invalid_gzip_is_rejected(tmp_path: Path, stored: bytes, reason: str) -> None:
     with pytest.raises(ArchiveError, match=reason):
         inspect_layers([layer_file(tmp_path, stored, compressed=True)])
 
@@ -176,7 +176,7 @@ def test_gzip_in_several_members_is_one_layer(tmp_path: Path) -> None:
 
 def test_a_layer_that_decompresses_to_something_else_than_the_configuration_says_is_refused(tmp_path: Path) -> None:
     layer = layer_file(tmp_path, gzip.compress(PLAIN), compressed=True, diff_id=Digest.of(b"other"))
-    with pytest.raises(ArchiveError, match="configuration says"):
+    with pytest.raises(ArchiveError, match="diff ID"):
         inspect_layers([layer])
 
 

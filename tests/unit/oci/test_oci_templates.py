@@ -67,15 +67,15 @@ def test_the_form_of_the_cli_configuration_is_named_as_what_it_is() -> None:
     [
         (
             "r.test/{namespace}/{type}:",
-            "ends in a colon with nothing behind it",
-            "write oci://r.test/{namespace}/{type};",
+            "colon",
+            "oci://r.test/{namespace}/{type} (",
         ),
-        ("r.test:", "ends in a colon with nothing behind it", "write oci://r.test;"),
-        ("r.test:/{type}", "“r.test:” is not a registry's host", "write REGISTRY/PATH"),
-        ("r.test/{type}:latest", "“{type}:latest” is not a repository's path", "write REGISTRY/PATH"),
+        ("r.test:", "colon", "oci://r.test ("),
+        ("r.test:/{type}", "“r.test:”", "REGISTRY/PATH"),
+        ("r.test/{type}:latest", "“{type}:latest”", "REGISTRY/PATH"),
     ],
 )
-def test_what_leads_to_no_repository_is_told_in_the_templates_own_words(text: str, said: str, hint: str) -> None:
+def test_error_quotes_the_template(text: str, said: str, hint: str) -> None:
     with pytest.raises(InputError) as caught:
         UriTemplate.parse(f"oci://{text}")
     assert said in caught.value.message
@@ -84,9 +84,9 @@ def test_what_leads_to_no_repository_is_told_in_the_templates_own_words(text: st
 
 
 @pytest.mark.parametrize("address", ["example.test/grün/plain", "example.test/acme/größe"])
-def test_a_provider_with_other_letters_has_no_repository(address: str) -> None:
+def test_non_ascii_provider_is_rejected(address: str) -> None:
     template = UriTemplate.parse("r.test/{namespace}/{type}")
-    with pytest.raises(InputError, match="not a repository's path"):
+    with pytest.raises(InputError, match="repository path"):
         expand_repository(template, ProviderAddress.parse(address))
 
 

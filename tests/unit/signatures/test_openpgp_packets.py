@@ -112,7 +112,7 @@ class TestPackets:
 
     def test_the_number_of_packets_is_limited(self) -> None:
         assert sum(1 for _ in read_packets(b"\xc2\x00" * MAX_PACKETS)) == MAX_PACKETS
-        with pytest.raises(MalformedPacketError, match=f"more than {MAX_PACKETS} packets"):
+        with pytest.raises(MalformedPacketError, match=f"more than {MAX_PACKETS} "):
             list(read_packets(b"\xc2\x00" * (MAX_PACKETS + 1)))
 
     @given(st.binary(max_size=300))
@@ -148,7 +148,7 @@ class TestSignaturePackets:
 
     def test_a_signature_without_a_covered_time_is_malformed(self) -> None:
         (found,) = read_packets(signature(FINGERPRINT, CREATED))
-        with pytest.raises(MalformedPacketError, match="does not say when it was made"):
+        with pytest.raises(MalformedPacketError, match="creation time"):
             read_signature(found)
 
     def test_what_is_not_covered_is_left_out_but_for_the_maker(self) -> None:
@@ -280,10 +280,10 @@ class TestSignatureFiles:
         found = read_detached(b"")
         assert (found.readable, found.defect, found.issuers) == ((), "", ())
 
-    def test_bytes_after_a_signature_are_a_defect_behind_it(self) -> None:
+    def test_trailing_bytes_are_a_defect(self) -> None:
         found = read_detached(signature() + b"trailing")
         assert len(found.readable) == 1
-        assert found.defect == "these are not OpenPGP packets"
+        assert "not valid OpenPGP" in found.defect
 
     @table(
         ("data", "reason"),
@@ -315,7 +315,7 @@ class TestSignatureFiles:
     def test_behind_a_signature_with_bytes_after_its_numbers_nothing_is_read(self) -> None:
         found = read_detached(signature(numbers=b"\x00\x08\xffXYZ") + signature())
         assert len(found.readable) == 1
-        assert "followed by bytes inside its packet" in found.defect
+        assert "trailing data" in found.defect
 
     def test_a_packet_of_another_kind_is_a_defect(self) -> None:
         found = read_detached(packet(11, b"document") + signature())
@@ -373,15 +373,15 @@ class TestArmor:
     @table(
         ("text", "reason"),
         [
-            (b"", "no armoured block"),
-            (b"garbage", "no armoured block"),
-            (b"-----BEGIN PGP X-----\nVersion: 1", "no armoured block"),
-            (HELLO_ARMOR.replace(b"\n\n", b"\n"), "no armoured block"),
-            (HELLO_ARMOR.replace(b"=R/WK", b"=R/WQ"), "checksum is wrong"),
+            (b"", "no ASCII-armoured block"),
+            (b"garbage", "no ASCII-armoured block"),
+            (b"-----BEGIN PGP X-----\nVersion: 1", "no ASCII-armoured block"),
+            (HELLO_ARMOR.replace(b"\n\n", b"\n"), "no ASCII-armoured block"),
+            (HELLO_ARMOR.replace(b"=R/WK", b"=R/WQ"), "checksum"),
             (HELLO_ARMOR.replace(b"=R/WK", b"=R!WP"), "not valid base64"),
             (HELLO_ARMOR.replace(b"aGVs", b"a!Vs"), "not valid base64"),
             (HELLO_ARMOR.replace(b"aGVs", b"  aGVs"), "not valid base64"),
-            (HELLO_ARMOR[: HELLO_ARMOR.index(b"-----END")], "END line is missing"),
+            (HELLO_ARMOR[: HELLO_ARMOR.index(b"-----END")], "END line"),
             (HELLO_ARMOR.replace(b"aGVs", b"aGVs" * 25), "longer than 96"),
         ],
     )
@@ -405,13 +405,13 @@ class TestArmor:
     @table(
         ("text", "reason"),
         [
-            (b"garbage", "no armoured block"),
+            (b"garbage", "no ASCII-armoured block"),
             (HELLO_ARMOR.replace(b"aGVs", b"a!Vs"), "not valid base64"),
             (HELLO_ARMOR.replace(b"aGVs", b"aG Vs"), "not valid base64"),
             (HELLO_ARMOR.replace(b"aGVs", b"aGVs" * 25), "longer than 96"),
         ],
     )
-    def test_what_opentofu_refuses_too(self, text: bytes, reason: str) -> None:
+    def test_lax_mode_rejects_invalid_armour(self, text: bytes, reason: str) -> None:
         with pytest.raises(ArmorError, match=reason):
             decode_armor(text, lax=True)
 

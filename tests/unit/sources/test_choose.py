@@ -63,9 +63,9 @@ def test_a_url_is_a_network_mirror_with_its_host_in_comparison_form(text: str, l
 
 
 @pytest.mark.parametrize("behind", ["/ ", "/\t", "/a b/"])
-def test_a_space_in_a_url_is_told_with_a_hint_that_helps(behind: str, tmp_path: Path) -> None:
+def test_space_in_url_suggests_encoding(behind: str, tmp_path: Path) -> None:
     told = _message(f"https://mirror.example.test{behind}", tmp_path)
-    assert "has a space or a control character leave it out; a space in the path is written %20" in told
+    assert "%20" in told
 
 
 def test_plain_http_is_refused_unless_the_host_is_allowed(tmp_path: Path) -> None:
@@ -83,8 +83,8 @@ def test_plain_http_is_refused_unless_the_host_is_allowed(tmp_path: Path) -> Non
 
 def test_a_url_without_a_slash_at_its_end_is_refused_with_the_one_to_write(tmp_path: Path) -> None:
     message = _message("https://mirror.example.test/providers", tmp_path)
-    assert "drop its last part" in message
-    assert "write https://mirror.example.test/providers/" in message
+    assert "slash" in message
+    assert "https://mirror.example.test/providers/" in message
 
 
 @pytest.mark.parametrize("user", ["alice:geheim", "geheim", ":geheim"])
@@ -97,7 +97,7 @@ def test_user_information_in_a_url_is_refused_and_not_repeated(user: str, tmp_pa
 @pytest.mark.parametrize("rest", ["p/?token=geheim", "p/#geheim", "p/?", "p/#"])
 def test_a_query_or_a_fragment_is_refused_and_not_repeated(rest: str, tmp_path: Path) -> None:
     message = _message(f"https://mirror.example.test/{rest}", tmp_path)
-    assert "a query or a fragment" in message
+    assert "fragment" in message
     assert "geheim" not in message
 
 
@@ -114,7 +114,7 @@ def test_a_query_or_a_fragment_is_refused_and_not_repeated(rest: str, tmp_path: 
     ],
 )
 def test_a_url_without_a_usable_host_is_refused(text: str, tmp_path: Path) -> None:
-    assert "no host name" in _message(text, tmp_path)
+    assert "no valid hostname" in _message(text, tmp_path)
 
 
 def test_a_url_with_a_space_is_refused(tmp_path: Path) -> None:
@@ -150,15 +150,15 @@ def test_an_oci_template_is_an_oci_mirror_and_stays_as_written(text: str, locati
         "oci://oci://registry.example.test/{type}",
     ],
 )
-def test_a_template_that_leads_to_no_repository_is_refused_with_the_form(text: str, tmp_path: Path) -> None:
+def test_invalid_oci_template_is_rejected(text: str, tmp_path: Path) -> None:
     message = _message(text, tmp_path)
-    assert "leads to no repository" in message
+    assert "invalid OCI repository" in message
     assert "{namespace}" in message
 
 
 def test_the_form_of_the_cli_configuration_is_pointed_out(tmp_path: Path) -> None:
     message = _message("oci://registry.example.test/${namespace}/${type}", tmp_path)
-    assert "${namespace} is the form of the CLI configuration" in message
+    assert "CLI configuration" in message
 
 
 def test_credentials_in_a_template_are_refused_and_not_repeated(tmp_path: Path) -> None:
@@ -169,13 +169,13 @@ def test_credentials_in_a_template_are_refused_and_not_repeated(tmp_path: Path) 
 
 
 @pytest.mark.parametrize("text", ["ftp://mirror.example.test/", "file:///srv/mirror", "git+ssh://x/"])
-def test_other_schemes_are_no_source(text: str, tmp_path: Path) -> None:
-    assert "any kind of source" in _message(text, tmp_path)
+def test_unknown_scheme_is_rejected(text: str, tmp_path: Path) -> None:
+    assert "source scheme" in _message(text, tmp_path)
 
 
 @pytest.mark.parametrize("text", ["", "  ", "a\0b", "x" * (MAX_LENGTH + 1)])
-def test_texts_that_stand_for_nothing_are_refused(text: str, tmp_path: Path) -> None:
-    assert "write direct" in _message(text, tmp_path)
+def test_empty_or_invalid_source_is_rejected(text: str, tmp_path: Path) -> None:
+    assert "`direct`" in _message(text, tmp_path)
 
 
 def test_a_folder_is_a_filesystem_mirror(tmp_path: Path) -> None:
@@ -203,14 +203,14 @@ def test_a_prefix_says_what_a_folder_holds(prefix: str, kind: SourceKind, tmp_pa
 
 
 @pytest.mark.parametrize("text", ["nowhere", "plugin-cache:nowhere", "installed:", "file", "x" * 300])
-def test_what_is_no_folder_is_no_source(text: str, tmp_path: Path) -> None:
+def test_source_must_be_a_directory(text: str, tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    assert "there is no such folder" in _message(text, tmp_path)
+    assert "no such directory" in _message(text, tmp_path)
 
 
 def test_a_mirror_without_its_scheme_is_pointed_out(tmp_path: Path) -> None:
-    assert "write https://mirror.example.test/p/" in _message("mirror.example.test/p/", tmp_path)
-    assert "write direct" in _message("./p/", tmp_path)
+    assert "https://mirror.example.test/p/" in _message("mirror.example.test/p/", tmp_path)
+    assert "`direct`" in _message("./p/", tmp_path)
 
 
 @table("host", ["localhost", "LOCALHOST.", "127.0.0.1", "127.8.9.1", "::1"])

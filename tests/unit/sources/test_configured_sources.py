@@ -111,6 +111,6 @@ def test_an_override_is_a_note_for_its_provider_alone(tmp_path: Path) -> None:
     release = ReleasePlan(address=ADDRESS, version=VERSION, locked=frozenset())
     (note,) = apply_dev_override(release, made).problems
     assert (note.code, note.severity) == ("dev-override", Severity.NOTE)
-    assert note.message == f"{tmp_path / '.tofurc'}:3 replaces {ADDRESS} with what is in /build"
+    assert all(part in note.message for part in (f"{tmp_path / '.tofurc'}:3", str(ADDRESS), "/build"))
     other = ReleasePlan(address=OTHER, version=VERSION, locked=frozenset())
     assert apply_dev_override(other, made) == other

@@ -65,18 +65,18 @@ def downloaded(zh: Hash = LINUX_ZH, error: ArchiveError | None = None) -> Packag
 
 
 def test_lists_that_name_every_platform_are_complete() -> None:
-    release = known(answers={LINUX: answer()}, lists={LINUX: signed_sums()})
+    release = known(responses={LINUX: answer()}, checksums={LINUX: signed_sums()})
     assert release.complete
     assert release.build_result().lists[0].complete
 
 
 def test_lists_are_complete_together() -> None:
-    half = known(answers={LINUX: answer()}, lists={LINUX: signed_sums(ONLY_LINUX)})
+    half = known(responses={LINUX: answer()}, checksums={LINUX: signed_sums(ONLY_LINUX)})
     assert half.uncovered == {DARWIN}
     assert not half.build_result().lists[0].complete
     whole = known(
-        answers={LINUX: answer(), DARWIN: answer(DARWIN)},
-        lists={LINUX: signed_sums(ONLY_LINUX), DARWIN: signed_sums(ONLY_DARWIN)},
+        responses={LINUX: answer(), DARWIN: answer(DARWIN)},
+        checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: signed_sums(ONLY_DARWIN)},
     )
     assert whole.build_result().lists[0].complete
     assert len(whole.build_result().lists[0].documents) == 2
@@ -86,17 +86,17 @@ def test_a_platform_that_is_announced_and_denied_is_not_covered_by_a_list_for_an
     """Who may not see a package is told that there is none, and each platform may have a list of its own."""
     lists = {LINUX: signed_sums(ONLY_LINUX)}
     for nothing in (ABSENT, DOWN):
-        release = known(answers={LINUX: answer(), DARWIN: nothing}, lists=lists)
+        release = known(responses={LINUX: answer(), DARWIN: nothing}, checksums=lists)
         assert not release.complete
         assert not release.absent
 
 
 def test_a_denied_platform_is_absent_where_no_list_names_it() -> None:
     answers = {LINUX: answer(), WINDOWS: ABSENT, DARWIN: ABSENT}
-    every = known(announced=BOTH | {WINDOWS}, answers=answers, lists={LINUX: signed_sums()})
+    every = known(announced=BOTH | {WINDOWS}, responses=answers, checksums={LINUX: signed_sums()})
     assert every.complete
     assert every.build_result().absent == {WINDOWS}
-    alone = known(announced=frozenset({LINUX}), answers=answers, lists={LINUX: signed_sums(ONLY_LINUX)})
+    alone = known(announced=frozenset({LINUX}), responses=answers, checksums={LINUX: signed_sums(ONLY_LINUX)})
     assert alone.complete
     assert alone.absent == {WINDOWS, DARWIN}
 
@@ -104,8 +104,8 @@ def test_a_denied_platform_is_absent_where_no_list_names_it() -> None:
 def test_a_platform_is_covered_by_the_unusual_name_that_its_answer_gives() -> None:
     release = known(
         announced=frozenset({LINUX}),
-        answers={LINUX: answer(filename="widget.zip")},
-        lists={LINUX: signed_sums(f"{LINUX_ZH.value}  widget.zip\n")},
+        responses={LINUX: answer(filename="widget.zip")},
+        checksums={LINUX: signed_sums(f"{LINUX_ZH.value}  widget.zip\n")},
     )
     assert release.complete
 
@@ -113,7 +113,7 @@ def test_a_platform_is_covered_by_the_unusual_name_that_its_answer_gives() -> No
 def test_a_list_that_is_not_used_makes_nothing_complete() -> None:
     bad = signed_sums(SUMS, judgement(SignatureState.BAD))
     release = known(
-        answers={LINUX: answer(), DARWIN: answer(DARWIN)}, lists={LINUX: signed_sums(ONLY_LINUX), DARWIN: bad}
+        responses={LINUX: answer(), DARWIN: answer(DARWIN)}, checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: bad}
     )
     assert not release.complete
     assert release.build_result().lists[0].hashes == {LINUX_ZH}
@@ -121,8 +121,8 @@ def test_a_list_that_is_not_used_makes_nothing_complete() -> None:
 
 def test_a_list_that_is_unsigned_among_signed_ones_adds_nothing_and_takes_nothing_away() -> None:
     release = known(
-        answers={LINUX: answer(), DARWIN: answer(DARWIN)},
-        lists={LINUX: signed_sums(ONLY_LINUX), DARWIN: unsigned_sums(ONLY_DARWIN)},
+        responses={LINUX: answer(), DARWIN: answer(DARWIN)},
+        checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: unsigned_sums(ONLY_DARWIN)},
         downloads={DARWIN: downloaded(DARWIN_ZH)},
         checked={DARWIN: None},
     )
@@ -132,37 +132,39 @@ def test_a_list_that_is_unsigned_among_signed_ones_adds_nothing_and_takes_nothin
     assert source_answer.lists[0].hashes == {LINUX_ZH}
     assert not any(seen.vouches for hash_, seen in source_answer.observations if hash_ != LINUX_ZH)
     assert "sums-unsigned-beside-signed" in {problem.code for problem in source_answer.problems}
-    assert source_answer.packages[0].detail.startswith("the list is not signed")
+    assert "unsigned" in source_answer.packages[0].detail
 
 
 def test_platforms_are_all_that_the_registry_names_anywhere() -> None:
     plan9 = Platform("plan9", "386")
     claims = UnsignedPackages(claims=(PackageClaim(platform=plan9, hashes=(), size=1),))
     release = known(
-        announced=frozenset({LINUX}), answers={LINUX: answer(packages=claims)}, lists={LINUX: signed_sums()}
+        announced=frozenset({LINUX}), responses={LINUX: answer(packages=claims)}, checksums={LINUX: signed_sums()}
     )
     assert release.platforms == frozenset({LINUX, DARWIN, plan9})
-    unsaid = known(announced=None, answers={LINUX: answer()}, lists={LINUX: signed_sums()})
+    unsaid = known(announced=None, responses={LINUX: answer()}, checksums={LINUX: signed_sums()})
     assert unsaid.platforms == BOTH
     assert unsaid.complete
-    assert known(announced=None, answers={LINUX: answer(packages=claims)}).platforms == frozenset({plan9})
+    assert known(announced=None, responses={LINUX: answer(packages=claims)}).platforms == frozenset({plan9})
 
 
 def test_a_list_with_more_platforms_than_any_release_has_adds_none() -> None:
     text = "".join(
         f"{number:064}  terraform-provider-widget_1.0.0_linux_a{number}.zip\n" for number in range(MAX_PLATFORMS)
     )
-    release = known(answers={LINUX: answer()}, lists={LINUX: signed_sums(text)})
+    release = known(responses={LINUX: answer()}, checksums={LINUX: signed_sums(text)})
     assert release.platforms == BOTH
 
 
-def test_where_nothing_says_which_platforms_there_are_a_list_that_names_one_does_not_tell_of_all() -> None:
+def test_single_platform_checksums_are_incomplete_without_platform_list() -> None:
     """Some registries have a list for each platform."""
-    release = known(announced=None, answers={LINUX: answer()}, lists={LINUX: signed_sums(ONLY_LINUX)})
+    release = known(announced=None, responses={LINUX: answer()}, checksums={LINUX: signed_sums(ONLY_LINUX)})
     assert release.platforms is None
     assert not release.complete
     named = f"{LINUX_ZH.value}  widget.zip\n"
-    none = known(announced=None, answers={LINUX: answer(filename="widget.zip")}, lists={LINUX: signed_sums(named)})
+    none = known(
+        announced=None, responses={LINUX: answer(filename="widget.zip")}, checksums={LINUX: signed_sums(named)}
+    )
     assert none.platforms is None
     assert not none.complete
 
@@ -180,8 +182,8 @@ class TestUnsignedClaims:
         ]
         asked = answer(packages=UnsignedPackages(claims=tuple(claims)))
         return known(
-            answers={LINUX: asked} | ({} if answered is None else {self.PLAN9: answered}),
-            lists={LINUX: signed_sums()} | ({} if led_to is None else {self.PLAN9: led_to}),
+            responses={LINUX: asked} | ({} if answered is None else {self.PLAN9: answered}),
+            checksums={LINUX: signed_sums()} | ({} if led_to is None else {self.PLAN9: led_to}),
         )
 
     def refusals(self, release: FetchedRelease) -> list[str]:
@@ -196,7 +198,8 @@ class TestUnsignedClaims:
         ):
             assert open_.unresolved == {self.PLAN9}
             assert not open_.complete
-            assert self.refusals(open_) == ["no list of checksums that could be read names such a package"]
+            (rejection,) = self.refusals(open_)
+            assert "could be read" in rejection
 
     def test_once_it_answered_or_is_absent_the_list_is_complete_and_the_claim_a_contradiction(self) -> None:
         for closed in (
@@ -205,7 +208,7 @@ class TestUnsignedClaims:
             self.release(answer(self.PLAN9), unsigned_sums(f"{'e' * 64}  plan9.zip\n")),
         ):
             assert closed.complete
-            assert self.refusals(closed)[0].startswith(("SHA256SUMS does not list", "the list is not signed"))
+            assert any(term in self.refusals(closed)[0] for term in ("does not list", "unsigned"))
             assert all(self.refusals(closed))
             assert "reported-hashes-contradict-sums" in {problem.code for problem in closed.build_result().problems}
 
@@ -218,35 +221,35 @@ class TestUnsignedClaims:
     def test_claims_do_not_complete_a_list_that_names_one_platform(self) -> None:
         claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_ZH,), size=7),))
         release = known(
-            announced=None, answers={LINUX: answer(packages=claims)}, lists={LINUX: signed_sums(ONLY_LINUX)}
+            announced=None, responses={LINUX: answer(packages=claims)}, checksums={LINUX: signed_sums(ONLY_LINUX)}
         )
         assert release.platforms == {LINUX}
         assert not release.complete
 
 
-def test_an_answer_for_another_release_is_not_used_and_told() -> None:
+def test_response_for_other_release_is_rejected() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_H1,), size=1),))
     astray = answer(filename="terraform-provider-widget_1.0.1_linux_amd64.zip", packages=claims)
-    source_answer = known(answers={LINUX: astray}, checked={LINUX: None}).build_result()
+    source_answer = known(responses={LINUX: astray}, checked={LINUX: None}).build_result()
     assert source_answer.observations == ()
     assert source_answer.packages[0].outcome is Outcome.NO_ANSWER
-    assert source_answer.packages[0].detail == "the registry answers with a file of widget 1.0.1"
+    assert "widget 1.0.1" in source_answer.packages[0].detail
     (problem,) = source_answer.problems
     assert (problem.code, problem.severity) == ("answer-for-other-release", Severity.ERROR)
-    assert "asked for widget 1.0.0 for linux_amd64" in problem.message
+    assert "widget 1.0.0 for linux_amd64" in problem.message
     assert not astray.usable
 
 
-def test_an_answer_with_the_file_of_another_platform_is_not_used() -> None:
+def test_response_with_other_platforms_file_is_rejected() -> None:
     name = "terraform-provider-widget_1.0.0_darwin_arm64.zip"
-    release = known(answers={LINUX: answer(filename=name)}, checked={LINUX: None}, lists={DARWIN: signed_sums()})
-    assert release.describe_package(LINUX).detail == "the registry answers with a file of darwin_arm64"
+    release = known(responses={LINUX: answer(filename=name)}, checked={LINUX: None}, checksums={DARWIN: signed_sums()})
+    assert "darwin_arm64" in release.describe_package(LINUX).detail
     assert not release.matching_responses
 
 
-def test_an_answer_for_another_platform_is_not_used_and_told() -> None:
+def test_response_for_other_platform_is_rejected() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=LINUX, hashes=(LINUX_H1,), size=1),))
-    release = known(answers={LINUX: answer(os="plan9", packages=claims)}, checked={LINUX: None})
+    release = known(responses={LINUX: answer(os="plan9", packages=claims)}, checked={LINUX: None})
     source_answer = release.build_result()
     assert source_answer.observations == ()
     assert source_answer.packages[0].outcome is Outcome.NO_ANSWER
@@ -254,22 +257,23 @@ def test_an_answer_for_another_platform_is_not_used_and_told() -> None:
     assert {problem.code for problem in source_answer.problems} == {"answer-for-other-platform"}
 
 
-def test_what_a_registry_reports_does_not_count_when_its_list_could_not_be_had() -> None:
+def test_reported_hashes_are_untrusted_without_checksums() -> None:
     claims = UnsignedPackages(claims=(PackageClaim(platform=DARWIN, hashes=(DARWIN_H1,), size=1),))
     release = known(
-        answers={LINUX: answer(), DARWIN: answer(DARWIN, packages=claims)},
-        lists={LINUX: signed_sums(ONLY_LINUX), DARWIN: DOWN},
+        responses={LINUX: answer(), DARWIN: answer(DARWIN, packages=claims)},
+        checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: DOWN},
     )
     reports = [seen for hash_, seen in release.build_result().observations if hash_ == DARWIN_H1]
-    assert [isinstance(seen, ReportedByRegistry) and seen.refused for seen in reports] == [
-        "its list of checksums could not be checked"
-    ]
+    (report,) = reports
+    assert isinstance(report, ReportedByRegistry)
+    assert not report.vouches
+    assert "not be checked" in report.refused
 
 
-def test_a_package_that_was_hashed_is_told_with_its_list() -> None:
+def test_downloaded_package_has_both_hashes() -> None:
     release = known(
-        answers={LINUX: answer()},
-        lists={LINUX: signed_sums()},
+        responses={LINUX: answer()},
+        checksums={LINUX: signed_sums()},
         downloads={LINUX: downloaded()},
         checked={LINUX: None},
     )
@@ -279,22 +283,22 @@ def test_a_package_that_was_hashed_is_told_with_its_list() -> None:
     assert not source_answer.problems
 
 
-def test_bytes_that_are_no_archive_say_why() -> None:
+def test_invalid_archive_reports_reason() -> None:
     release = known(
-        answers={LINUX: answer()},
-        lists={LINUX: signed_sums()},
+        responses={LINUX: answer()},
+        checksums={LINUX: signed_sums()},
         downloads={LINUX: downloaded(error=ArchiveError("it is a web page", code=ArchiveFault.HTML))},
         checked={LINUX: None},
     )
-    assert release.build_result().packages[0].client_refusal == "it is no archive: it is a web page"
+    assert "it is a web page" in release.build_result().packages[0].client_refusal
 
 
-def test_the_first_thing_that_went_wrong_is_why_there_is_no_package() -> None:
+def test_package_reports_first_failure() -> None:
     later = BadAnswerError("another", stage=Stage.SUMS, code=ProblemCode.NO_ANSWER)
     checked = dict.fromkeys((LINUX, DARWIN))
     release = known(
-        answers={LINUX: DOWN, DARWIN: answer(DARWIN)},
-        lists={DARWIN: signed_sums()},
+        responses={LINUX: DOWN, DARWIN: answer(DARWIN)},
+        checksums={DARWIN: signed_sums()},
         downloads={DARWIN: later},
         checked=checked,
     )
@@ -311,33 +315,33 @@ def test_the_first_thing_that_went_wrong_is_why_there_is_no_package() -> None:
 
 
 def test_a_platform_without_a_package_is_not_there() -> None:
-    (package,) = known(answers={LINUX: ABSENT}, checked={LINUX: None}).build_result().packages
+    (package,) = known(responses={LINUX: ABSENT}, checked={LINUX: None}).build_result().packages
     assert (package.outcome, package.detail) == (Outcome.NOT_THERE, "there is none")
 
 
-def test_only_what_could_not_be_had_is_a_failure_of_the_release() -> None:
-    assert known(answers={LINUX: ABSENT}).first_failure is None
-    assert known(answers={LINUX: ABSENT, DARWIN: DOWN}).first_failure is DOWN
-    assert known(answers={LINUX: answer()}, lists={LINUX: DOWN}).first_failure is DOWN
+def test_absent_platform_is_not_a_release_failure() -> None:
+    assert known(responses={LINUX: ABSENT}).first_failure is None
+    assert known(responses={LINUX: ABSENT, DARWIN: DOWN}).first_failure is DOWN
+    assert known(responses={LINUX: answer()}, checksums={LINUX: DOWN}).first_failure is DOWN
     missing_list = NotThereError("no list", stage=Stage.SUMS)
-    assert known(answers={LINUX: answer()}, lists={LINUX: missing_list}).first_failure is missing_list
+    assert known(responses={LINUX: answer()}, checksums={LINUX: missing_list}).first_failure is missing_list
 
 
 def test_a_refusal_of_every_package_comes_before_all_others() -> None:
     release = known(
-        refusal="the list of versions is odd",
-        answers={LINUX: answer()},
-        lists={LINUX: signed_sums()},
+        rejection="the list of versions is odd",
+        responses={LINUX: answer()},
+        checksums={LINUX: signed_sums()},
         downloads={LINUX: downloaded()},
         checked={LINUX: None},
     )
     assert release.build_result().packages[0].client_refusal == "the list of versions is odd"
 
 
-def test_one_document_behind_several_answers_is_told_once() -> None:
+def test_shared_document_is_reported_once() -> None:
     listed = signed_sums(f"{SUMS}\n")
     release = known(
-        answers={LINUX: answer(), DARWIN: answer(DARWIN)}, lists={LINUX: listed, DARWIN: signed_sums(f"{SUMS}\n")}
+        responses={LINUX: answer(), DARWIN: answer(DARWIN)}, checksums={LINUX: listed, DARWIN: signed_sums(f"{SUMS}\n")}
     )
     source_answer = release.build_result()
     assert len(source_answer.signatures) == 1
@@ -353,8 +357,8 @@ def test_a_finding_is_the_same_whatever_came_first() -> None:
 
     def made(order: list[Platform]) -> SourceResult:
         return known(
-            answers={platform: answers[platform] for platform in order},
-            lists={platform: lists[platform] for platform in order if platform in lists},
+            responses={platform: answers[platform] for platform in order},
+            checksums={platform: lists[platform] for platform in order if platform in lists},
             downloads={platform: downloads[platform] for platform in order if platform in downloads},
             checked=dict.fromkeys(order),
         ).build_result()

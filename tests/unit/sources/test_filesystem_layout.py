@@ -78,11 +78,11 @@ def test_further_parts_of_an_archives_name_are_ignored(tmp_path: Path) -> None:
         "terraform-provider-widget_1.2.3_lin\tux_amd64.zip",
     ],
 )
-def test_an_archive_without_a_usable_name_is_ignored_and_told(name: str, tmp_path: Path) -> None:
+def test_invalid_archive_name_is_reported(name: str, tmp_path: Path) -> None:
     _archive(tmp_path, f"{FOLDER}/{name}")
     found = find_provider(tmp_path, WIDGET)
     assert found.packages == ()
-    assert found.ignored == (f"{FOLDER}/{name}: its name has no version or no platform that could be used",)
+    assert found.ignored == (f"{FOLDER}/{name}: invalid version or platform in the name",)
 
 
 @pytest.mark.parametrize(
@@ -106,11 +106,11 @@ def test_other_files_are_nothing(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["latest/linux_amd64", "v1.2.3/linux_amd64", "1.2.3/linux", "1.2.3/linux_amd64_v1"])
-def test_a_folder_without_a_usable_name_is_ignored_and_told(name: str, tmp_path: Path) -> None:
+def test_invalid_directory_name_is_reported(name: str, tmp_path: Path) -> None:
     _folder(tmp_path, f"{FOLDER}/{name}")
     found = find_provider(tmp_path, WIDGET)
     assert found.packages == ()
-    assert found.ignored == (f"{FOLDER}/{name}: its name has no version or no platform that could be used",)
+    assert found.ignored == (f"{FOLDER}/{name}: invalid version or platform in the name",)
 
 
 def test_a_name_that_is_not_text_is_ignored_and_told(tmp_path: Path) -> None:
@@ -190,7 +190,7 @@ def test_the_base_and_the_package_itself_may_be_links(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("depth", [1, 2, 3, 4])
-def test_a_link_on_the_way_is_not_followed_but_told(depth: int, tmp_path: Path) -> None:
+def test_intermediate_symlink_is_reported_and_skipped(depth: int, tmp_path: Path) -> None:
     real = tmp_path / "real"
     base = tmp_path / "base"
     _folder(real, f"{FOLDER}/1.2.3/linux_amd64")
@@ -199,7 +199,8 @@ def test_a_link_on_the_way_is_not_followed_but_told(depth: int, tmp_path: Path) 
     (base / link).symlink_to(real / link)
     found = find_provider(base, WIDGET)
     assert found.packages == ()
-    assert found.ignored == (f"{link}: it is a link, which the clients do not follow there",)
+    (ignored,) = found.ignored
+    assert ignored.startswith(f"{link}: symlink")
 
 
 def test_a_link_that_leads_nowhere_or_in_a_circle_is_nothing(tmp_path: Path) -> None:
@@ -230,18 +231,18 @@ def test_a_base_that_is_not_there_gives_no_answer(base: str, tmp_path: Path) -> 
     assert str(tmp_path / base) in caught.value.message
 
 
-@pytest.mark.parametrize(("base", "what"), [("file", "a file"), ("link", "a link"), ("round", "a link")])
-def test_a_file_or_a_link_to_nothing_in_a_folders_place_is_an_empty_one(base: str, what: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("base", "what"), [("file", "not a directory"), ("link", "a symlink"), ("round", "a symlink")])
+def test_file_or_broken_symlink_is_an_empty_mirror(base: str, what: str, tmp_path: Path) -> None:
     """So both clients say: they fail where nothing at all is there, and go on to the next method here."""
     _archive(tmp_path, "file")
     (tmp_path / "link").symlink_to("nowhere")
     (tmp_path / "round").symlink_to("round")
-    with pytest.raises(NotThereError, match=f"{base} is {what}.*find nothing in it") as caught:
+    with pytest.raises(NotThereError, match=f"{base} is {what}") as caught:
         find_provider(tmp_path / base, WIDGET)
     assert (caught.value.stage, caught.value.code) == (Stage.FOLDER, "folder-unreadable")
 
 
-def test_an_unreadable_folder_on_the_way_gives_no_answer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unreadable_directory_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     _folder(tmp_path, f"{FOLDER}/1.2.3/linux_amd64")
     true_scan = os.scandir
 
@@ -252,7 +253,7 @@ def test_an_unreadable_folder_on_the_way_gives_no_answer(tmp_path: Path, monkeyp
 
     # The tests may run as root, whom no mode keeps out.
     monkeypatch.setattr(os, "scandir", scan)
-    with pytest.raises(NoAnswerError, match=r"1\.2\.3 cannot be searched: Permission denied"):
+    with pytest.raises(NoAnswerError, match=r"1\.2\.3: Permission denied"):
         find_provider(tmp_path, WIDGET)
 
 
@@ -270,6 +271,6 @@ def test_only_the_providers_own_folders_are_entered(tmp_path: Path) -> None:
     assert len(find_provider(tmp_path, WIDGET, limit=10).packages) == 1
 
 
-def test_a_text_that_is_no_path_gives_no_answer() -> None:
-    with pytest.raises(NoAnswerError, match="it is no path"):
+def test_invalid_path_fails() -> None:
+    with pytest.raises(NoAnswerError, match="invalid path"):
         find_provider(Path("/nowhere\0"), WIDGET)

@@ -78,21 +78,21 @@ def test_an_index_may_name_no_version(body: bytes) -> None:
     [
         (b"", "empty"),
         (b" \n", "empty"),
-        (b'{"versions": {"2.0.0": {}', "not JSON, or not all of it"),
-        (b"\xef\xbb\xbf{}", "not JSON"),
+        (b'{"versions": {"2.0.0": {}', "not valid JSON"),
+        (b"\xef\xbb\xbf{}", "not valid JSON"),
         (b"[]", "Expected `object`, got `array`"),
         (b'"text"', "got `str`"),
         (b'{"versions": []}', "$.versions"),
         (b'{"versions": {"2.0.0": []}}', "$.versions"),
         (b'{"versions": {"2.0.0": 1}}', "$.versions"),
         (b'{"x": NaN}', "NaN"),
-        (b'{"x": ' + b"9" * 5000 + b"}", "not JSON that can be used"),
+        (b'{"x": ' + b"9" * 5000 + b"}", "unsupported JSON value"),
         (b'{"x": ' + b"[" * 200_000, "nested too deep"),
         (b"<!DOCTYPE html><title>Log in</title>", "a web page (HTML)"),
         (b"\n <HTML><body>", "a web page (HTML)"),
     ],
 )
-def test_what_is_no_index_is_an_error_that_says_why(body: bytes, what: str) -> None:
+def test_invalid_index_is_rejected(body: bytes, what: str) -> None:
     with pytest.raises(BodyError) as caught:
         read_mirror_index(body)
     assert what in str(caught.value)
@@ -160,7 +160,7 @@ def test_archives_are_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(BodyError, match="hashes for one platform"):
         read_archives(many.encode())
     long = json.dumps({"archives": {"a_b": {"url": "../" * MAX_STRING_LENGTH}}})
-    with pytest.raises(BodyError, match="characters in one text"):
+    with pytest.raises(BodyError, match="characters"):
         read_archives(long.encode())
 
 

@@ -126,7 +126,7 @@ def test_a_layer_for_the_same_platform_is_the_package(more: dict[str, str]) -> N
 @table(
     ("choice", "told"),
     [
-        (chosen(), "contains no layers of type “archive/zip”, nor any other"),
+        (chosen(), "any other type"),
         (chosen(layer("application/zip")), "other unsupported formats (“application/zip”)"),
         (chosen(layer("")), "other unsupported formats (“none”)"),
         (chosen(layer(), layer()), "multiple eligible provider packages: 2 layers"),
@@ -155,15 +155,15 @@ def test_several_archives_claim_nothing_together() -> None:
     ("error", "told"),
     [
         (make_index_type_error(MODULE, entries_are_targets=False), "OpenTofu module package, not a provider package"),
-        (make_index_type_error(PROVIDER_TARGET, entries_are_targets=True), "is that of an index's entries"),
+        (make_index_type_error(PROVIDER_TARGET, entries_are_targets=True), "for index entries"),
         (make_index_type_error("other", entries_are_targets=False), "unexpected artifact type “other”"),
-        (make_index_type_error("", entries_are_targets=True), "its entries are typed as a provider's"),
+        (make_index_type_error("", entries_are_targets=True), "correct type"),
         (
             make_index_type_error("", entries_are_targets=False),
             "is this a container image, rather than an OpenTofu provider?",
         ),
         (make_entry_type_error(("a", "", "b", "")), "unsupported artifact type “b”"),
-        (make_entry_type_error(("", "")), "the index's entries have none; is this a container image"),
+        (make_entry_type_error(("", "")), "entries have no"),
         (make_entry_type_error(()), "the index has no entries"),
         (make_direct_image_error(MODULE, ""), "OpenTofu module package, not a provider package"),
         (make_direct_image_error(PROVIDER_TARGET, ""), "tag refers directly to image manifest"),
@@ -181,7 +181,7 @@ def test_several_archives_claim_nothing_together() -> None:
         (make_missing_label_error(OCI_MANIFEST), "selected an OCI image manifest directly"),
         (find_label_error("modules"), "an OpenTofu module, not a provider"),
         (find_label_error("module"), "an OpenTofu module, not a provider"),
-        (find_label_error("policy"), "“policy”, which is no kind of package that is known"),
+        (find_label_error("policy"), "“policy”"),
     ],
 )
 def test_every_wrong_kind_is_called_by_its_name_with_a_hint(error: Any, told: str) -> None:

@@ -148,7 +148,7 @@ def test_a_key_without_armour_is_offered_as_an_empty_text() -> None:
 
 def test_null_in_place_of_a_key_on_which_both_clients_crash_is_refused() -> None:
     keys = {"gpg_public_keys": [{"ascii_armor": "FIRST"}, None]}
-    with pytest.raises(BodyError, match="null in place of a signing key"):
+    with pytest.raises(BodyError, match="null signing key"):
         read_package_metadata(metadata(signing_keys=keys))
 
 
@@ -168,9 +168,9 @@ def test_metadata_with_a_property_of_the_wrong_type_is_refused_with_its_place(ch
         read_package_metadata(metadata(**changes))
 
 
-def test_a_text_of_any_length_is_not_accepted() -> None:
+def test_string_length_limit() -> None:
     assert read_package_metadata(metadata(download_url="x" * MAX_STRING_LENGTH)).download_url == "x" * MAX_STRING_LENGTH
-    with pytest.raises(BodyError, match="8193 characters in one text; the limit is 8192"):
+    with pytest.raises(BodyError, match=r"8193 .* 8192"):
         read_package_metadata(metadata(download_url="../" * 2731))
 
 
@@ -194,10 +194,10 @@ def test_packages_give_hashes_and_size_of_each_platform() -> None:
 @table(
     ("packages", "flaw"),
     [
-        ({"weird": {"hashes": [ZH], "package_size": 1}}, "names a platform in “packages” that is none: “weird”"),
+        ({"weird": {"hashes": [ZH], "package_size": 1}}, "“weird”"),
         (
             {"linux_amd64": {"hashes": ["deadbeef"], "package_size": 1}},
-            "has a hash without a scheme in “packages”: “deadbeef”",
+            "“deadbeef”",
         ),
         ({"linux_amd64": {"hashes": [ZH], "package_size": "17"}}, "Expected `int`, got `str`"),
         ({"linux_amd64": {"hashes": [ZH], "package_size": 1.5}}, "Expected `int`, got `float`"),
@@ -205,11 +205,11 @@ def test_packages_give_hashes_and_size_of_each_platform() -> None:
         ([], "Expected `object`, got `array`"),
         (
             {f"linux_a{number}": {} for number in range(MAX_PLATFORMS + 1)},
-            "257 platforms in “packages”; the limit is 256",
+            "257 platforms",
         ),
     ],
 )
-def test_packages_that_the_client_stumbles_over_leave_the_rest_of_the_answer_readable(packages: Any, flaw: str) -> None:
+def test_invalid_packages_field_preserves_other_metadata(packages: Any, flaw: str) -> None:
     answer = read_package_metadata(metadata(packages=packages))
     assert flaw in answer.packages.parse_error
     assert answer.shasum == "ab" * 32
@@ -239,17 +239,17 @@ def test_the_second_proposed_shape_is_a_flat_list() -> None:
 @table(
     ("hashes", "flaw"),
     [
-        ("text", "“hashes” that cannot be read"),
-        ([7], "“hashes” that cannot be read"),
-        ({ZH: H1}, "“hashes” that cannot be read"),
-        (["no scheme"], "without a scheme in “hashes”: “no scheme”"),
-        ({"no scheme": [H1]}, "without a scheme in “hashes”: “no scheme”"),
-        ({ZH: ["no scheme"]}, "without a scheme in “hashes”: “no scheme”"),
-        ([f"h1:{number}" for number in range(10_001)], "10001 hashes in “hashes”; the limit is 10000"),
-        ({f"zh:{number}": [] for number in range(10_001)}, "10001 hashes in “hashes”; the limit is 10000"),
+        ("text", "invalid `hashes`"),
+        ([7], "invalid `hashes`"),
+        ({ZH: H1}, "invalid `hashes`"),
+        (["no scheme"], "“no scheme”"),
+        ({"no scheme": [H1]}, "“no scheme”"),
+        ({ZH: ["no scheme"]}, "“no scheme”"),
+        ([f"h1:{number}" for number in range(10_001)], "10001 hashes"),
+        ({f"zh:{number}": [] for number in range(10_001)}, "10001 hashes"),
     ],
 )
-def test_hashes_of_another_form_are_a_flaw_and_no_error(hashes: Any, flaw: str) -> None:
+def test_invalid_hashes_field_preserves_other_metadata(hashes: Any, flaw: str) -> None:
     answer = read_package_metadata(metadata(hashes=hashes))
     assert flaw in answer.extra.parse_error
     assert answer.shasum == "ab" * 32

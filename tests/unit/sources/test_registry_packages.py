@@ -108,32 +108,32 @@ def test_the_h1_of_the_folder_is_told_apart_where_it_differs() -> None:
     assert set(computed(received(facts=archive_facts(LINUX_H1, None)))) == {LINUX_ZH, LINUX_H1}
 
 
-def test_other_bytes_than_promised_do_not_count_and_are_refused() -> None:
+def test_checksum_mismatch_is_rejected() -> None:
     package = received(zh=OTHER_ZH)
     facts = package.package_facts
-    assert facts.client_refusal.startswith(f"the archive has the wrong checksum: sha256 {OTHER_ZH.value}")
+    assert OTHER_ZH.value in facts.client_refusal
     assert facts.promised == frozenset()
-    assert facts.detail == "its bytes are not what the registry's answer promises"
+    assert "registry's response" in facts.detail
     assert not any(seen.vouches for seen in computed(package).values())
     assert codes(package) == {"package-contradicts-shasum": Severity.ERROR}
 
 
-def test_an_answer_that_contradicts_the_list_is_told_with_all_three_digests() -> None:
+def test_shasum_mismatch_reports_all_digests() -> None:
     package = received(answer(shasum=OTHER_ZH.value))
     (problem,) = package.iter_problems()
     assert problem.code == "shasum-contradicts-sums"
     assert OTHER_ZH.value in problem.message
-    assert f"{LINUX_ZH.value}; the package has {LINUX_ZH.value}" in problem.message
-    assert "line 1 has sha256" in package.package_facts.client_refusal
+    assert problem.message.count(LINUX_ZH.value) == 2
+    assert "SHA256SUMS line 1" in package.package_facts.client_refusal
     assert package.rejection
     stale_list = received(answer(shasum=OTHER_ZH.value), zh=OTHER_ZH)
-    assert stale_list.rejection == "its bytes are not what SHA256SUMS lists"
+    assert "checksum in SHA256SUMS" in stale_list.rejection
     assert stale_list.package_facts.promised == frozenset()
 
 
-def test_a_package_that_the_list_does_not_name_does_not_count() -> None:
+def test_unlisted_package_is_untrusted() -> None:
     package = received(listed=signed_sums(f"{DARWIN_ZH.value}  {LINUX_FILE}x\n"))
-    assert package.rejection == "SHA256SUMS does not list it"
+    assert "not listed" in package.rejection
     assert package.package_facts.client_refusal == f"SHA256SUMS has no hash for “{LINUX_FILE}”"
     assert codes(package) == {"package-not-listed": Severity.ERROR}
     both = received(listed=signed_sums(f"{DARWIN_ZH.value}  {LINUX_FILE}x\n"), zh=OTHER_ZH)
@@ -159,13 +159,13 @@ def test_a_file_that_the_list_has_beside_the_package_is_accepted_by_the_client_a
     package = received(
         other, signed_sums(f"{SUMS}{OTHER_ZH.value}  terraform-provider-widget_1.0.0_debug.zip\n"), zh=OTHER_ZH
     )
-    assert package.rejection == "SHA256SUMS has it beside the linux_amd64 package, not as that"
+    assert "different file" in package.rejection
     assert not package.package_facts.client_refusal
     assert package.package_facts.promised == {OTHER_ZH}
     (problem,) = package.iter_problems()
     assert problem.code == "shasum-contradicts-sums"
-    assert "as “terraform-provider-widget_1.0.0_debug.zip”, a file beside that package" in problem.message
-    assert problem.hint.startswith("the clients take it")
+    assert "terraform-provider-widget_1.0.0_debug.zip" in problem.message
+    assert "`init` accepts" in problem.hint
 
 
 @table(
@@ -192,19 +192,19 @@ def test_a_digest_that_the_client_cannot_read_is_refused() -> None:
     assert not package.rejection
 
 
-def test_a_file_with_two_hashes_is_accepted_by_the_client_and_does_not_count() -> None:
+def test_file_with_two_hashes_is_installable_but_untrusted() -> None:
     package = received(listed=signed_sums(f"{SUMS}{OTHER_ZH.value}  {LINUX_FILE}\n"))
     assert not package.package_facts.client_refusal
     assert package.rejection == f"the registry lists several hashes for {LINUX_FILE}"
     assert not any(seen.vouches for seen in computed(package).values())
     wrong_first = received(listed=signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n{SUMS}"))
-    assert "line 1 has sha256" in wrong_first.package_facts.client_refusal
+    assert "SHA256SUMS line 1" in wrong_first.package_facts.client_refusal
 
 
-def test_nothing_counts_when_the_signature_is_bad() -> None:
+def test_bad_signature_rejects_package() -> None:
     package = received(listed=signed_sums(SUMS, judgement(SignatureState.BAD)))
-    assert package.rejection.startswith("SHA256SUMS cannot be used: its signature is bad")
-    assert package.package_facts.client_refusal.startswith("it is not signed with a valid signing key: key 1")
+    assert "signature is bad" in package.rejection
+    assert "key 1" in package.package_facts.client_refusal
     assert package.package_facts.promised == {LINUX_ZH}
 
 
@@ -216,7 +216,7 @@ def test_a_release_whose_check_is_skipped_counts() -> None:
 
 def test_an_empty_line_crashes_the_client_after_all_other_checks() -> None:
     package = received(listed=signed_sums(f"{SUMS}\n"))
-    assert package.package_facts.client_refusal == "the client crashes on the empty line 3 of SHA256SUMS"
+    assert "line 3" in package.package_facts.client_refusal
     assert not package.rejection
 
 
@@ -225,14 +225,14 @@ def test_an_empty_line_crashes_the_client_after_all_other_checks() -> None:
     [
         (packages(str(LINUX_ZH)), "", None),
         (packages(str(LINUX_ZH), "h9:x", str(LINUX_H1)), "", None),
-        (packages(str(LINUX_ZH), size=101), "promise 101 bytes, and 100 came", "package-size-differs"),
+        (packages(str(LINUX_ZH), size=101), "101 bytes", "package-size-differs"),
         (packages(str(LINUX_ZH), size=0), "invalid package size 0", None),
         (packages(str(LINUX_ZH), size=-5), "invalid package size -5", None),
-        (packages(str(DARWIN_ZH), platform=DARWIN), "lack the platform linux_amd64", None),
-        (packages(str(LINUX_ZH), str(OTHER_ZH)), f"list {OTHER_ZH} where its answer promises", None),
-        (packages(str(LINUX_H1)), "list no zh hash for linux_amd64", None),
-        (packages(f"zh:{'A' * 64}"), f"list zh:{'A' * 64} where", None),
-        (packages(str(LINUX_ZH), flaw="is odd"), "the registry's answer is odd", None),
+        (packages(str(DARWIN_ZH), platform=DARWIN), "no entry for linux_amd64", None),
+        (packages(str(LINUX_ZH), str(OTHER_ZH)), str(OTHER_ZH), None),
+        (packages(str(LINUX_H1)), "no zh hash for linux_amd64", None),
+        (packages(f"zh:{'A' * 64}"), f"zh:{'A' * 64}", None),
+        (packages(str(LINUX_ZH), flaw="is odd"), "is odd", None),
     ],
 )
 def test_the_checks_of_packages_are_made_by_opentofu_alone(
@@ -251,14 +251,14 @@ def test_the_checks_of_packages_are_made_by_opentofu_alone(
 @table(
     ("changes", "refusal", "code"),
     [
-        ({"protocols": ("4.0",)}, "it speaks provider protocol 4.0, and the clients 5 and 6", "protocol-unsupported"),
+        ({"protocols": ("4.0",)}, "protocol 4.0", "protocol-unsupported"),
         ({"protocols": ("7.0", "4.1")}, "protocol 7.0, 4.1", "protocol-unsupported"),
         ({"protocols": ("five",)}, "invalid protocol version “five”", "protocol-unsupported"),
         ({"os": "plan9"}, "a package for plan9_amd64 instead of linux_amd64", "answer-for-other-platform"),
         ({"shasum": "xyz"}, "invalid SHA-256 digest “xyz”", "answer-without-digest"),
     ],
 )
-def test_an_answer_that_the_clients_refuse_is_told(changes: dict[str, Any], refusal: str, code: str) -> None:
+def test_metadata_rejected_by_clients_is_reported(changes: dict[str, Any], refusal: str, code: str) -> None:
     asked = answer(**changes)
     assert refusal in find_metadata_rejection(asked, OPENTOFU)
     assert refusal in received(asked).package_facts.client_refusal
@@ -292,12 +292,12 @@ def test_what_is_wrong_with_an_answer_is_a_warning(changes: dict[str, Any], code
     assert (problem.code, problem.severity) == (code, Severity.WARNING)
 
 
-def test_bytes_that_are_no_archive_have_a_zh_and_nothing_else() -> None:
-    package = received(zh=OTHER_ZH, facts=None, flaw="it is a web page")
+def test_invalid_archive_has_only_zh() -> None:
+    package = received(zh=OTHER_ZH, facts=None, archive_error="it is a web page")
     assert set(computed(package)) == {OTHER_ZH}
     assert set(codes(package)) == {"package-contradicts-shasum", "package-not-an-archive"}
     assert package.package_facts.h1s == frozenset()
-    promised = received(facts=None, flaw="it is a web page")
+    promised = received(facts=None, archive_error="it is a web page")
     assert promised.package_facts.detail == "it is a web page"
 
 

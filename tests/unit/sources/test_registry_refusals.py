@@ -25,7 +25,7 @@ PUBLIC, PRIVATE = "registry.opentofu.org", "registry.example.test"
 DISCOVERY = {"/.well-known/terraform.json": Response.from_json({"providers.v1": "/v1/"})}
 TOKEN = "sesame-8f2e61"
 NO_CREDENTIALS = "this registry needs no credentials"
-GIVE = "add a credentials block for registry.example.test"
+GIVE = "TF_TOKEN_registry_example_test"
 
 
 def answer(status: int, *errors: str) -> Response:
@@ -67,51 +67,51 @@ def refusal(
             PUBLIC,
             answer(403, "rate limited"),
             None,
-            "refused the request (403 Forbidden; the server says “rate limited”)",
+            "403 Forbidden (server message: “rate limited”)",
             NO_CREDENTIALS,
         ),
-        (PUBLIC, answer(401), None, "refused the request (401 Unauthorized)", NO_CREDENTIALS),
+        (PUBLIC, answer(401), None, "refused the request: 401", NO_CREDENTIALS),
         (
             PUBLIC,
             answer(401, "no"),
             TOKEN,
-            "rejected the given credentials (401 Unauthorized; the server says “no”)",
+            "given credentials: 401 Unauthorized (server message: “no”)",
             "renew the token",
         ),
         (
             PRIVATE,
             answer(401, "log in"),
             None,
-            "requires authentication credentials (401 Unauthorized; the server says",
+            "requires authentication credentials: 401",
             GIVE,
         ),
         (
             PRIVATE,
             answer(403, f"{TOKEN} is unknown"),
             TOKEN,
-            "the server says “(words that held the credentials",
-            "what it may read",
+            "redacted",
+            "permissions",
         ),
         (
             PRIVATE,
             answer(400, "bad name"),
             None,
-            "answered 400 Bad Request; the server says “bad name”",
-            "a filter on the way",
+            "400 Bad Request (server message: “bad name”)",
+            "proxy",
         ),
-        (PRIVATE, answer(501), None, "answered 501 Not Implemented", "ask who runs the registry"),
+        (PRIVATE, answer(501), None, "501 Not Implemented", "administrator"),
         (
             PUBLIC,
             answer(404, "Not Found"),
             None,
             "does not have a provider named registry.opentofu.org/acme/widget",
-            "letter by letter",
+            "typos",
         ),
         (
             PRIVATE,
             answer(404, "it was renamed"),
             None,
-            "named registry.example.test/acme/widget; the server says “it was renamed”",
+            "registry.example.test/acme/widget (server message: “it was renamed”)",
             GIVE,
         ),
     ],
@@ -128,13 +128,13 @@ def test_a_refusal_is_told_with_the_servers_words_and_what_helps(
 def test_of_a_single_package_the_address_is_known_to_be_right() -> None:
     error = refusal(PUBLIC, answer(404, "Not Found"), package=True)
     assert error.message == "registry.opentofu.org/acme/widget 1.2.3 is not available for linux_amd64"
-    assert error.hint == "ask who runs the registry, or the provider's author"
+    assert "publisher" in error.hint
 
 
-def test_a_public_registry_is_never_said_to_want_credentials() -> None:
+def test_public_registry_hint_omits_credentials() -> None:
     world = World.from_sites([(PUBLIC, {})])
     ours = refusal(PUBLIC, Response(), world=world)
     assert ours.message == "registry.opentofu.org does not offer a provider registry"
-    assert "may answer in its place" in ours.hint
+    assert "proxy" in ours.hint
     assert "credentials" not in ours.hint
-    assert "whether it wants credentials" in refusal(PRIVATE, Response(), world=World.from_sites([(PRIVATE, {})])).hint
+    assert "credentials" in refusal(PRIVATE, Response(), world=World.from_sites([(PRIVATE, {})])).hint

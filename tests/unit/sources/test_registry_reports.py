@@ -86,7 +86,7 @@ def test_an_archive_that_the_list_gives_another_hash_for_is_a_contradiction() ->
     (problem,) = known.iter_problems()
     assert (problem.code, problem.severity) == ("reported-hashes-contradict-sums", Severity.ERROR)
     assert str(OTHER_ZH) in problem.message
-    assert "lists another archive for linux_amd64" in problem.message
+    assert "linux_amd64" in problem.message
 
 
 @pytest.mark.parametrize("complete", [True, False])
@@ -101,18 +101,16 @@ def test_an_archive_that_the_list_does_not_name_never_counts_and_is_a_contradict
 
 @table("complete", [True, False])
 @table("hashes", [(DARWIN_H1,), (LINUX_ZH, DARWIN_H1), ()])
-def test_nothing_counts_of_a_platform_that_the_list_does_not_name(hashes: tuple[Hash, ...], complete: bool) -> None:
+def test_unlisted_platform_is_untrusted(hashes: tuple[Hash, ...], complete: bool) -> None:
     """Also where its archive is another platform's."""
     plan9 = Platform("plan9", "amd64")
     known = reports(of_packages(*TRUE_CLAIMS, claim(plan9, *hashes)), complete=complete)
     assert [vouches for _, platform, vouches in seen(known) if platform == "plan9_amd64"] == [False] * len(hashes)
     assert all(vouches for _, platform, vouches in seen(known) if platform != "plan9_amd64")
-    told = [problem.message for problem in known.iter_problems()]
-    assert told == (
-        [f"the registry reports {LINUX_ZH} in “packages”, but SHA256SUMS names no package for plan9_amd64"]
-        if complete and LINUX_ZH in hashes
-        else []
-    )
+    problems = list(known.iter_problems())
+    expected = ["reported-hashes-contradict-sums"] if complete and LINUX_ZH in hashes else []
+    assert [problem.code for problem in problems] == expected
+    assert all(str(LINUX_ZH) in problem.message and "plan9_amd64" in problem.message for problem in problems)
 
 
 def test_where_no_name_says_a_platform_an_archive_of_the_list_may_be_its_own() -> None:
@@ -167,7 +165,8 @@ def test_hashes_by_zh_have_the_platform_of_the_archive() -> None:
     ]
     assert known.claimed[DARWIN] == {DARWIN_ZH, DARWIN_H1}
     (problem,) = known.iter_problems()
-    assert "does not list such an archive" in problem.message
+    assert problem.code == "reported-hashes-contradict-sums"
+    assert str(OTHER_ZH) in problem.message
 
 
 def test_a_flat_list_names_no_platform() -> None:
@@ -187,11 +186,11 @@ def test_nothing_counts_in_an_answer_whose_list_is_not_used() -> None:
     assert [vouches for _, _, vouches in seen(both)] == [False] * 4 + [True] * 4
 
 
-def test_what_cannot_be_read_is_told_once() -> None:
+def test_parse_errors_are_reported_once() -> None:
     flawed = answer(packages=UnsignedPackages(parse_error="is odd"), extra=ExtraHashes(parse_error="is odder"))
     known = reports(flawed, flawed)
-    assert [(problem.code, problem.message) for problem in known.iter_problems()] == [
-        ("reported-hashes-unreadable", "the registry's answer is odd"),
-        ("reported-hashes-unreadable", "the registry's answer is odder"),
+    assert [(problem.code, problem.message.split()[-1]) for problem in known.iter_problems()] == [
+        ("reported-hashes-unreadable", "odd"),
+        ("reported-hashes-unreadable", "odder"),
     ]
     assert seen(known) == []

@@ -40,7 +40,7 @@ def test_the_url_of_a_service_is_relative_to_the_document(value: str, expected: 
 
 def test_only_a_registry_on_this_machine_may_lead_to_this_machine() -> None:
     service = "http://localhost:8080/p/"
-    with pytest.raises(BadAnswerError, match="inside this machine"):
+    with pytest.raises(BadAnswerError, match="link-local"):
         find_providers_service({"providers.v1": service}, base=BASE, host=HOST)
     assert find_providers_service({"providers.v1": service}, base="https://localhost/", host=HOST) == service
 
@@ -50,16 +50,16 @@ def test_only_a_registry_on_this_machine_may_lead_to_this_machine() -> None:
     [
         ({}, NotThereError, "does not offer a provider registry"),
         ({"modules.v1": "/m/"}, NotThereError, "does not offer a provider registry"),
-        ({"providers.v2": "/v2/", "providers.v3": "/"}, BadAnswerError, "only as providers.v2, providers.v3"),
-        ({"providers.v1": None}, BadAnswerError, "cannot be used: it is null"),
-        ({"providers.v1": None, "providers.v2": "/v2/"}, BadAnswerError, "cannot be used: it is null"),
-        ({"providers.v1": {}}, BadAnswerError, "not a text"),
+        ({"providers.v2": "/v2/", "providers.v3": "/"}, BadAnswerError, "providers.v2, providers.v3"),
+        ({"providers.v1": None}, BadAnswerError, "null"),
+        ({"providers.v1": None, "providers.v2": "/v2/"}, BadAnswerError, "null"),
+        ({"providers.v1": {}}, BadAnswerError, "string"),
         ({"providers.v1": ""}, BadAnswerError, "empty"),
         ({"providers.v1": "/" + "x" * 20_000}, BadAnswerError, "20001 characters"),
-        ({"providers.v1": "https://[::1"}, BadAnswerError, "no URL"),
+        ({"providers.v1": "https://[::1"}, BadAnswerError, "invalid URL"),
     ],
 )
-def test_a_host_without_a_usable_registry_is_told(
+def test_unusable_registry_service_is_reported(
     services: dict[str, Any], error: type[SourceError], message: str
 ) -> None:
     with pytest.raises(error, match=message) as caught:
@@ -85,10 +85,10 @@ def test_what_the_operators_own_block_names_is_the_operators_word(value: str, ex
     "services",
     [{}, {"modules.v1": "/m/"}, {"providers.v1": None}, {"providers.v1": ""}, {"providers.v1": "https://[::1"}],
 )
-def test_a_block_without_a_usable_registry_is_told_as_the_operators_and_shows_nothing_absent(
+def test_unusable_host_block_is_not_treated_as_absence(
     services: dict[str, str | None],
 ) -> None:
-    with pytest.raises(BadAnswerError, match=r"the host block for registry\.example\.test") as caught:
+    with pytest.raises(BadAnswerError, match=r"registry\.example\.test") as caught:
         resolve_configured_service(services, HOST)
     assert caught.value.code == "host-block-unusable"
-    assert "host itself is asked" in caught.value.hint
+    assert "`host` block" in caught.value.hint

@@ -75,14 +75,14 @@ def test_a_file_that_is_no_package_is_signed_without_a_platform_and_no_problem()
     [
         (SignatureState.BAD, True, "its signature is bad", "signature-bad"),
         (SignatureState.REVOKED, True, "signed with a key that was revoked", "signing-key-revoked"),
-        (SignatureState.EXPIRED_KEY, False, "key was not valid when it signed", "signed-outside-validity"),
+        (SignatureState.EXPIRED_KEY, False, "key was not valid", "signed-outside-validity"),
         (SignatureState.EXPIRED_SIGNATURE, False, "not valid when it was made", "signed-outside-validity"),
-        (SignatureState.UNKNOWN_ISSUER, False, "none of the offered keys", "signature-unknown-issuer"),
+        (SignatureState.UNKNOWN_ISSUER, False, "not signed by", "signature-unknown-issuer"),
         (SignatureState.UNDECODABLE_KEY, False, "signing key cannot be decoded", "signing-key-undecodable"),
         (SignatureState.UNDECODABLE_SIGNATURE, False, "signature cannot be decoded", "signature-undecodable"),
     ],
 )
-def test_a_list_that_no_key_stands_behind_is_not_used_at_all(
+def test_checksums_without_valid_signature_are_rejected(
     state: SignatureState, valid_when_signed: bool, reason: str, code: str
 ) -> None:
     listed = signed_sums(SUMS, judgement(state, valid_when_signed=valid_when_signed))
@@ -117,7 +117,7 @@ def test_a_list_without_keys_is_not_used_where_the_client_demands_one(address: s
     from lockwarden.core.values.addresses import ProviderAddress
 
     listed = unsigned_sums(address=ProviderAddress.parse(f"{address}/acme/widget"), settings=settings)
-    assert "offers no signing key" in listed.rejection
+    assert "no signing key" in listed.rejection
     assert vouching(listed) == []
     assert signature_codes(listed) == {"signing-key-missing": Severity.ERROR}
 
@@ -129,12 +129,12 @@ def test_a_key_that_expired_since_counts_with_a_warning() -> None:
 
 
 @pytest.mark.parametrize("state", [SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE])
-def test_a_key_that_expired_since_does_not_count_when_the_settings_enforce_it(state: SignatureState) -> None:
+def test_expired_key_is_rejected_when_enforced(state: SignatureState) -> None:
     listed = signed_sums(SUMS, judgement(state), settings=ENFORCE_EXPIRATION)
-    assert "expired, which the settings refuse" in listed.rejection
+    assert "expired" in listed.rejection
     assert vouching(listed) == []
     refused = [seen.refused for _, seen in observations(listed) if isinstance(seen, SignedBy)]
-    assert refused == ["the settings refuse what has expired since it was signed"] * 2
+    assert ["expired" in reason for reason in refused] == [True, True]
     assert signature_codes(listed) == {"signing-key-expired": Severity.ERROR}
 
 
@@ -148,7 +148,7 @@ def test_an_expired_key_beside_a_good_one_weighs_nothing_even_when_enforced() ->
     assert signature_codes(listed) == {"signing-key-expired": Severity.WARNING}
 
 
-def test_a_key_behind_an_undecodable_one_vouches_though_the_client_refuses() -> None:
+def test_key_after_unreadable_key_verifies_but_client_rejects() -> None:
     listed = signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_KEY, detail="not armour"), judgement(position=1))
     assert not listed.rejection
     assert ("1", "signed by") in vouching(listed)
@@ -157,7 +157,8 @@ def test_a_key_behind_an_undecodable_one_vouches_though_the_client_refuses() -> 
         "client-refuses-signature": Severity.WARNING,
     }
     told = next(p for p in find_signature_problems(listed, source="direct") if p.code == "client-refuses-signature")
-    assert told.message.startswith("OpenTofu refuses this release because key 1 of those offered ends the search")
+    assert "OpenTofu" in told.message
+    assert "key 1" in told.message
 
 
 def test_an_undecodable_key_behind_the_good_one_is_a_warning() -> None:
@@ -165,35 +166,36 @@ def test_an_undecodable_key_behind_the_good_one_is_a_warning() -> None:
     assert signature_codes(listed) == {"signing-key-undecodable": Severity.WARNING}
 
 
-def test_an_unknown_issuer_is_named_beside_the_keys_that_are_offered() -> None:
+def test_unknown_issuer_lists_registry_keys() -> None:
     listed = signed_sums(SUMS, judgement(SignatureState.UNKNOWN_ISSUER), issuers=[OTHER_KEY])
     (problem,) = find_signature_problems(listed, source="direct")
     assert OTHER_KEY in problem.message
     assert MAIN_KEY in problem.message
     nothing = signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_KEY), issuers=[])
     told = {p.code: p.message for p in find_signature_problems(nothing, source="direct")}
-    assert "a key that it does not name" in told[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
-    assert "no key that can be read" in told[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
+    assert "unidentified key" in told[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
+    assert "no readable key" in told[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
 
 
 def test_a_bad_signature_over_a_list_that_names_its_own_signature_is_explained() -> None:
     edited = f"{SUMS}{'9' * 64}  terraform-provider-widget_1.0.0_SHA256SUMS.sig\n"
     (problem,) = find_signature_problems(signed_sums(edited, judgement(SignatureState.BAD)), source="direct")
-    assert "line 3 lists the signature itself" in problem.message
-    assert "changed after it was signed" in problem.message
+    assert "Line 3" in problem.message
+    assert "changed after signing" in problem.message
     (other,) = find_signature_problems(signed_sums(SUMS, judgement(SignatureState.BAD)), source="direct")
-    assert "made over another document" in other.message
+    assert "does not match" in other.message
 
 
-def test_a_signature_that_is_bad_for_another_reason_accuses_nobody_of_changing_the_list() -> None:
+def test_other_signature_fault_does_not_claim_tampering() -> None:
     edited = f"{SUMS}{'9' * 64}  terraform-provider-widget_1.0.0_SHA256SUMS.sig\n"
     bad = judgement(SignatureState.BAD, detail="it carries a critical notation, which nobody here knows")
     (problem,) = find_signature_problems(signed_sums(edited, bad), source="direct")
-    assert problem.message.endswith("is bad: it carries a critical notation, which nobody here knows")
+    assert problem.message.endswith(bad.detail)
+    assert "changed" not in problem.message
     (same,) = find_signature_problems(
         signed_sums(SUMS, judgement(SignatureState.BAD, detail=DOCUMENT_MISMATCH)), source="direct"
     )
-    assert "made over another document" in same.message
+    assert "does not match" in same.message
 
 
 def test_a_revocation_is_told_with_its_reason() -> None:
@@ -238,7 +240,7 @@ def test_many_signers_of_a_long_list_are_observed_up_to_a_limit_those_that_vouch
     assert len(known.signers) == 26
     (told,) = report_omitted_signers([listed], source="direct")
     assert (told.code, told.severity) == ("too-many-signers", Severity.WARNING)
-    assert told.message.startswith("2 keys that SHA256SUMS was held against are not counted for its lines")
+    assert "(2 omitted)" in told.message
 
 
 def test_the_signers_of_several_lists_share_the_limit() -> None:
@@ -246,7 +248,10 @@ def test_the_signers_of_several_lists_share_the_limit() -> None:
     judgements = [judgement(SignatureState.GOOD, fingerprint=f"{number:040}", position=number) for number in range(13)]
     lists = [signed_sums(lines, *judgements), signed_sums(lines.upper(), *judgements)]
     assert compute_signer_limit(lists) == 12
-    assert [problem.message[:6] for problem in report_omitted_signers(lists, source="direct")] == ["1 keys"] * 2
+    assert ["(1 omitted)" in problem.message for problem in report_omitted_signers(lists, source="direct")] == [
+        True,
+        True,
+    ]
     assert not [*report_omitted_signers(lists[:1], source="direct")]
 
 

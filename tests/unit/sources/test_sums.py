@@ -77,15 +77,15 @@ def test_an_asterisk_alone_is_a_file_name() -> None:
         ("# checksums", "does not start with a SHA-256 digest"),
         (f"SHA256 ({LINUX}) = {ONE}", "does not start with a SHA-256 digest"),
         (f"{'z' * 64}  {LINUX}", "does not start with a SHA-256 digest"),
-        (f"{'1' * 62}  {LINUX}", "has 62 hexadecimal digits where a SHA-256 digest has 64"),
-        (f"{'1' * 66}  {LINUX}", "has 66 hexadecimal digits where a SHA-256 digest has 64"),
-        (f"{'1' * 128}  {LINUX}", "has 128 hexadecimal digits where a SHA-256 digest has 64"),
-        (ONE, "names no file"),
+        (f"{'1' * 62}  {LINUX}", "has 62 hexadecimal digits instead of 64"),
+        (f"{'1' * 66}  {LINUX}", "has 66 hexadecimal digits instead of 64"),
+        (f"{'1' * 128}  {LINUX}", "has 128 hexadecimal digits instead of 64"),
+        (ONE, "has no file name"),
         ("deadbeef", "does not start with a SHA-256 digest"),
         ("<html>", "does not start with a SHA-256 digest"),
     ],
 )
-def test_a_line_that_lists_nothing_is_named_and_the_others_count(line: str, reason: str) -> None:
+def test_invalid_line_is_reported_and_skipped(line: str, reason: str) -> None:
     sums = read_sums(f"{TWO}  {DARWIN}\n{line}\n".encode())
     assert hashes_by_name(sums) == {DARWIN: f"zh:{TWO}"}
     assert [(bad.number, bad.reason) for bad in sums.bad_lines] == [(2, reason)]
@@ -184,4 +184,4 @@ def test_a_document_over_the_limit_of_bytes_is_refused() -> None:
 
 def test_a_megabyte_on_one_line_is_one_bad_line() -> None:
     sums = read_sums(b"1" * 1_000_000 + b"  " + LINUX.encode())
-    assert [bad.reason for bad in sums.bad_lines] == ["has 1000000 hexadecimal digits where a SHA-256 digest has 64"]
+    assert [bad.reason for bad in sums.bad_lines] == ["has 1000000 hexadecimal digits instead of 64"]

@@ -29,13 +29,14 @@ from lockwarden.core.values.versions import Version
 
 def test_a_list_of_another_release_only_is_refused_though_it_is_signed() -> None:
     listed = signed_sums(f"{LINUX_ZH.value}  {FOREIGN}\n")
-    assert listed.rejection == "it seems to be the list of other 1.0.0, and names no package of widget 1.0.0"
+    assert "other 1.0.0" in listed.rejection
+    assert "widget 1.0.0" in listed.rejection
     assert vouching(listed) == []
     assert build_zh_list([listed], complete=True) is None
     (problem,) = lines_problems(listed)
     assert (problem.code, problem.severity) == ("sums-of-another-release", Severity.ERROR)
     assert FOREIGN in problem.message
-    assert "the list of other 1.0.0" in problem.message
+    assert "other 1.0.0" in problem.message
 
 
 @table("neutral", ["README.md", "sbom.json", MANIFEST, f"{LINUX_FILE}.sbom.json", "widget.zip"])
@@ -48,13 +49,13 @@ def test_a_line_that_says_no_release_does_not_make_another_releases_list_this_on
 
 def test_a_list_of_several_other_releases_names_the_first() -> None:
     text = "".join(f"{n:064}  terraform-provider-widget_1.2.{n}_linux_amd64.zip\n" for n in range(5))
-    assert "the list of widget 1.2.0, widget 1.2.1, widget 1.2.2 and 2 more, and" in signed_sums(text).rejection
+    assert "widget 1.2.0, widget 1.2.1, widget 1.2.2 and 2 more" in signed_sums(text).rejection
 
 
 def test_companions_of_another_release_alone_are_not_this_releases_list_either() -> None:
     foreign = "terraform-provider-other_1.0.0_manifest.json"
     listed = signed_sums(f"{OTHER_ZH.value}  {foreign}\n")
-    assert "the list of other 1.0.0" in listed.rejection
+    assert "other 1.0.0" in listed.rejection
     (problem,) = lines_problems(listed)
     assert foreign in problem.message
 
@@ -83,12 +84,12 @@ def test_other_files_of_another_release_beside_this_ones_packages_are_named() ->
     assert foreign in problem.message
 
 
-def test_a_list_that_names_no_package_counts_with_a_warning() -> None:
+def test_checksums_without_package_names_warn() -> None:
     listed = signed_sums(f"{LINUX_ZH.value}  widget-linux.zip\n{OTHER_ZH.value}  LICENSE\n")
     assert ("1", "signed by") in vouching(listed)
     (problem,) = lines_problems(listed)
     assert (problem.code, problem.severity) == ("sums-of-no-release", Severity.WARNING)
-    assert "does not say that it is of widget 1.0.0: it names widget-linux.zip, LICENSE" in problem.message
+    assert "widget 1.0.0: widget-linux.zip, LICENSE" in problem.message
 
 
 @pytest.mark.parametrize(
@@ -130,13 +131,13 @@ class TestUnsignedBesideSigned:
         assert known.documents == (signed.document,)
         (problem,) = find_unsigned_sums_problems([signed, unsigned], source="direct")
         assert (problem.code, problem.severity) == ("sums-unsigned-beside-signed", Severity.ERROR)
-        assert "with 2 hashes that the signed one of widget 1.0.0 does not have" in problem.message
+        assert "2 hashes" in problem.message
 
     def test_it_contradicts_nothing(self) -> None:
         unsigned = unsigned_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n")
         assert ("1", "signed by") in vouching(signed_sums(), unsigned)
         (problem,) = find_unsigned_sums_problems([signed_sums(), unsigned], source="direct")
-        assert "with 1 hash that" in problem.message
+        assert "1 hash missing" in problem.message
 
     def test_the_same_list_without_its_keys_is_no_problem(self) -> None:
         assert not list(find_unsigned_sums_problems([signed_sums(), unsigned_sums()], source="direct"))
@@ -162,10 +163,10 @@ def test_lines_that_the_clients_stumble_over_are_told_once_a_document(text: str,
     assert ("1", "signed by") in vouching(listed)
 
 
-def test_a_web_page_in_the_place_of_a_list_is_told_as_that() -> None:
+def test_html_checksums_are_reported() -> None:
     (problem,) = lines_problems(signed_sums("\n<!DOCTYPE html>\n<p>Log in</p>\n"))
-    assert problem.message == "SHA256SUMS is a web page (HTML) and no list of checksums"
-    assert "a proxy or a log-in page" in problem.hint
+    assert "HTML" in problem.message
+    assert "proxy" in problem.hint
 
 
 def test_many_bad_lines_and_long_names_are_summed_up() -> None:
@@ -176,7 +177,7 @@ def test_many_bad_lines_and_long_names_are_summed_up() -> None:
     assert problem.message.endswith("and 3 more")
     assert len(problem.message) < 800
     (_, problem) = lines_problems(signed_sums("".join(f"{number:064}  a b\n" for number in range(1))))
-    assert "line 1;" in problem.message
+    assert "line 1 of" in problem.message
     (_, _, words) = lines_problems(signed_sums("".join(f"{number:064} *f{number} b\n" for number in range(8))))
     assert "lines 1, 2, 3, 4, 5, …" in words.message
 

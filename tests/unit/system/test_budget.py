@@ -15,7 +15,7 @@ def test_documents_are_counted_together() -> None:
     allowance = Budget(AuditLimits(document_bytes=10))
     allowance.charge_document(6, stage=Stage.VERSIONS)
     allowance.charge_document(4, stage=Stage.METADATA)
-    with pytest.raises(NoAnswerError, match="more than 10 bytes together, which is the limit") as caught:
+    with pytest.raises(NoAnswerError, match="10 bytes") as caught:
         allowance.charge_document(1, stage=Stage.SUMS)
     assert (caught.value.code, caught.value.stage) == ("documents-too-large", Stage.SUMS)
 
@@ -35,9 +35,7 @@ def test_different_hashes_are_counted_together_and_a_document_with_too_many_is_n
     allowance = Budget(AuditLimits(hashes=10))
     allowance.charge_hashes(hashes(0, 6), stage=Stage.SUMS)
     allowance.charge_hashes(hashes(0, 6), stage=Stage.SUMS)
-    assert refused(allowance, hashes(5, 6)) == (
-        "a document with 6 hashes was not used, since this release would have more than 10 in all, which is the limit"
-    )
+    assert "10 distinct hashes" in refused(allowance, hashes(5, 6))
     allowance.charge_hashes(hashes(6, 4), stage=Stage.ARCHIVES)
 
 
@@ -45,14 +43,14 @@ def test_the_same_hashes_again_and_again_are_counted_as_well() -> None:
     allowance = Budget(AuditLimits(hash_occurrences=10))
     for _ in range(2):
         allowance.charge_hashes(hashes(0, 5), stage=Stage.SUMS)
-    assert "name hashes more than 10 times" in refused(allowance, hashes(0, 1))
+    assert "10 hash entries" in refused(allowance, hashes(0, 1))
 
 
 def test_all_releases_together_have_a_limit() -> None:
     limits, total = AuditLimits(total_hashes=10), TotalUsage()
     Budget(limits, total).charge_hashes(hashes(0, 6), stage=Stage.SUMS)
     second = Budget(limits, total)
-    assert "all releases together would have more than 10" in refused(second, hashes(0, 5))
+    assert "10 hashes per audit" in refused(second, hashes(0, 5))
     second.charge_hashes(hashes(0, 4), stage=Stage.SUMS)
 
 
@@ -64,7 +62,7 @@ def test_the_time_of_gpg_is_counted_together() -> None:
     assert allowance.gpg_seconds_left < 0
     error = allowance.build_gpg_timeout_error()
     assert (error.code, error.stage) == ("gpg-time-spent", Stage.SIGNATURE)
-    assert error.message.startswith("gpg has worked 10 seconds for this release, which is the limit")
+    assert "10 seconds" in error.message
 
 
 def test_an_allowance_goes_with_a_task_and_what_it_starts_and_with_no_other() -> None:

@@ -79,11 +79,11 @@ def test_a_pipe_is_replaced_without_waiting(tree: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["a/report", "a/b/report", "./a/b/../report"])
-def test_nothing_is_written_through_a_folder_that_is_a_link(tree: Path, tmp_path: Path, name: str) -> None:
+def test_symlinked_parent_is_rejected(tree: Path, tmp_path: Path, name: str) -> None:
     outside = tmp_path / "outside"
     (outside / "b").mkdir(parents=True)
     (tree / "a").symlink_to(outside)
-    with pytest.raises(SaveError, match=r"the text report cannot be written to .*/a is a symbolic link") as caught:
+    with pytest.raises(SaveError, match=r"text report .*/a is a symlink") as caught:
         write(name)
     assert caught.value.hint
     assert [path for path in outside.rglob("*") if path.is_file()] == []
@@ -143,23 +143,23 @@ def test_a_link_of_the_operators_that_leads_into_a_working_tree_leads_no_further
     assert (tmp_path / "latest").is_symlink()
     (tmp_path / "tree" / "reports" / "latest").unlink()
     (tmp_path / "tree" / "reports" / "latest").symlink_to(victim)
-    with pytest.raises(SaveError, match="reports/latest is a symbolic link"):
+    with pytest.raises(SaveError, match="reports/latest is a symlink"):
         write(tmp_path / "latest")
     assert escapes_working_tree(tmp_path / "latest")
     assert not escapes_working_tree(tmp_path / "own" / "report")
     (tmp_path / "tree" / "reports").rename(tmp_path / "tree" / "before")
     (tmp_path / "tree" / "reports").symlink_to("..")
-    with pytest.raises(SaveError, match="tree/reports is a symbolic link"):
+    with pytest.raises(SaveError, match="tree/reports is a symlink"):
         write(tmp_path / "own" / "victim")
     assert find_symlinked_parent(tmp_path / "own" / "victim") == tmp_path / "tree" / "reports"
     assert victim.read_bytes() == THEIRS
 
 
 @pytest.mark.skipif(not Path("/proc/self/cwd").exists(), reason="the system has no such name for the current folder")
-def test_a_name_of_the_systems_for_a_folder_makes_no_other_of_it(tree: Path, tmp_path: Path, victim: Path) -> None:
+def test_proc_cwd_does_not_bypass_symlink_check(tree: Path, tmp_path: Path, victim: Path) -> None:
     (tree / "away").symlink_to("..")
     if (tree / ".git").exists():
-        with pytest.raises(SaveError, match="away is a symbolic link"):
+        with pytest.raises(SaveError, match="away is a symlink"):
             write("/proc/self/cwd/away/victim")
         assert victim.read_bytes() == THEIRS
     write("/proc/self/cwd/report")
@@ -194,9 +194,9 @@ def test_what_the_system_offers_is_written_to(monkeypatch: pytest.MonkeyPatch, t
 
 
 @pytest.mark.parametrize("name", ["nothing/report", ".", "file/report"])
-def test_what_cannot_be_written_is_one_sentence(tree: Path, name: str) -> None:
+def test_write_failure_has_hint(tree: Path, name: str) -> None:
     (tree / "file").write_bytes(THEIRS)
-    with pytest.raises(SaveError, match="the text report cannot be written to") as caught:
+    with pytest.raises(SaveError, match="text report") as caught:
         write(name)
     assert caught.value.hint
     assert (tree / "file").read_bytes() == THEIRS

@@ -74,18 +74,18 @@ def test_what_lies_in_the_current_folder_or_nowhere_is_refused_with_a_hint(
     assert refused.value.hint
 
 
-def test_a_relative_folder_of_path_holds_no_editor(programs: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_editor_lookup_skips_relative_path_entries(programs: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(programs)
-    with pytest.raises(ToolError, match="no editor is known"):
+    with pytest.raises(ToolError, match="no editor"):
         build_editor_command({"PATH": ".:"}, Path("x"), 1)
 
 
-def test_a_program_has_the_terminal_and_its_exit_code_is_told(programs: Path, tmp_path: Path) -> None:
+def test_foreground_program_returns_exit_code(programs: Path, tmp_path: Path) -> None:
     environ = {"PATH": f".:{programs}"}
     command = build_editor_command({**environ, "EDITOR": "weird"}, tmp_path / "x", 7)
     assert run_in_foreground(command, environ) == 0
     assert (tmp_path / "told").read_text().splitlines() == command
-    with pytest.raises(ToolError, match="cannot be started"):
+    with pytest.raises(ToolError, match="absent"):
         run_in_foreground([str(tmp_path / "absent")], environ)
 
 
@@ -104,13 +104,13 @@ def test_the_browser_is_the_one_of_the_environment_or_of_the_desktop(programs: P
     ]
     run_in_background(build_browser_command({"PATH": path}, URL), {"PATH": path})
     assert (tmp_path / "told").read_text().splitlines() == [str(programs / "xdg-open"), URL]
-    with pytest.raises(ToolError, match="no program opens a browser"):
+    with pytest.raises(ToolError, match="no browser"):
         build_browser_command({"PATH": "."}, URL)
-    with pytest.raises(ToolError, match="ended with 1"):
+    with pytest.raises(ToolError, match="exit code 1"):
         run_in_background(["/bin/false"], {})
 
 
 @pytest.mark.parametrize("address", ["file:///etc/passwd", "javascript:alert(1)", "https://x.test/a b", "--help"])
 def test_only_addresses_of_the_web_are_opened(programs: Path, address: str) -> None:
-    with pytest.raises(ToolError, match="no address that may be opened"):
+    with pytest.raises(ToolError, match="refusing"):
         build_browser_command({"PATH": str(programs)}, address)

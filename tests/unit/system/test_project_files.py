@@ -64,7 +64,7 @@ def test_a_new_file_has_the_mode_of_any_new_file(tmp_path: Path) -> None:
 
 def test_a_file_that_was_changed_is_not_overwritten(file: Path) -> None:
     file.write_bytes(b"# somebody else's\n")
-    with pytest.raises(FileChangedError, match="was changed since") as caught:
+    with pytest.raises(FileChangedError, match="changed since") as caught:
         save_project_file(file, NEW, expected=OLD)
     assert caught.value.hint
     assert file.read_bytes() == b"# somebody else's\n"
@@ -78,15 +78,15 @@ def test_a_file_that_only_grew_is_a_changed_one(file: Path) -> None:
 
 def test_a_file_that_is_gone_is_not_made_again(file: Path) -> None:
     file.unlink()
-    with pytest.raises(FileChangedError, match="is gone"):
+    with pytest.raises(FileChangedError, match="was deleted"):
         save_project_file(file, NEW, expected=OLD)
     assert names(file.parent) == []
 
 
 @pytest.mark.parametrize("content", [OLD, b""], ids=["something", "nothing"])
-def test_a_file_that_was_not_there_is_not_overwritten(file: Path, content: bytes) -> None:
+def test_concurrently_created_file_is_preserved(file: Path, content: bytes) -> None:
     file.write_bytes(content)
-    with pytest.raises(FileChangedError, match="is there now"):
+    with pytest.raises(FileChangedError, match="was created"):
         save_project_file(file, NEW, expected=None)
     assert file.read_bytes() == content
 
@@ -94,18 +94,18 @@ def test_a_file_that_was_not_there_is_not_overwritten(file: Path, content: bytes
 def test_a_link_is_neither_followed_nor_replaced(file: Path, tmp_path: Path) -> None:
     link = tmp_path / "link.hcl"
     link.symlink_to(file)
-    with pytest.raises(FileChangedError, match="it is a symbolic link"):
+    with pytest.raises(FileChangedError, match="is a symlink"):
         save_project_file(link, NEW, expected=OLD)
     link.unlink()
     link.symlink_to(tmp_path / "nowhere")
-    with pytest.raises(FileChangedError, match="it is a symbolic link"):
+    with pytest.raises(FileChangedError, match="is a symlink"):
         save_project_file(link, NEW, expected=None)
     assert (file.read_bytes(), names(tmp_path)) == (OLD, ["file.hcl", "link.hcl"])
 
 
 def test_a_change_at_the_last_moment_is_noticed(file: Path, at_fsync: Callable[[Callable[[], object]], None]) -> None:
     at_fsync(lambda: file.write_bytes(b"# theirs\n"))
-    with pytest.raises(FileChangedError, match="was changed since"):
+    with pytest.raises(FileChangedError, match="changed since"):
         save_project_file(file, NEW, expected=OLD)
     assert (file.read_bytes(), names(file.parent)) == (b"# theirs\n", ["file.hcl"])
 
@@ -115,7 +115,7 @@ def test_a_file_that_appears_at_the_last_moment_is_kept(
 ) -> None:
     path = tmp_path / "new.hcl"
     at_fsync(lambda: path.write_bytes(b"# theirs\n"))
-    with pytest.raises(FileChangedError, match="is there now"):
+    with pytest.raises(FileChangedError, match="was created"):
         save_project_file(path, NEW, expected=None)
     assert (path.read_bytes(), names(tmp_path)) == (b"# theirs\n", ["new.hcl"])
 
@@ -140,7 +140,7 @@ class TestWithoutSecondNames:
     ) -> None:
         path = tmp_path / "new.hcl"
         at_fsync(lambda: path.write_bytes(b"# theirs\n"))
-        with pytest.raises(FileChangedError, match="is there now"):
+        with pytest.raises(FileChangedError, match="was created"):
             save_project_file(path, NEW, expected=None)
         assert path.read_bytes() == b"# theirs\n"
 
@@ -163,8 +163,8 @@ def test_an_interruption_leaves_the_old_file_and_no_other(
     assert (file.read_bytes(), names(file.parent)) == (OLD, ["file.hcl"])
 
 
-def test_a_name_that_is_no_path_is_a_clear_error(tmp_path: Path) -> None:
-    with pytest.raises(ApprovalsError, match="not a path"):
+def test_invalid_path_is_rejected(tmp_path: Path) -> None:
+    with pytest.raises(ApprovalsError, match="invalid path"):
         read_project_file(tmp_path / "a\0b", name="a", limit=10, error=ApprovalsError)
 
 
@@ -176,8 +176,8 @@ def test_reading_opens_no_file_for_good(tmp_path: Path) -> None:
     assert len(list(Path("/dev/fd").iterdir())) == before
 
 
-def test_what_cannot_be_read_is_not_taken_for_what_is_not_there(tmp_path: Path) -> None:
-    with pytest.raises(ApprovalsError, match="cannot be read: File name too long") as caught:
+def test_unreadable_file_is_not_treated_as_missing(tmp_path: Path) -> None:
+    with pytest.raises(ApprovalsError, match="File name too long") as caught:
         read_project_file(tmp_path / ("x" * 300), name="x", limit=10, error=ApprovalsError)
     assert caught.value.hint
 
@@ -186,7 +186,7 @@ def test_nothing_is_written_through_a_folder_of_the_working_tree_that_is_a_link(
     (tmp_path / "tree" / ".git").mkdir(parents=True)
     (tmp_path / "outside").mkdir()
     (tmp_path / "tree" / "conf").symlink_to(tmp_path / "outside")
-    with pytest.raises(SaveError, match="conf is a symbolic link") as caught:
+    with pytest.raises(SaveError, match=r"symlink .*/conf") as caught:
         save_project_file(tmp_path / "tree" / "conf" / "new.hcl", NEW, expected=None)
     assert caught.value.hint
     assert names(tmp_path / "outside") == []

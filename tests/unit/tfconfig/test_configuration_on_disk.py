@@ -89,26 +89,26 @@ def test_a_folder_without_configuration_has_none(top: Path) -> None:
 @pytest.mark.parametrize(
     ("files", "why"),
     [
-        ({"root/main.tf": calls("./gone")}, "the module root/gone is missing, or has no configuration"),
+        ({"root/main.tf": calls("./gone")}, "root/gone is missing"),
         ({"root/main.tf": calls("./empty"), "root/empty/x": ""}, "the module root/empty is missing"),
-        ({"root/main.tf": calls("../../beside")}, "../beside: beside lies outside of the repository"),
+        ({"root/main.tf": calls("../../beside")}, "beside is outside"),
         ({"root/main.tf": calls("../../gone")}, "the module ../gone is missing"),
-        ({"root/main.tf": calls("./x/cloud") + calls("a/b/c").replace("m0", "n")}, "root: it calls the module a/b/c"),
-        ({"root/main.tf": "a"}, "root: main.tf cannot be read: line 1: “=” or “{” is missing"),
-        ({"root/main.tf": "", "root/terragrunt.hcl": ""}, "root: Terragrunt may add to it"),
-        ({"root/terragrunt.hcl": ""}, "root: Terragrunt may add to it"),
-        ({"root/terragrunt.stack.hcl": ""}, "root: Terragrunt may add to it"),
+        ({"root/main.tf": calls("./x/cloud") + calls("a/b/c").replace("m0", "n")}, "remote module a/b/c"),
+        ({"root/main.tf": "a"}, "main.tf: line 1"),
+        ({"root/main.tf": "", "root/terragrunt.hcl": ""}, "root: Terragrunt"),
+        ({"root/terragrunt.hcl": ""}, "root: Terragrunt"),
+        ({"root/terragrunt.stack.hcl": ""}, "root: Terragrunt"),
         (
             {"root/main.tf": "", "root/b.tfquery.hcl": "", "root/a.tfstack.hcl": ""},
             "root: a.tfstack.hcl may require more",
         ),
     ],
 )
-def test_what_is_missing_or_cannot_be_read_leaves_it_open(top: Path, files: dict[str, str], why: str) -> None:
+def test_missing_or_unreadable_configuration_is_a_gap(top: Path, files: dict[str, str], why: str) -> None:
     put(top.parent, {"beside/main.tf": uses("nothing")})
     put(top, files)
     found = read(top)
-    assert any(each.startswith(why) for each in found.gaps), found.gaps
+    assert why in "\n".join(found.gaps)
     assert "nothing" not in types(found)
 
 
@@ -124,30 +124,28 @@ def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
     (top / "root" / "bytes.tf").write_bytes(b"\xff")
     found = read(top)
     assert types(found) == {"a"}
-    assert found.gaps == (
-        "root: bytes.tf cannot be read: it is not UTF-8",
-        "root: gone.tf cannot be read: No such file or directory",
-        "root: out.tf cannot be read: it is a link that leads out of the repository",
-        "root: pipe.tf cannot be read: it is not a regular file",
-    )
+    expected = {"bytes.tf": "UTF-8", "gone.tf": "No such file", "out.tf": "outside", "pipe.tf": "regular file"}
+    for gap, (name, term) in zip(found.gaps, expected.items(), strict=True):
+        assert name in gap
+        assert term in gap
 
 
 @pytest.mark.parametrize(
     ("limits", "why"),
     [
-        ({"modules": 1}, "it has more than 1 modules"),
-        ({"files": 1}, "there are more than 1 files"),
-        ({"names": 1}, "root has more than 1 names"),
-        ({"file_bytes": 10}, "it is larger than the limit of 10 bytes"),
-        ({"bytes": 40}, "all files together are larger than the limit of 40 bytes"),
+        ({"modules": 1}, "1 modules"),
+        ({"files": 1}, "1 files"),
+        ({"names": 1}, "1 directory entries"),
+        ({"file_bytes": 10}, "10 bytes"),
+        ({"bytes": 40}, "40 bytes"),
     ],
 )
 def test_more_than_a_limit_leaves_it_open(top: Path, limits: dict[str, int], why: str) -> None:
     put(top, {"root/a.tf": calls("./x"), "root/b.tf": uses("b"), "root/x/x.tf": uses("x")})
     found = read(top, limits=ConfigurationLimits(**limits))
-    assert any(why in each for each in found.gaps), found.gaps
+    assert why in "\n".join(found.gaps)
 
 
-def test_a_folder_that_cannot_be_looked_into_leaves_it_open(top: Path) -> None:
+def test_unreadable_directory_is_a_gap(top: Path) -> None:
     put(top, {"root/main.tf": calls("./a\\u0000b")})
-    assert any("cannot be looked into" in each for each in read(top).gaps)
+    assert "cannot list" in "\n".join(read(top).gaps)

@@ -54,21 +54,21 @@ def test_in_json_too() -> None:
 
 
 @pytest.mark.parametrize("value", ["${var.a}", "%{ if true }"])
-def test_a_text_that_would_be_an_expression_in_json_is_refused(value: str) -> None:
+def test_json_template_expression_is_rejected(value: str) -> None:
     first, _ = spans(parse_body(JSON, in_json=True))
-    with pytest.raises(OwnFileEditError, match="exactly"):
+    with pytest.raises(OwnFileEditError, match="unexpected"):
         replace_strings(JSON, {first: value}, in_json=True)
 
 
-def test_what_could_not_be_read_any_more_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_edit_causing_syntax_error_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("lockwarden.core.tfconfig.editing.quote_hcl_string", lambda value: f'"{value}')
     first, _ = spans(parse_body(NATIVE, in_json=False))
-    with pytest.raises(OwnFileEditError, match="could not be read any more: line 8"):
+    with pytest.raises(OwnFileEditError, match="line 8"):
         replace_strings(NATIVE, {first: "b"}, in_json=False)
 
 
-def test_a_place_without_a_text_is_refused() -> None:
-    with pytest.raises(OwnFileEditError, match="no text stands"):
+def test_span_must_be_a_string() -> None:
+    with pytest.raises(OwnFileEditError, match="cannot find"):
         replace_strings(NATIVE, {(1, 2): "b"}, in_json=False)
     with pytest.raises(UnreadableProblem):
         replace_strings("{", {}, in_json=False)

@@ -72,26 +72,26 @@ def test_nothing_in_a_text_is_taken_for_structure(value: str) -> None:
 @table(
     ("text", "why"),
     [
-        ("a = \x00", "line 1: it has a character that cannot stand there"),
-        ("\n/* a", "line 2: a comment never ends"),
-        ('a = "x\n"', "a text does not end on its line"),
-        ('a = "${', "an expression in a text never ends"),
-        ("a = <<E\nx", "the text up to “E” never ends"),
-        ("a = <<E\n\u2003E\nE\n", "it is not plain where the text up to “E” ends"),
-        (r'a = "\q"', "there is no such escape sequence"),
-        (r'a = "\U00110000"', "there is no such character"),
-        ("}", "a brace closes nothing"),
-        ('"a" = 1', "the name of a setting or block is missing"),
-        ("a", "“=” or “{” is missing"),
-        ("a {", "a block never ends"),
-        ("a {} b {}", "a line goes on where it should end"),
-        ("a = (", "a bracket never closes"),
-        ("a = (]", "brackets do not match"),
-        ("a = ]", "brackets do not match"),
-        ("<<<<<<< HEAD", "the name of a setting or block is missing"),
-        ("a {\n" * 70 + "}\n" * 70, "nested more than 64 deep"),
-        ("a = " + "[" * 70 + "]" * 70, "nested more than 64 deep"),
-        ("a = " + '"${' * 70 + '}"' * 70, "nested more than 64 deep"),
+        ("a = \x00", "line 1: unexpected character"),
+        ("\n/* a", "line 2: unterminated comment"),
+        ('a = "x\n"', "unterminated string"),
+        ('a = "${', "template"),
+        ("a = <<E\nx", "heredoc “E”"),
+        ("a = <<E\n\u2003E\nE\n", "ambiguous"),
+        (r'a = "\q"', "escape sequence"),
+        (r'a = "\U00110000"', "Unicode"),
+        ("}", "closing brace"),
+        ('"a" = 1', "block name"),
+        ("a", "“=” or “{”"),
+        ("a {", "unclosed block"),
+        ("a {} b {}", "newline"),
+        ("a = (", "unclosed bracket"),
+        ("a = (]", "mismatched"),
+        ("a = ]", "mismatched"),
+        ("<<<<<<< HEAD", "block name"),
+        ("a {\n" * 70 + "}\n" * 70, "64 levels"),
+        ("a = " + "[" * 70 + "]" * 70, "64 levels"),
+        ("a = " + '"${' * 70 + '}"' * 70, "64 levels"),
     ],
 )
 def test_what_is_no_configuration_is_an_error_with_its_line(text: str, why: str) -> None:
@@ -100,7 +100,7 @@ def test_what_is_no_configuration_is_an_error_with_its_line(text: str, why: str)
     assert why in str(caught.value)
 
 
-def test_a_file_has_only_so_many_words(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_token_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(words, "MAX_TOKENS", 3)
-    with pytest.raises(UnreadableProblem, match="more than 3 words"):
+    with pytest.raises(UnreadableProblem, match="3 tokens"):
         parse_native_body("a = 1 + 1")

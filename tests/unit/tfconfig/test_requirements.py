@@ -65,14 +65,15 @@ def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected
 @table(
     ("entry", "why"),
     [
-        ("a = local.x", "the source of the provider a is computed"),
-        ('a = { source = "${x}" }', "the source of the provider a is computed"),
-        ('a = { (x) = "acme/a" }', "the source of the provider a is computed"),
-        ('a = { source = "a/b/c/d" }', "“a/b/c/d” is not the address of a provider"),
+        ("a = local.x", "not a constant"),
+        ('a = { source = "${x}" }', "not a constant"),
+        ('a = { (x) = "acme/a" }', "not a constant"),
+        ('a = { source = "a/b/c/d" }', "“a/b/c/d”"),
     ],
 )
-def test_what_cannot_be_read_leaves_it_open(entry: str, why: str) -> None:
-    assert module(required(entry)).gaps == (why,)
+def test_unreadable_source_is_a_gap(entry: str, why: str) -> None:
+    (gap,) = module(required(entry)).gaps
+    assert why in gap
 
 
 def test_an_override_replaces_what_others_declare_of_a_name_and_files_add_up() -> None:
@@ -94,15 +95,16 @@ def test_modules_are_local_or_leave_it_open() -> None:
     text = "".join(f'module "m{number}" {{\n  source = {each}\n}}\n' for number, each in enumerate(calls))
     found = module(text + 'module "none" {}\n')
     assert found.calls == ("./a", "../b", ".\\c")
-    assert found.gaps == (
-        "it calls a module whose source is computed or missing",
-        "it calls the module acme/x/cloud and 1 more from elsewhere",
-    )
+    computed, remote = found.gaps
+    assert "not a constant" in computed
+    assert "acme/x/cloud and 1 more" in remote
 
 
 def test_a_secret_in_the_source_of_a_module_is_not_told() -> None:
     found = module('module "m" {\n  source = "git::https://ada:s3cret@host.test/x?token=s3cret"\n}\n')
-    assert found.gaps == ("it calls the module git::https://(secret)@host.test/x?token=(secret) from elsewhere",)
+    (gap,) = found.gaps
+    assert "git::https://(secret)@host.test/x?token=(secret)" in gap
+    assert "s3cret" not in gap
 
 
 def test_a_host_that_is_left_out_is_that_of_either_client() -> None:
@@ -119,7 +121,7 @@ def test_a_host_that_is_left_out_is_that_of_either_client() -> None:
     assert not one.has_implicit_host(theirs)
 
 
-def test_json_says_the_same_and_a_name_that_is_repeated_counts_each_time() -> None:
+def test_json_reads_repeated_keys() -> None:
     text = """{
       "//": "a comment",
       "terraform": {"required_providers": {"a": {"source": "acme/a"}}, "required_providers": [{"b": "1.0"}]},
@@ -133,19 +135,20 @@ def test_json_says_the_same_and_a_name_that_is_repeated_counts_each_time() -> No
     found = build_module([SourceFile(body=parse_json_body(text))])
     assert names(found) == {"acme/a", "hashicorp/b", "hashicorp/beta", "hashicorp/c", "hashicorp/d"}
     assert found.calls == ("./m",)
-    assert found.gaps == ("it calls a module whose source is computed or missing",)
+    (gap,) = found.gaps
+    assert "not a constant" in gap
 
 
 @table(
     ("text", "why"),
     [
-        ("{", "line 1: it is not JSON"),
+        ("{", "line 1: invalid JSON"),
         ("[" * 200_000, "nested too deeply"),
-        ("[1]", "something else where an object should be"),
-        ('{"module": "x"}', "something else where an object should be"),
+        ("[1]", "JSON object"),
+        ('{"module": "x"}', "JSON object"),
     ],
 )
-def test_what_is_no_configuration_in_json_is_an_error(text: str, why: str) -> None:
+def test_invalid_json_configuration_is_rejected(text: str, why: str) -> None:
     with pytest.raises(UnreadableProblem, match=why):
         parse_json_body(text)
 

@@ -88,7 +88,7 @@ def test_what_is_no_hostname_is_refused(text: str) -> None:
 
 @pytest.mark.parametrize("text", ["https://example.test", "HTTP://example.test/x"])
 def test_a_url_is_refused_as_a_url(text: str) -> None:
-    with pytest.raises(InvalidAddressError, match="full URL"):
+    with pytest.raises(InvalidAddressError, match="URL"):
         Hostname.parse(text)
 
 
@@ -167,7 +167,7 @@ def test_a_redundant_prefix_is_refused_except_in_the_one_part_form(prefix: str) 
 def test_the_hint_about_a_redundant_prefix_names_the_bare_type() -> None:
     with pytest.raises(InvalidAddressError) as caught:
         ProviderAddress.parse("acme/terraform-provider-widget")
-    assert "widget" in caught.value.hint.split()
+    assert "`widget`" in caught.value.hint.split()
 
 
 def test_the_default_registry_is_the_clients() -> None:

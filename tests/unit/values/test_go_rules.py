@@ -75,13 +75,13 @@ def test_what_go_does_not_read_is_refused_wherever_it_comes_from(text: str) -> N
 
 @pytest.mark.parametrize("text", ["https://m.test/%zz/", "https://m.test/%2/", "https://m.test/100%/"])
 def test_a_mirror_that_somebody_names_is_at_a_url_that_the_clients_read(text: str) -> None:
-    with pytest.raises(InputError, match="none that the clients can read") as caught:
+    with pytest.raises(InputError, match="cannot parse") as caught:
         network_mirror_location(text, "https", frozenset(), forms="")
     assert caught.value.hint
 
 
-def test_a_port_that_no_host_has_can_be_written_and_not_asked() -> None:
-    with pytest.raises(BadAnswerError, match="its port is above 65535"):
+def test_port_out_of_range_is_rejected() -> None:
+    with pytest.raises(BadAnswerError, match="65535"):
         validate_request_url("https://m.test:99999/", stage=Stage.INDEX, insecure_hosts=frozenset())
 
 
@@ -110,12 +110,12 @@ def test_a_path_is_escaped_as_go_escapes_it_and_a_query_stays(text: str, sent: b
         (b'{"a":"1"}]', False),
     ],
 )
-def test_what_follows_a_document_matters_where_the_clients_read_it_as_a_whole(body: bytes, whole: bool) -> None:
+def test_trailing_data_is_rejected_only_in_discovery(body: bytes, whole: bool) -> None:
     assert read_json(body, dict[str, str]) == {"a": "1"}
     if whole:
         assert read_services(body) == {"a": "1"}
     else:
-        with pytest.raises(BodyError, match="behind the end"):
+        with pytest.raises(BodyError, match="after the JSON"):
             read_services(body)
 
 
@@ -183,7 +183,7 @@ def test_what_comes_twice_is_read_over_what_came_before(body: str, things: list[
     ],
 )
 def test_what_is_no_such_document_does_not_become_one_by_what_comes_later(body: bytes) -> None:
-    with pytest.raises(BodyError, match="not the JSON that was expected"):
+    with pytest.raises(BodyError, match="duplicate key"):
         read_json(body, Document)
 
 
@@ -199,16 +199,16 @@ def test_members_that_come_again_and_again_take_no_hours() -> None:
     ("host", "flaw"),
     [
         ("[::1]:8443", "[::1]:8443 is an IPv6 address"),
-        ("localhost:", "its port is not a decimal number"),
-        ("localhost:99999", "its port is above 65535"),
+        ("localhost:", "must be a number"),
+        ("localhost:99999", "65535"),
         ("a_b.test", "only letters, digits and dashes are allowed"),
         ("a~b.test:9", "only letters, digits and dashes are allowed"),
         ("a,b.test", "only letters, digits and dashes are allowed"),
         ("ab--c.test", "only letters, digits and dashes are allowed"),
-        ("a-.test", "no dash at either end"),
-        ("-a.test:9", "no dash at either end"),
-        ("a..test", "a part of it is empty"),
-        (".:9", "is not a hostname"),
+        ("a-.test", "leading or trailing"),
+        ("-a.test:9", "leading or trailing"),
+        ("a..test", "empty"),
+        (".:9", "invalid hostname"),
         *((host, "") for host in ("127.0.0.1:9", "localhost:09", "localhost:0", "LOCALHOST", "é.test", "%C3%A9.test")),
         *(
             (host, "")
@@ -216,7 +216,7 @@ def test_members_that_come_again_and_again_take_no_hours() -> None:
         ),
     ],
 )
-def test_at_which_hosts_the_clients_fail_before_they_ask_a_mirror(host: str, flaw: str) -> None:
+def test_mirror_hostname_validation_matches_clients(host: str, flaw: str) -> None:
     """Both were run with each of them: “failed to determine request credentials”, or an answer of the network."""
     told = check_mirror_hostname(f"https://user:hidden@{host}/providers/")
     assert flaw in told

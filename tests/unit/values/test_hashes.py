@@ -46,7 +46,7 @@ def test_names_are_listed_in_the_order_of_their_bytes() -> None:
 
 
 def test_a_name_with_a_line_feed_cannot_be_listed() -> None:
-    with pytest.raises(ValueError, match="line feed"):
+    with pytest.raises(ValueError, match="newline"):
         compute_h1([(b"a\nb", hashlib.sha256(b"").digest())])
 
 

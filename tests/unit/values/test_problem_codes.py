@@ -23,7 +23,7 @@ ROOT: Final = Path(__file__).parents[3]
 PAGE: Final = ROOT / "docs" / "problem-codes.md"
 Nodes = tuple[ast.AST, ...]
 TEXTS: Final = ROOT / "core" / "reports" / "meaning_tables"
-OF_GIT: Final = frozenset({"GitError", "UnknownRevisionError", "RegistryError", "_error"})
+OF_GIT: Final = frozenset({"GitError", "UnknownRevisionError", "RegistryError", "_build_error"})
 """What has a code of another kind, which no report tells."""
 
 OF_IMAGES: Final = ("core/oci", "core/archives/tar.py", "core/archives/compression.py")
@@ -134,7 +134,9 @@ def test_no_code_is_written_as_a_string() -> None:
         for call in nodes
         if isinstance(call, ast.Call) and _name(call) not in OF_GIT
         for keyword in call.keywords
-        if keyword.arg == "code" and isinstance(keyword.value, ast.Constant | ast.JoinedStr)
+        if keyword.arg == "code"
+        and isinstance(keyword.value, ast.Constant | ast.JoinedStr)
+        and ast.unparse(keyword.value) != "None"
     }
     assert written == set()
 

@@ -111,7 +111,7 @@ def test_a_host_that_is_named_without_a_port_is_meant_at_every_port(host: str, n
     [
         ("https://user:s3cret@example.test/a?token=s3cret#s3cret", "https://example.test/a"),
         ("https://example.test:8443/" + "a" * 400, "https://example.test:8443/" + "a" * 274 + "…"),
-        ("https://example.test:port/s3cret", "a URL that cannot be read"),
+        ("https://example.test:port/s3cret", "(invalid URL)"),
     ],
 )
 def test_a_url_is_shown_without_its_secrets(url: str, shown: str) -> None:
@@ -146,8 +146,8 @@ def test_loopback_and_addresses_are_asked(url: str) -> None:
     assert validate_request_url(url, stage=Stage.INDEX, insecure_hosts=frozenset()).host
 
 
-def test_an_odd_spelling_of_the_loopback_address_is_no_excuse_for_plain_http() -> None:
-    with pytest.raises(BadAnswerError, match="plain http"):
+def test_abbreviated_loopback_does_not_allow_http() -> None:
+    with pytest.raises(BadAnswerError, match="plain HTTP"):
         validate_request_url("http://127.1/", stage=Stage.INDEX, insecure_hosts=frozenset())
 
 
@@ -155,7 +155,7 @@ def test_an_odd_spelling_of_the_loopback_address_is_no_excuse_for_plain_http() -
 def test_plain_http_to_an_ipv6_address_is_for_the_one_that_was_named(named: str) -> None:
     hosts = frozenset({named})
     assert validate_request_url("http://[2001:db8:0::1]:8080/", stage=Stage.INDEX, insecure_hosts=hosts).port == 8080
-    with pytest.raises(BadAnswerError, match="plain http"):
+    with pytest.raises(BadAnswerError, match="plain HTTP"):
         validate_request_url("http://[2001:db8::2]:8080/", stage=Stage.INDEX, insecure_hosts=hosts)
 
 
@@ -181,9 +181,9 @@ def test_empty_parts_of_a_path_stay_as_they_are_written(base: str, reference: st
 @pytest.mark.parametrize(
     ("url", "hint"),
     [
-        ("https://user:geheim@a.test/", "take it out of the URL"),
-        ("http://a.test/", "plain http needs"),
-        ("ftp://a.test/", "write an absolute https:// URL"),
+        ("https://user:geheim@a.test/", "`credentials`"),
+        ("http://a.test/", "--insecure-http"),
+        ("ftp://a.test/", "https://"),
     ],
 )
 def test_the_hint_fits_the_reason_for_which_a_url_is_refused(url: str, hint: str) -> None:

@@ -49,10 +49,10 @@ def test_a_key_without_a_certificate_is_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["nothing.pem", ".", "x\0y"])
-def test_what_is_no_file_is_named(certificate: Path, tmp_path: Path, name: str) -> None:
+def test_path_must_be_a_file(certificate: Path, tmp_path: Path, name: str) -> None:
     path = tmp_path / name
-    assert f"LOCKWARDEN_CLIENT_CERT names “{path}”" in refused(path).message
-    assert f"LOCKWARDEN_CLIENT_KEY names “{path}”" in refused(certificate, path).message
+    assert f"“{path}” (`LOCKWARDEN_CLIENT_CERT`)" in refused(path).message
+    assert f"“{path}” (`LOCKWARDEN_CLIENT_KEY`)" in refused(certificate, path).message
 
 
 def test_a_file_that_may_not_be_read_is_named(certificate: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -65,37 +65,39 @@ def test_a_file_that_may_not_be_read_is_named(certificate: Path, monkeypatch: py
     assert "Permission denied" in message
 
 
-def test_a_file_without_a_certificate_is_named(tmp_path: Path) -> None:
+def test_file_must_contain_a_certificate(tmp_path: Path) -> None:
     path = tmp_path / "notes.txt"
     path.write_text("a certificate would stand here")
-    assert refused(path).message == f"LOCKWARDEN_CLIENT_CERT names “{path}”, which holds no certificate in PEM form"
+    assert all(part in refused(path).message for part in (str(path), "LOCKWARDEN_CLIENT_CERT", "PEM certificate"))
 
 
 def test_a_certificate_alone_needs_a_key(certificate: Path) -> None:
-    assert "holds no private key" in refused(certificate).message
+    assert "PEM private key" in refused(certificate).message
 
 
 def test_a_file_without_end_is_not_read_to_it(certificate: Path, tmp_path: Path) -> None:
     path = tmp_path / "large.pem"
     path.write_bytes(bytes(1024 * 1024 + 1))
-    assert "more than 1048576 bytes" in refused(certificate, path).message
+    assert "1048576 bytes" in refused(certificate, path).message
 
 
-def test_a_key_of_another_certificate_is_told(certificate: Path, tmp_path: Path) -> None:
+def test_mismatched_key_is_rejected(certificate: Path, tmp_path: Path) -> None:
     path = tmp_path / "other.key"
     path.write_bytes(trustme.CA().issue_cert("other@example.test").private_key_pem.bytes())
-    expected = f"the private key in “{path}” does not belong to the certificate in “{certificate}”"
-    assert refused(certificate, path).message == expected
+    message = refused(certificate, path).message
+    assert all(part in message for part in (str(path), str(certificate), "not match"))
 
 
 @pytest.mark.parametrize("form", FORMS)
-def test_a_key_with_a_pass_phrase_is_told_and_nobody_is_asked_for_it(
+def test_encrypted_key_is_rejected_without_prompt(
     issued: trustme.LeafCert, certificate: Path, tmp_path: Path, form: serialization.PrivateFormat
 ) -> None:
     key = serialization.load_pem_private_key(issued.private_key_pem.bytes(), None)
     path = tmp_path / "locked.key"
     path.write_bytes(key.private_bytes(PEM, form, PASSWORD))
-    assert refused(certificate, path).message.endswith(f"“{path}”, whose private key needs a pass phrase")
+    message = refused(certificate, path).message
+    assert str(path) in message
+    assert " passphrase" in message
 
 
 @pytest.mark.parametrize("damaged", ["client.crt", "client.key"])

@@ -206,7 +206,7 @@ def test_gzip_that_ends_too_early_or_is_damaged_is_an_error() -> None:
     with pytest.raises(TruncatedEncodingError):
         asyncio.run(inflate([packed[:-1]], "gzip"))
     for wrong in (packed[:-8] + b"12345678", packed + b"trailing bytes", b"plain text"):
-        with pytest.raises(EncodingError, match="damaged"):
+        with pytest.raises(EncodingError, match="corrupt"):
             asyncio.run(inflate([wrong], "gzip"))
 
 

@@ -138,13 +138,13 @@ def test_files_hold_one_bundle_one_a_line_or_a_forges_answer() -> None:
 @table(
     ("data", "why"),
     [
-        (b"", "not JSON"),
-        (b"{}", "is no Sigstore bundle"),
-        (b"x\ny\n", "not JSON"),
+        (b"", "not valid JSON"),
+        (b"{}", "Sigstore bundle"),
+        (b"x\ny\n", "not valid JSON"),
         (b'{"attestations":[{"bundle_url":"https://x.example.test"}]}', "without its bundle"),
         (b'{"attestations":["x"]}', "without its bundle"),
-        (text({"messageSignature": {}}), "message digest that is no base64"),
-        (text({"dsseEnvelope": {"payload": b64(b"[]")}}), "is no JSON object"),
+        (text({"messageSignature": {}}), "message digest"),
+        (text({"dsseEnvelope": {"payload": b64(b"[]")}}), "JSON object"),
     ],
 )
 def test_other_files_are_refused(data: bytes, why: str) -> None:
@@ -160,20 +160,20 @@ def test_subjects_that_are_none_are_about_nothing(subject: object) -> None:
 
 def test_a_vast_bundle_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(given, "MAX_BUNDLE_BYTES", 10)
-    with pytest.raises(EvidenceError, match="more than 10 bytes"):
+    with pytest.raises(EvidenceError, match="10 bytes"):
         parse_attestation_bundles(text(about("0" * 64)), "x")
 
 
-def test_files_are_read_and_what_cannot_be_used_is_told(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_read_attestation_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "good.json").write_bytes(text(about("0" * 64)))
     (tmp_path / "bad.json").write_bytes(b"{}")
     (only,) = read_attestations(["good.json"], directory=tmp_path)
     assert isinstance(only, AttestationBundle)
-    for name, why in (("gone.json", "there is no file"), ("bad.json", "no Sigstore bundle"), (".", "it is a folder")):
+    for name, why in (("gone.json", "not found"), ("bad.json", "Sigstore bundle"), (".", "directory")):
         with pytest.raises(InputError, match=why):
             read_attestations([name], directory=tmp_path)
     monkeypatch.setattr(given_attestations, "MAX_BUNDLES", 1)
-    with pytest.raises(InputError, match="there are 2 bundles"):
+    with pytest.raises(InputError, match="too many"):
         read_attestations(["good.json"] * 2, directory=tmp_path)
     monkeypatch.setattr(given_attestations, "MAX_BYTES", 10)
     with pytest.raises(InputError, match="larger than the limit"):

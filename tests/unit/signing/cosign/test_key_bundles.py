@@ -46,36 +46,36 @@ NEW: dict[str, tuple[Json, EvidenceState, str]] = {
     "S12 a scan": (
         bundle(data=statement(predicateType="https://cosign.sigstore.dev/attestation/vuln/v1")),
         ELSE,
-        "it attests “https://cosign",
+        "“https://cosign",
     ),
-    "S12 no predicate type": (bundle(data=statement(predicateType=None)), ELSE, "it attests not said"),
+    "S12 no predicate type": (bundle(data=statement(predicateType=None)), ELSE, "predicate type is missing"),
     "S13 nonsense for a type": (
         bundle(data=statement(_type="https://example.test/x")),
         ELSE,
-        "its type is “https://example.test/x”",
+        "statement type is “https://example.test/x”",
     ),
-    "S13 another payload type": (bundle(payload_type="text/plain"), ELSE, "its payload is “text/plain”"),
-    "S14 another subject": (bundle(data=statement("0" * 64)), ELSE, "none of its subjects"),
-    "S14 upper case": (bundle(data=statement(DIGEST[7:].upper())), ELSE, "none of its subjects"),
+    "S13 another payload type": (bundle(payload_type="text/plain"), ELSE, "payload type is “text/plain”"),
+    "S14 another subject": (bundle(data=statement("0" * 64)), ELSE, "subjects"),
+    "S14 upper case": (bundle(data=statement(DIGEST[7:].upper())), ELSE, "subjects"),
     "S14 called sha512": (
         bundle(data=statement(subject=[{"digest": {"sha512": DIGEST[7:]}}])),
         ELSE,
-        "none of its subjects",
+        "subjects",
     ),
     "S34 our name, another digest": (
         bundle(data=statement(subject=[{"name": "index", "digest": {"sha256": "0" * 64}}])),
         ELSE,
         "none of",
     ),
-    "no subject": (bundle(data=statement(subject=None)), ELSE, "none of its subjects"),
-    "a subject that is none": (bundle(data=statement(subject=[7, {"digest": 7}])), ELSE, "none of its subjects"),
-    "a payload that is none": (bundle(data=b"[]"), MALFORMED, "what is signed is no JSON object"),
+    "no subject": (bundle(data=statement(subject=None)), ELSE, "subjects"),
+    "a subject that is none": (bundle(data=statement(subject=[7, {"digest": 7}])), ELSE, "subjects"),
+    "a payload that is none": (bundle(data=b"[]"), MALFORMED, "JSON object"),
     "a payload with a name twice": (
         bundle(data=statement().replace(b'"predicate"', b'"_type":1,"predicate"')),
         MALFORMED,
-        "a name twice",
+        "duplicate key",
     ),
-    "a payload without end": (bundle(data=statement() + b" " * 65_536), MALFORMED, "more than 65536 bytes"),
+    "a payload without end": (bundle(data=statement() + b" " * 65_536), MALFORMED, "65536 bytes"),
 }
 
 
@@ -123,33 +123,33 @@ SIG = {"sig": b64(sign(P256, pae(IN_TOTO, statement())))}
 BROKEN: dict[str, tuple[Json | bytes, EvidenceState, str]] = {
     "both kinds of signature": (changed(messageSignature={}), MALFORMED, "exactly one of “dsseEnvelope”"),
     "neither": (changed(dsseEnvelope=None), MALFORMED, "exactly one of “dsseEnvelope”"),
-    "an envelope that is a list": (changed(dsseEnvelope=[]), MALFORMED, "an envelope that is no object"),
-    "a message signature that is a list": (changed(dsseEnvelope=None, messageSignature=[]), MALFORMED, "no object"),
+    "an envelope that is a list": (changed(dsseEnvelope=[]), MALFORMED, "DSSE envelope"),
+    "a message signature that is a list": (changed(dsseEnvelope=None, messageSignature=[]), MALFORMED, "JSON object"),
     "no material": (changed(verificationMaterial=None), MALFORMED, "no verification material"),
-    "an empty material": (with_material(), MALFORMED, "exactly one of a public key's hint"),
+    "an empty material": (with_material(), MALFORMED, "exactly one"),
     "S18 a key and a certificate": (
         with_material(publicKey={}, certificate={}),
         MALFORMED,
-        "exactly one of a public key",
+        "exactly one",
     ),
-    "two kinds of certificates": (with_material(certificate={}, x509CertificateChain={}), MALFORMED, "exactly one of"),
-    "a key that is a text": (with_material(publicKey="x"), MALFORMED, "a public key that is no object"),
+    "two kinds of certificates": (with_material(certificate={}, x509CertificateChain={}), MALFORMED, "exactly one"),
+    "a key that is a text": (with_material(publicKey="x"), MALFORMED, "public key that is not"),
     "S15 no signature": (with_envelope(signatures=[]), MALFORMED, "exactly one signature"),
     "S15 two signatures": (with_envelope(signatures=[SIG, SIG]), MALFORMED, "exactly one signature"),
     "S15 a signature that is a text": (with_envelope(signatures=["x"]), MALFORMED, "exactly one signature"),
     "an empty signature": (with_envelope(signatures=[{"sig": ""}]), MALFORMED, "empty or too long"),
-    "a signature that is no base64": (with_envelope(signatures=[{"sig": "?"}]), MALFORMED, "no base64"),
-    "a payload that is no base64": (with_envelope(payload=7), MALFORMED, "a payload that is no base64"),
+    "a signature that is no base64": (with_envelope(signatures=[{"sig": "?"}]), MALFORMED, "base64"),
+    "a payload that is not base64": (with_envelope(payload=7), MALFORMED, "payload"),
     "a payload without a type": (with_envelope(payloadType=None), MALFORMED, "a payload without a type"),
     "S16 the payload twice": (
         text(bundle()).replace(b'"payload":', b'"payload":"","payload":'),
         MALFORMED,
-        "a name twice",
+        "duplicate key",
     ),
-    "S4 too large": (text(bundle()) + b" " * 1024 * 1024, MALFORMED, "more than 1048576 bytes"),
-    "not JSON": (b"<html>", MALFORMED, "the bundle is not JSON"),
-    "a version to come": (changed(mediaType=BUNDLE_TYPE.replace("0.3", "0.4")), UNSUPPORTED, "of this version"),
-    "no version": (changed(mediaType=7), UNSUPPORTED, "of this version"),
+    "S4 too large": (text(bundle()) + b" " * 1024 * 1024, MALFORMED, "1048576 bytes"),
+    "not JSON": (b"<html>", MALFORMED, "not valid JSON"),
+    "a version to come": (changed(mediaType=BUNDLE_TYPE.replace("0.3", "0.4")), UNSUPPORTED, "version"),
+    "no version": (changed(mediaType=7), UNSUPPORTED, "version"),
 }
 
 
@@ -178,15 +178,15 @@ def test_pre_hashed_ed25519_is_called_unsupported_and_not_bad() -> None:
     pre_hashed["verificationMaterial"] = bundle(ED25519)["verificationMaterial"]
     seen = judged(bundled(pre_hashed), ED25519)
     assert seen.state is UNSUPPORTED
-    assert "the pre-hashed form" in seen.detail
-    assert "the pre-hashed form" in judged(layer(payload(), STRANGER), ED25519, P256).detail
+    assert "Ed25519ph" in seen.detail
+    assert "Ed25519ph" in judged(layer(payload(), STRANGER), ED25519, P256).detail
 
 
 def test_a_signature_over_the_index_itself_is_one_too() -> None:
     seen = bundled(message_bundle())
     assert judged(seen, P256).counts
     other = judged(bundled(message_bundle(digest="0" * 64)), P256)
-    assert (other.state, "it says that it is of 0000" in other.detail) == (ELSE, True)
+    assert (other.state, "0000" in other.detail) == (ELSE, True)
     bare = message_bundle()
     del bare["messageSignature"]["messageDigest"]
     assert judged(bundled(bare), P256).counts

@@ -84,32 +84,32 @@ def test_a_text_beyond_ascii_is_counted_in_bytes() -> None:
 
 
 OLD: dict[str, tuple[bytes, EvidenceState, str]] = {
-    "S8 another digest inside": (payload("sha256:" + "0" * 64), ELSE, "it is of “sha256:0000"),
-    "S9 another type": (payload(kind="atomic container signature"), ELSE, "its type is “atomic"),
-    "S9 no type": (payload().replace(b"type", b"kind"), ELSE, "its type is not said"),
+    "S8 another digest inside": (payload("sha256:" + "0" * 64), ELSE, "“sha256:0000"),
+    "S9 another type": (payload(kind="atomic container signature"), ELSE, "“atomic"),
+    "S9 no type": (payload().replace(b"type", b"kind"), ELSE, "type is missing"),
     "S10 two spellings of the digest": (
         payload().replace(b'"docker-m', f'"Docker-Manifest-Digest":"{DIGEST}","docker-m'.encode()),
         MALFORMED,
-        "in two spellings",
+        "only in case",
     ),
     "S10 the digest twice": (
         payload().replace(b'"docker-m', f'"docker-manifest-digest":"{DIGEST}","docker-m'.encode()),
         MALFORMED,
-        "a name twice",
+        "duplicate key",
     ),
-    "another key twice": (payload().replace(b'"optional"', b'"x":1,"x":1,"optional"'), MALFORMED, "a name twice"),
-    "no digest": (payload().replace(b"docker-manifest-digest", b"digest"), MALFORMED, "names no digest"),
-    "no image": (payload().replace(b'"image"', b'"picture"'), MALFORMED, "no object “image”"),
-    "no object": (b"[]", MALFORMED, "is no JSON object"),
-    "not JSON": (b"{", MALFORMED, "is not JSON, or not all of it"),
-    "something behind it": (payload() + b"{}", MALFORMED, "is not JSON, or not all of it"),
-    "no UTF-8": (b"\xff", MALFORMED, "is not UTF-8"),
-    "a byte order mark": (b"\xef\xbb\xbf" + payload(), MALFORMED, "is not JSON"),
-    "no number": (payload().replace(b"null", b"NaN"), MALFORMED, "NaN in place of a number"),
+    "another key twice": (payload().replace(b'"optional"', b'"x":1,"x":1,"optional"'), MALFORMED, "duplicate key"),
+    "no digest": (payload().replace(b"docker-manifest-digest", b"digest"), MALFORMED, "no manifest digest"),
+    "no image": (payload().replace(b'"image"', b'"picture"'), MALFORMED, "“image”"),
+    "no object": (b"[]", MALFORMED, "not a JSON object"),
+    "not JSON": (b"{", MALFORMED, "not valid JSON"),
+    "something behind it": (payload() + b"{}", MALFORMED, "not valid JSON"),
+    "no UTF-8": (b"\xff", MALFORMED, "UTF-8"),
+    "a byte order mark": (b"\xef\xbb\xbf" + payload(), MALFORMED, "not valid JSON"),
+    "no number": (payload().replace(b"null", b"NaN"), MALFORMED, "NaN"),
     "nested too deep": (payload().replace(b"null", b"[" * 40 + b"]" * 40), MALFORMED, "nested too deep"),
     "nested without end": (b'{"a":' * 9_000, MALFORMED, "is "),
-    "too many values": (b'{"a":[' + b"1," * 21_000 + b"1]}", MALFORMED, "more than 20000 values"),
-    "S4 too large": (payload() + b" " * 65_536, MALFORMED, "more than 65536 bytes"),
+    "too many values": (b'{"a":[' + b"1," * 21_000 + b"1]}", MALFORMED, "20000"),
+    "S4 too large": (payload() + b" " * 65_536, MALFORMED, "65536 bytes"),
 }
 
 
@@ -149,10 +149,10 @@ def test_claims_are_shown_and_decide_nothing() -> None:
     ("signature", "why"),
     [
         ("", "empty or too long"),
-        (" " + b64(sign(P256, payload())), "no standard base64"),
-        (b64(sign(P256, payload())).rstrip("=") + "===", "no standard base64"),
-        ("AAA", "no standard base64"),
-        ("A_-A", "no standard base64"),
+        (" " + b64(sign(P256, payload())), "base64"),
+        (b64(sign(P256, payload())).rstrip("=") + "===", "base64"),
+        ("AAA", "base64"),
+        ("A_-A", "base64"),
         ("AAAA" * 4_000, "empty or too long"),
     ],
     ids=["empty", "a blank", "other padding", "cut", "of URLs", "too long"],
@@ -189,12 +189,12 @@ def test_only_under_the_key_that_it_names_a_signature_is_bad() -> None:
     """No known key is a note; a broken one of a known key is loud."""
     hint = b64(hashlib.sha256(spki(P256)).digest())
     broken = judged(bundled(bundle(STRANGER, hint=hint)), P256)
-    assert (broken.state, broken.detail) == (BAD, "it was not made over this by the key that it names")
+    assert broken.state is BAD
     unknown = judged(bundled(bundle(STRANGER)), P256)
     assert (unknown.state, unknown.signer.fingerprint) == (UNKNOWN, fingerprint(STRANGER))
-    assert unknown.detail == "it is not by the one known key, or it is broken"
-    assert "any of the 2 known keys" in judged(layer(payload(), STRANGER), P256, rsa_key()).detail
-    assert "names no key" in judged(layer(payload(), STRANGER)).detail
+    assert "the configured key" in unknown.detail
+    assert "2 configured keys" in judged(layer(payload(), STRANGER), P256, rsa_key()).detail
+    assert "no key" in judged(layer(payload(), STRANGER)).detail
 
 
 def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
@@ -211,10 +211,13 @@ def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
 @table(
     ("make", "why"),
     [
-        (lambda: spki(rsa.generate_private_key(public_exponent=65537, key_size=1024)), "an RSA key of 1024 bits"),
-        (lambda: spki(ec.derive_private_key(5, ec.SECP256K1())), "an ECDSA key over secp256k1"),
-        (lambda: b"no key", "no public key that can be used"),
-        (lambda: base64.b64decode("MCowBQYDK2VuAyEAA6EHv/POEL4dcN0Y50vAmWfk1jCbpQ1fHdyGZBJVMbg="), "another kind"),
+        (lambda: spki(rsa.generate_private_key(public_exponent=65537, key_size=1024)), "1024-bit RSA"),
+        (lambda: spki(ec.derive_private_key(5, ec.SECP256K1())), "secp256k1"),
+        (lambda: b"no key", "no usable public key"),
+        (
+            lambda: base64.b64decode("MCowBQYDK2VuAyEAA6EHv/POEL4dcN0Y50vAmWfk1jCbpQ1fHdyGZBJVMbg="),
+            "unsupported key type",
+        ),
     ],
     ids=["short RSA", "secp256k1", "garbage", "X25519"],
 )

@@ -146,7 +146,7 @@ def test_several_tokens_without_a_promise_are_unsupported(monkeypatch: pytest.Mo
     asked: Callable[..., by_identity.IdentityOutcome] = lambda *_: by_identity.IdentityOutcome(state=EvidenceState.GOOD)  # noqa: E731
     monkeypatch.setattr(by_identity, "_run_sigstore", asked)
     outcome = by_identity._verify_at_signing_time(b"", b"", {}, BundleParts(), DIGEST)
-    assert (outcome.state, "several time-stamps" in outcome.detail) == (EvidenceState.UNSUPPORTED, True)
+    assert (outcome.state, "multiple timestamps" in outcome.detail) == (EvidenceState.UNSUPPORTED, True)
 
 
 @pytest.mark.parametrize("end", ["never", 7, "2026-13-01T00:00:00Z"])

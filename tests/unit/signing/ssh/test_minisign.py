@@ -69,18 +69,18 @@ def with_line(number: int, data: bytes) -> str:
 @table(
     ("text", "why"),
     [
-        ("", "lines"),
-        (GOOD + "x", "lines"),
-        (GOOD.removeprefix("un"), "lines"),
-        ("\n".join(LINES[:3]), "lines"),
+        ("", "format"),
+        (GOOD + "x", "format"),
+        (GOOD.removeprefix("un"), "format"),
+        ("\n".join(LINES[:3]), "format"),
         (GOOD.replace(LINES[1], LINES[1] + "="), "base64"),
         (GOOD.replace(LINES[1], "ü" * 8), "base64"),
-        (GOOD.replace(LINES[3], LINES[3][:-3] + chr(ord(LINES[3][-3]) + 1) + "=="), "usual spelling"),
+        (GOOD.replace(LINES[3], LINES[3][:-3] + chr(ord(LINES[3][-3]) + 1) + "=="), "non-canonical"),
         (with_line(1, b"ED" + bytes(8 + 63)), "length"),
         (with_line(3, bytes(63)), "length"),
     ],
 )
-def test_whatever_is_not_spelt_as_one_is_malformed(text: str, why: str) -> None:
+def test_malformed_signature_is_rejected(text: str, why: str) -> None:
     with pytest.raises(MalformedError, match=why):
         read_minisign_signature(text)
 

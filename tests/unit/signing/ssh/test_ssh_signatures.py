@@ -79,29 +79,29 @@ GOOD = ED.fields(DOCUMENT)
 @table(
     ("text", "why"),
     [
-        ("", "no whole armor"),
-        (ED.over(DOCUMENT)[1:], "no whole armor"),
-        (ED.over(DOCUMENT) + "x", "no whole armor"),
-        (ED.over(DOCUMENT) * 2, "no whole armor"),
-        (" " + ED.over(DOCUMENT), "no whole armor"),
-        (ED.over(DOCUMENT).replace("U1NI", "U1N ", 1), "no whole armor"),
+        ("", "ASCII armour"),
+        (ED.over(DOCUMENT)[1:], "ASCII armour"),
+        (ED.over(DOCUMENT) + "x", "ASCII armour"),
+        (ED.over(DOCUMENT) * 2, "ASCII armour"),
+        (" " + ED.over(DOCUMENT), "ASCII armour"),
+        (ED.over(DOCUMENT).replace("U1NI", "U1N ", 1), "ASCII armour"),
         (ED.over(DOCUMENT).replace("U1NI", "U1N=", 1), "base64"),
-        (armored(b""), "no whole armor"),
-        (armored(b"SSHSIX" + GOOD[6:]), "does not begin as one"),
-        (armored(GOOD[:-1]), "ends in the middle"),
-        (armored(GOOD + b"\0"), "goes on after its end"),
-        (armored(ED.fields(DOCUMENT, hash_name="sha1")), "the hash sha1"),
-        (armored(ED.fields(DOCUMENT, hash_name="")), "no name"),
-        (armored(ED.fields(DOCUMENT, namespace="")), "no name"),
-        (armored(ED.fields(DOCUMENT, namespace="a b")), "no name"),
+        (armored(b""), "ASCII armour"),
+        (armored(b"SSHSIX" + GOOD[6:]), "SSHSIG"),
+        (armored(GOOD[:-1]), "truncated"),
+        (armored(GOOD + b"\0"), "trailing data"),
+        (armored(ED.fields(DOCUMENT, hash_name="sha1")), "sha1"),
+        (armored(ED.fields(DOCUMENT, hash_name="")), "invalid name"),
+        (armored(ED.fields(DOCUMENT, namespace="")), "invalid name"),
+        (armored(ED.fields(DOCUMENT, namespace="a b")), "invalid name"),
         (armored(ED.fields(DOCUMENT, reserved=b"x")), "reserved"),
         (armored(replace(ED, blob=string(b"ssh-ed25519") + string(b"1" * 31)).fields(DOCUMENT)), "32 bytes"),
-        (armored(replace(ED, blob=ED.blob + b"\0").fields(DOCUMENT)), "goes on after its end"),
-        (armored(replace(ED, blob=b"\0" * 20_000).fields(DOCUMENT)), "more than 16384 bytes"),
+        (armored(replace(ED, blob=ED.blob + b"\0").fields(DOCUMENT)), "trailing data"),
+        (armored(replace(ED, blob=b"\0" * 20_000).fields(DOCUMENT)), "16384 bytes"),
         (armored(replace(ED, sign=lambda _: string(b"ssh-ed25519") + string(b"1")).fields(DOCUMENT)), "64 bytes"),
     ],
 )
-def test_whatever_is_not_spelt_as_one_is_malformed(text: str, why: str) -> None:
+def test_malformed_signature_is_rejected(text: str, why: str) -> None:
     with pytest.raises(MalformedError, match=why):
         read_ssh_signature(text)
 
@@ -113,7 +113,7 @@ def test_whatever_is_not_spelt_as_one_is_malformed(text: str, why: str) -> None:
 def test_a_number_has_one_spelling(numbers: bytes) -> None:
     signer = ecdsa("nistp256")
     wrong = replace(signer, sign=lambda _: string(signer.name.encode()) + string(numbers))
-    with pytest.raises(MalformedError, match=r"number|middle"):
+    with pytest.raises(MalformedError, match=r"integer|truncated"):
         read_ssh_signature(wrong.over(DOCUMENT))
 
 
@@ -123,9 +123,9 @@ CURVE = ecdsa("nistp256")
 @pytest.mark.parametrize(
     ("blob", "why"),
     [
-        (CURVE.blob.replace(b"nistp256", b"nistp384", 1), "the curve nistp256"),
-        (CURVE.blob[:-65] + b"\x02" + CURVE.blob[-64:], "no point"),
-        (string(b"ecdsa-sha2-nistp256") + string(b"nistp256") + string(b"\4" * 64), "no point"),
+        (CURVE.blob.replace(b"nistp256", b"nistp384", 1), "curve nistp256"),
+        (CURVE.blob[:-65] + b"\x02" + CURVE.blob[-64:], "point"),
+        (string(b"ecdsa-sha2-nistp256") + string(b"nistp256") + string(b"\4" * 64), "point"),
     ],
     ids=by_reason,
 )
@@ -142,13 +142,13 @@ def test_a_key_is_a_point_of_the_curve_that_it_names(blob: bytes, why: str) -> N
         (replace(ED, blob=string(b"ecdsa-sha2-nistp224") + ED.blob), "nistp224"),
         (rsa("ssh-rsa"), "SHA-1"),
         (rsa("rsa-sha2-1024"), "rsa-sha2-1024"),
-        (rsa(bits=1024), "1024 bits"),
+        (rsa(bits=1024), "1024-bit"),
         (replace(ED, sign=lambda data: rsa().sign(data)), "rsa-sha2-512"),
         (replace(CURVE, sign=lambda data: string(b"webauthn-" + CURVE.name.encode()) + string(b"")), "webauthn"),
     ],
     ids=by_reason,
 )
-def test_what_is_of_another_kind_is_unsupported_and_named(signer: Signer, why: str) -> None:
+def test_unsupported_algorithm_is_reported(signer: Signer, why: str) -> None:
     with pytest.raises(UnsupportedError, match=why):
         read_ssh_signature(signer.over(DOCUMENT))
 
@@ -173,7 +173,7 @@ def test_a_checkout_may_convert_the_ends_of_lines() -> None:
 def test_a_key_in_a_file_is_of_the_type_that_is_written_before_it() -> None:
     kind, blob = ED.public.split()
     assert parse_ssh_key_fields(kind, blob).fingerprint == ED.fingerprint
-    with pytest.raises(MalformedError, match="is called ssh-rsa"):
+    with pytest.raises(MalformedError, match="ssh-rsa"):
         parse_ssh_key_fields("ssh-rsa", blob)
 
 
