@@ -166,7 +166,11 @@ class _SettingsParser:
         value = document.get(name, [])
         if isinstance(value, list) and all(isinstance(element, str) for element in value):
             return tuple(value)
-        self._add_error(name, f"expected a list of strings, got {_describe_type(value)}", f'use `{name} = ["…"]`')
+        actual = _describe_type(value)
+        if isinstance(value, list):
+            invalid = [element for element in value if not isinstance(element, str)]
+            actual += f" containing {_describe_type(invalid[0])}"
+        self._add_error(name, f"expected a list of strings, got {actual}", f'use `{name} = ["…"]`')
         return ()
 
     def _read_table(self, document: Mapping[str, Any], name: str) -> dict[str, str]:

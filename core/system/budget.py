@@ -14,6 +14,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -90,8 +91,9 @@ class Budget:
             self._occurrences += len(hashes)
             self._total.hashes += len(new)
             return
+        count = format_count(len(hashes), "hash", "hashes")
         raise NoAnswerError(
-            f"ignored a document with {len(hashes)} hashes because it would exceed the limit of {reason}",
+            f"ignored a document with {count} because it would exceed the limit of {reason}",
             stage=stage,
             code=ProblemCode.TOO_MANY_HASHES,
             hint=_HINT,

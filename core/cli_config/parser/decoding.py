@@ -158,6 +158,7 @@ def _decode_integer(value: Value, name: str) -> int:
         number = _parse_integer(value.value)
         if number is not None:
             return number
+        raise DecodeProblem(value.line, f"“{name}” is not a valid 64-bit integer")
     raise _build_type_error(value, name, "a 64-bit integer")
 
 
