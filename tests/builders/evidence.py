@@ -39,9 +39,9 @@ from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 LINUX = Platform("linux", "amd64")
 MADE = datetime(2026, 11, 1, 12, tzinfo=UTC)
-_COMPUTED = re.compile(r"computed on \S+ from (.*?) by whoever made the evidence, and not here")
+_COMPUTED = re.compile(r"computed on \S+ by the evidence bundle's author, not locally,")
 _MATCHED = re.compile(
-    r"\bmatch(?:es)? bytes of \S+ with the digest that the source promises, which were not fetched again"
+    r"\bmatch(?:es)? a cached package with the source's checksum \(hashed \S+, not downloaded again\)"
 )
 _PLACE = re.compile(r"(?<![\w:/.-])/[^\s“”]+")
 _OF_AGE = frozenset({"computed_on", "recorded", "evidence", "configuration", "location", "credentials", "token_hosts"})
@@ -126,10 +126,10 @@ def ageless(value: Any) -> Any:
         case dict():
             return {name: ageless(each) for name, each in value.items() if name not in _OF_AGE}
         case list():
-            told = (each for each in value if not (isinstance(each, str) and each.startswith("recorded on ")))
+            told = (each for each in value if not (isinstance(each, str) and each.startswith("recorded by ")))
             return [ageless(each) for each in told]
         case str():
-            same = _MATCHED.sub("match", _COMPUTED.sub(r"computed here from \1", value)).replace("matches", "match")
+            same = _MATCHED.sub("match", _COMPUTED.sub("computed locally", value)).replace("matches", "match")
             return _PLACE.sub("(a local path)", same)
         case _:
             return value

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import socket
 import threading
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -136,3 +137,11 @@ def everything(https_server: HttpsServer, three_providers: ThreeProviders, passw
 def home(lockwarden: Lockwarden) -> Path:
     """The home folder of the installed command."""
     return Path(lockwarden.environment["HOME"])
+
+
+@pytest.fixture
+def refusing_address() -> Iterator[str]:
+    """A reserved loopback HOST:PORT that refuses connections."""
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{reserved.getsockname()[1]}"

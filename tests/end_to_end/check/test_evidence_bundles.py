@@ -164,7 +164,7 @@ def test_who_vouches_decides_what_counts_and_changed_evidence_is_refused(desk: D
     data = desk.bundle.read_bytes()
     sign = ("ssh-keygen", "-q", "-Y", "sign", "-n", "evidence@lockwarden", "-f", desk.outside / "id")
     subprocess.run([*sign, desk.bundle], check=True, capture_output=True)
-    assert "you named nobody who may vouch" in desk.check(expected=3, form="text").out
+    assert "no allowed signers are configured" in desk.check(expected=3, form="text").out
     assert locked(desk.vouched(expected=0), "one") == {"confirmed"}
     policy.write_text(
         f'signing_key "{ed25519().fingerprint}" {{\n  scheme    = "sshsig"\n  owner     = "Build team"\n'

@@ -132,15 +132,15 @@ class TestKeys:
 
 class TestDemo:
     def test_piped_verbose_demo_prints_every_scenario_verdict(
-        self, lockwarden: Lockwarden, demo_world: DemoWorld, tmp_path: Path
+        self, lockwarden: Lockwarden, demo_world: DemoWorld, tmp_path: Path, refusing_address: str
     ) -> None:
-        done = lockwarden.run("demo", "-v", folder=tmp_path, expected=1, HTTPS_PROXY="http://127.0.0.1:9")
+        done = lockwarden.run("demo", "-v", folder=tmp_path, expected=1, HTTPS_PROXY=f"http://{refusing_address}")
         for verdict in VERDICTS:
             assert verdict in done.out
         assert done.out.splitlines()[-1].startswith("Exit code 1: findings")
         assert list(lockwarden.temporary.iterdir()) == []
         assert not Path(lockwarden.environment["XDG_CACHE_HOME"]).exists()
-        table = done.out[done.out.index("Every hash") : done.out.index("What each provider shows")]
+        table = done.out[done.out.index("All hashes") : done.out.index("Lockwarden demo:")]
         told: dict[tuple[str, str], str] = {}
         address = ""
         for words in map(str.split, table.splitlines()):
@@ -357,7 +357,8 @@ class TestUsage:
             (tmp_path / folder).mkdir(parents=True)
             (tmp_path / folder / ".terraform.lock.hcl").write_text("")
         done = lockwarden.run("check", folder=tmp_path, expected=2)
-        assert "there is one below, infra/prod/.terraform.lock.hcl: take all below with --recursive (-r)" in done.err
+        assert "infra/prod/.terraform.lock.hcl" in done.err
+        assert "--recursive" in done.err
 
 
 class TestLockWithoutWriting:
@@ -369,7 +370,7 @@ class TestLockWithoutWriting:
         tried = lockwarden.run(*asked, "--dry-run", "--diff", folder=workspace.folder, expected=0)
         assert workspace.lock_file.read_bytes() == before
         assert ".terraform.lock.hcl: would be written" in tried.out
-        shown = tried.out[tried.out.index("  @@ ") : tried.out.rindex(".terraform.lock.hcl: Nothing")]
+        shown = tried.out[tried.out.index("  @@ ") : tried.out.index("✓ ")]
         (tmp_path / "patch").write_text("".join(f"{line[2:]}\n" for line in shown.splitlines()))
         done = lockwarden.run(*asked, folder=workspace.folder, expected=0)
         assert done.out.splitlines()[0] == ".terraform.lock.hcl: written"

@@ -62,13 +62,13 @@ def test_a_real_merge_is_resolved_to_what_a_fresh_lock_gives(
     assert "|||||||" in before.decode()
 
     told = lockwarden.run("check", *ASKED, folder=folder, expected=2).err
-    assert "“lockwarden resolve” shows what each side locks" in told
+    assert "lockwarden resolve" in told
 
     shown = lockwarden.run("resolve", *ASKED, folder=folder, expected=0)
     assert "ours 1.4.0, line" in shown.out
     assert "✗ 1 unexplained" in shown.out
     assert "→ 1.5.0, the higher version: 5 confirmed hashes" in shown.out
-    assert "Nothing was written; --write does that" in shown.out
+    assert "--write" in shown.out
     assert merge.lock_file.read_bytes() == before
 
     done = lockwarden.run("resolve", *ASKED, "--write", "--format", "json", folder=folder, expected=0).report
@@ -91,7 +91,7 @@ def test_a_real_merge_is_resolved_to_what_a_fresh_lock_gives(
     assert (fresh / LOCK).read_text().replace(block(three, AMD, ARM), block(three, AMD)) == made
 
     again = lockwarden.run("resolve", *ASKED, folder=folder, expected=0)
-    assert again.out == f"{LOCK}: nothing to resolve in it\n"
+    assert again.out == f"{LOCK}: nothing to resolve\n"
 
 
 def test_broken_markers_are_passed_over_for_what_the_index_has(
@@ -109,16 +109,14 @@ def test_broken_markers_are_passed_over_for_what_the_index_has(
     torn = merge.lock_file.read_text().replace("=======\n", "")
     merge.lock_file.write_text(torn)
     shown = lockwarden.run("resolve", *ASKED, "--write", folder=folder, expected=0)
-    assert "unmerged in git's index" in shown.out
+    assert "unmerged in the Git index" in shown.out
     assert merge.lock_file.read_text() == text_of(block(release, ARM, WINDOWS), block(two, AMD))
 
     merge.repository.git("add", LOCK)
     merge.lock_file.write_text(torn)
     done = lockwarden.run("resolve", *ASKED, folder=folder, expected=2)
-    assert (
-        "the markers of its merge conflict do not fit together: a conflict ends here without a second side" in done.err
-    )
-    assert done.out == f"{LOCK}: it cannot be resolved\n"
+    assert "missing `=======`" in done.err
+    assert done.out == f"{LOCK}: cannot be resolved\n"
 
 
 @pytest.fixture
@@ -151,9 +149,9 @@ def test_a_branch_that_is_merged_brings_no_policy_by_which_its_own_side_is_judge
     folder, before = merge.repository.folder, merge.lock_file.read_bytes()
     asked = ("--platform", AMD, "--platform", ARM)
     done = lockwarden.run("resolve", *asked, "--write", folder=folder, expected=1, TF_CLI_CONFIG_FILE=CONFIGURATION)
-    assert f"{CONFIGURATION} counts as it is at HEAD, not as it is in the working tree" in done.err
-    assert "nothing is confirmed of registry.example.test/acme/one" in done.out
-    assert "this change changes the policy .lockwarden.hcl; what counts here is what HEAD has" in done.err
+    assert f"{CONFIGURATION} from HEAD" in done.err
+    assert "✗ 1.4.0, the only version: cannot be locked" in done.out
+    assert "policy .lockwarden.hcl, which has no effect" in done.err
     assert merge.lock_file.read_bytes() == before
 
 
@@ -163,8 +161,8 @@ def test_a_branch_that_is_merged_configures_no_source_that_the_screen_asks_of_it
     merge = taking_the_pin_away
     folder, before = merge.repository.folder, merge.lock_file.read_bytes()
     with lockwarden.in_terminal(folder=folder, TF_CLI_CONFIG_FILE=CONFIGURATION) as terminal:
-        terminal.wait_for(b"counts as it is at HEAD", seconds=PATIENCE)
-        terminal.wait_for(b"nothing is confirmed", seconds=PATIENCE)
+        terminal.wait_for(b"ignoring", seconds=PATIENCE)
+        terminal.wait_for(b"no confirmed hashes", seconds=PATIENCE)
         terminal.press(b"qq")
         terminal.process.wait(timeout=PATIENCE)
     assert "/v1/providers/acme/one/versions" in {request.path for request in registry_of_both.journal.requests}
@@ -181,7 +179,7 @@ def test_nothing_is_written_of_which_nothing_is_confirmed(
     before = (tmp_path / LOCK).read_bytes()
     shown = lockwarden.run("resolve", "--source", "direct", "--write", folder=tmp_path)
     assert shown.code in {1, 3}
-    assert "Nothing can be written: nothing is confirmed of registry.example.test/acme/one" in shown.out
+    assert "✗ 99.0.0, the higher version: cannot be locked" in shown.out
     assert (tmp_path / LOCK).read_bytes() == before
     lockwarden.run("resolve", "--source", "direct", "--offline", "--write", folder=tmp_path, expected=3)
     assert (tmp_path / LOCK).read_bytes() == before

@@ -54,7 +54,7 @@ def test_sarif_names_a_lock_file_as_git_does_by_whichever_link_it_was_named(
 
 def test_no_report_is_written_through_a_folder_that_is_a_link(change: PullRequest, tmp_path: Path) -> None:
     done = change.check("--report=sarif:reports/x.sarif", expected=2)
-    assert "reports is a symbolic link, and nothing is written through it" in done.err
+    assert "reports is a symlink" in done.err
     assert [*(tmp_path / "outside").iterdir()] == []
 
 
@@ -68,7 +68,7 @@ def test_a_lock_file_out_of_the_working_tree_is_not_written(
     change.lock_file.unlink()
     change.lock_file.symlink_to(elsewhere)
     done = change.lockwarden.run("lock", folder=change.folder, expected=2)
-    assert "leads out of the working tree" in done.err
+    assert "outside the working tree" in done.err
     assert elsewhere.read_bytes() == before
 
 
@@ -78,6 +78,6 @@ def test_a_cache_in_the_working_tree_follows_no_link(change: PullRequest, tmp_pa
     (change.folder / "lockwarden").symlink_to(outside)
     folder = str(change.folder)
     done = change.lockwarden.run("check", folder=change.folder, XDG_CACHE_HOME=folder, XDG_STATE_HOME=folder)
-    assert "a folder of the working tree is a symbolic link" in done.err
+    assert "is a symlink" in done.err
     assert [*outside.iterdir()] == []
     assert stat.S_IMODE(outside.stat().st_mode) == 0o755

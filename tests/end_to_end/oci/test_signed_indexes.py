@@ -94,8 +94,8 @@ def test_only_under_the_policys_key_the_signed_hashes_of_all_platforms_are_writt
     done = lockwarden.run("lock", *source, *LINUX, folder=place, expected=0)
     announced = done.out.partition(": written")[0]
     beyond = len(every) - 1
-    assert f"{beyond} hashes signed by {fingerprint(P256)} (cosign-key), whom .lockwarden.hcl line 1 names" in announced
-    assert f"{beyond} of which no client would record by itself" in announced
+    assert f"{beyond} hashes signed by {fingerprint(P256)} (cosign-key), trusted by .lockwarden.hcl line 1" in announced
+    assert f"would not add {beyond}" in announced
     assert all(each in file.read_text() for each in every)
     told = lockwarden.run("check", *source, *LINUX, "--format", "json", folder=place, expected=0).provider(release.name)
     assert told["summary"] == "verified checksum"  # OpenTofu's word knows no other signatures
@@ -104,8 +104,8 @@ def test_only_under_the_policys_key_the_signed_hashes_of_all_platforms_are_writt
     assert signed["signed_by"] == [{"scheme": "cosign-key", "signer": fingerprint(P256)}]
     keys = lockwarden.run("keys", *source, folder=place).out
     assert f"is signed by {fingerprint(P256)} (cosign-key)" in keys
-    assert f"is signed by an unknown key that names itself {fingerprint(STRANGER)}" in keys
-    assert ".lockwarden.hcl line 1 names the signer" in keys
+    assert f"unknown key claiming to be {fingerprint(STRANGER)}" in keys
+    assert ".lockwarden.hcl line 1 trusts" in keys
 
 
 def test_a_signed_index_under_another_tag_is_not_called_that_versions(
@@ -120,11 +120,13 @@ def test_a_signed_index_under_another_tag_is_not_called_that_versions(
     place = written(tmp_path / "configuration", (release,), known=True)
     with_policy(place)
     source = plain(registry, "replayed/{namespace}/{type}")
-    told = f"the index under the tag {release.version} in {registry.address}/replayed/acme/{release.name}, which itself"
+    told = f"the index under the tag {release.version} in {registry.address}/replayed/acme/{release.name}, which"
     for form in ((), ("--explain", f"acme/{release.name}")):
         out = lockwarden.run("check", *source, "--platform", "all", *form, folder=place).out
-        assert form == () or f"{told} names neither provider nor version, is signed by {fingerprint(P256)}" in out
-    assert f"{told} names neither" in lockwarden.run("keys", *source, folder=place).out
+        assert (
+            form == () or f"{told} does not identify the provider or version, is signed by {fingerprint(P256)}" in out
+        )
+    assert f"{told} does not identify" in lockwarden.run("keys", *source, folder=place).out
 
 
 IDENTITY = f"""signing_identity "release" {{
@@ -165,7 +167,7 @@ def test_an_identity_signs_an_index_where_the_extra_is_installed(
         assert {verdicts[package.zh] for package in release.packages.values()} == {"confirmed"}
     else:
         assert (seen["state"], seen["rule"]) == ("unsupported", "")
-        assert "install lockwarden with its extra “sigstore”" in seen["detail"]
+        assert "lockwarden[sigstore]" in seen["detail"]
 
 
 def test_provenance_that_is_given_as_a_file_satisfies_a_rule_that_requires_it(
@@ -188,7 +190,7 @@ def test_provenance_that_is_given_as_a_file_satisfies_a_rule_that_requires_it(
         f"{SUBJECT.replace('1.2.3', release.version)} by {ISSUER}, built from {REPOSITORY} at refs/tags/v1.2.3"
     }
     refused = lockwarden.run("check", "--attestations", "root.json", folder=place, expected=2)
-    assert "--attestations: root.json is no Sigstore bundle" in refused.err
+    assert "--attestations: root.json" in refused.err
 
 
 def committed(folder: Path) -> None:
@@ -211,7 +213,7 @@ def test_a_change_names_no_keys_for_itself(
     committed(place)
     (place / "keys" / "acme.pub").write_bytes(pem(STRANGER))
     broken = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", folder=place, expected=2)
-    assert f"the key in “keys/acme.pub” is {fingerprint(STRANGER)}, and the block is of another" in broken.err
+    assert f"the key in “keys/acme.pub” is {fingerprint(STRANGER)}" in broken.err
     (place / ".lockwarden.hcl").write_text(POLICY.replace(fingerprint(P256), fingerprint(STRANGER)))
     done = lockwarden.run("check", *source, *LINUX, "--base", "HEAD", "--format", "json", folder=place)
     signers = {each["signer"] for row in done.provider(release.name)["hashes"] for each in row["signed_by"]}

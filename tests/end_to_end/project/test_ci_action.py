@@ -55,7 +55,7 @@ def run(runner: Runner, **inputs: str) -> tuple[subprocess.CompletedProcess[str]
 def test_a_change_that_is_well_ends_with_0_and_a_short_summary(runner: Runner) -> None:
     done, summary, outputs = run(runner, base="HEAD")
     assert done.returncode == 0, done.stdout
-    assert "Nothing to object to" in summary.splitlines()[0]
+    assert summary.splitlines()[-1].startswith("**Passed**")
     assert outputs == "exit-code=0\n"
 
 
@@ -112,8 +112,8 @@ def test_a_hash_that_a_pull_request_plants_ends_the_job_and_is_in_the_summary_an
     base = evaluated(default_of("base"), {"github.base_ref": "main"})
     done, summary, outputs = run(runner, base=base, sarif_file=str(tmp_path / "report.sarif"))
     assert done.returncode == 1, done.stdout
-    assert "Changes against refs/remotes/origin/main" in done.stdout
-    assert "Do not commit yet" in summary
+    assert "compared with refs/remotes/origin/main" in done.stdout
+    assert "**Failed**" in summary
     assert PLANTED in summary
     assert outputs == "exit-code=1\n"
     report = json.loads((tmp_path / "report.sarif").read_text())
@@ -212,19 +212,20 @@ def test_the_hook_and_the_action_look_at_modules_where_they_are_told_to(change: 
     change.write({"infra/main.tf": secret, "other/main.tf": "", "other/--help.tf": secret})
     done = as_pre_commit(change, ["infra/main.tf"], id_=MODULES)
     assert done.code == 1, done.out + done.err
-    assert "infra/main.tf:2  m  error: secret in a module's address" in done.out
+    assert "error[module-secret]: module m" in done.out
+    assert "--> infra/main.tf:2" in done.out
     assert LOCK not in done.out.splitlines()[0]
     done = as_pre_commit(change, ["other/--help.tf", ".lockwarden/modules.hcl"], id_=MODULES)
     assert done.code == 1, done.out + done.err
     done = as_pre_commit(change, [f"infra/{LOCK}"], args=["--offline", "--"], id_=MODULES)
-    assert f"infra/{LOCK}: Not everything was checked" in done.out
-    assert "modules of infra: Do not commit yet" in done.out
+    assert f"--> infra/{LOCK}:" in done.out.partition("warning[unchecked]")[2]
+    assert "✗ modules of infra" in done.out
     assert all(re.search(hook("files", MODULES), each) for each in ("a.tofu", "x/a.tf.json", "a.tftest.hcl"))
     assert not re.search(hook("files", MODULES), "README.md")
     assert "s3cret" not in done.out + done.err
 
     _, summary, outputs = run(runner, base="HEAD", modules="true")
-    assert "secret in a module" in summary
+    assert "error[module-secret]" in summary
     assert outputs == "exit-code=1\n"
 
 
@@ -249,8 +250,10 @@ def test_a_folder_that_is_called_like_an_option_is_none_to_the_hook(
     change.write({f"{name}/{LOCK}": text for name in names} | {f"victim/{LOCK}": "# theirs\n"})
     done = as_pre_commit(change, [f"{name}/{LOCK}" for name in names])
     assert done.code == 1, done.out + done.err
-    for name in names:
-        assert f"{name}/{LOCK}: Do not commit yet" in done.out
+    (error,) = (block for block in done.out.split("\n\n") if block.startswith("error[disowned]"))
+    assert f"{len(names)} locations in {len(names)} files" in error
+    for name in names[:5]:
+        assert f"--> {name}/{LOCK}:" in error
     assert (change.folder / "victim" / LOCK).read_text() == "# theirs\n"
 
 

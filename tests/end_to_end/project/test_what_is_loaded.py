@@ -95,7 +95,6 @@ UNUSED = {
         "registry_metadata",
         "reports.text.hash_table",
         "reports.model.json_values",
-        "reports.text.wrapping",
         "reports.model.module_findings",
         "modules.rules.review",
         "approvals.signed_approvals",

@@ -241,7 +241,8 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
                 assert (h1, size) == expected, name
                 assert made == {key: was[key] for key in was if key not in {"h1", "size"}}
         assert new == old
-    assert "conflict: providers/a/acme/wrongsize.json: 1.0.0 linux_amd64 has 7 bytes already" in ended.out
+    conflicts = [line for line in ended.out.splitlines() if "conflict: providers/a/acme/wrongsize.json" in line]
+    assert ["1.0.0 linux_amd64" in line and " 7 bytes" in line for line in conflicts] == [True], ended.out[-700:]
 
     # What may pass is asked again by the next run; nothing else is, and what was done stays.
     after = backfilled.files
@@ -252,7 +253,7 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
         "plainredirect"
     }
     assert backfilled.files == after
-    assert "settled before as missing: 2 packages" in again.out
+    assert "recorded as missing: 2 packages" in again.out
     assert backfilled.lockwarden.leftovers() == []
 
 
@@ -262,10 +263,10 @@ def test_budgets_shards_and_hosts_bound_a_run_and_several_journals_are_applied_t
     made = Registry([target(f"p{number}") for number in range(6)])
     backfilled.serve(made)
     limited = backfilled.backfill("--step", "run", "--max-packages", "2", expected=3)
-    assert "the budget of packages is spent" in limited.out
+    assert "limit of packages" in limited.out
     assert backfilled.asked == 2
     refused = backfilled.backfill("--step", "run", "--host", "elsewhere.example.test", expected=0)
-    assert "not asked for, because its host is not among those that may be asked: 4 targets" in refused.out
+    assert "not allowed: 4 targets" in refused.out
     for number in (1, 2):
         journals = ("--journal", f"{number}.jsonl", "--journal", JOURNAL)
         backfilled.backfill("--step", "run", "--shard", f"{number}/2", *journals, expected=0)
@@ -279,31 +280,31 @@ def test_budgets_shards_and_hosts_bound_a_run_and_several_journals_are_applied_t
     line: dict[str, Any] = json.loads((backfilled.journal).read_text().splitlines()[0])
     (backfilled.folder / "3.jsonl").write_text(json.dumps(line | {"h1_archive": SAMPLE_H1, "worker": "odd"}) + "\n")
     told = backfilled.backfill(*together, "--journal", "3.jsonl", expected=2)
-    assert "contradict each other" in told.err
+    assert "conflicting" in told.err
     assert SAMPLE_H1 in told.err
     (backfilled.folder / "4.jsonl").write_text("{\n" + json.dumps(line) + "\n")
     told = backfilled.backfill("--journal", "4.jsonl", expected=2)
-    assert "4.jsonl:1: the journal is damaged here" in told.err
+    assert "4.jsonl:1: corrupt" in told.err
     assert backfilled.asked == 6
 
 
-def test_words_that_cannot_be_used_are_told_in_a_sentence(backfilled: RegistryRun) -> None:
+def test_invalid_arguments_fail_with_a_hint(backfilled: RegistryRun) -> None:
     backfilled.serve(Registry([target("one")]))
     for arguments, words in {
-        ("--shard", "3/2"): "“3/2” is not NUMBER/OF",
-        ("--max-bytes", "lots"): "“lots” is not a size",
-        ("--host-requests", "99"): "--host-requests takes 1 to 30",
-        ("--jobs", "0"): "--jobs: 0 is not a number",
-        ("--workers", "1", "--scheduler", "tcp://127.0.0.1:1"): "exclude each other",
+        ("--shard", "3/2"): "“3/2”",
+        ("--max-bytes", "lots"): "“lots”",
+        ("--host-requests", "99"): "1 to 30",
+        ("--jobs", "0"): "--jobs:",
+        ("--workers", "1", "--scheduler", "tcp://127.0.0.1:1"): "cannot be combined",
     }.items():
         told = backfilled.backfill(*arguments, expected=2)
         assert words in told.err
         assert "hint:" in told.err
     other = backfilled.folder.parent / "home"
     told = backfilled.lockwarden.run("registry", "backfill", ".", folder=other, expected=2)
-    assert "is no folder with the metadata of a registry" in told.err
+    assert "no registry metadata" in told.err
     with JournalWriter(backfilled.journal):
-        assert "another run writes to the journal" in backfilled.backfill(expected=2).err
+        assert "in use" in backfilled.backfill(expected=2).err
     assert backfilled.asked == 0
 
 
@@ -313,7 +314,7 @@ def test_no_package_is_put_where_a_link_in_the_place_of_the_scratch_folder_leads
     before = sorted(mine.rglob("*"))
     link.symlink_to(mine)
     told = backfilled.backfill(expected=2)
-    assert f"{JOURNAL}.scratch cannot be made, where packages lie until they are hashed" in told.err
+    assert f"{JOURNAL}.scratch: File exists" in told.err
     assert sorted(mine.rglob("*")) == before
     assert backfilled.asked == 0
     link.unlink()

@@ -76,7 +76,7 @@ def goes_on(run: RegistryRun, journal: list[dict[str, object]], files: dict[str,
     run.server.settle()
     asked, torn = run.asked, bool(data) and not data.endswith(b"\n")
     ended = run.backfill(expected=0)
-    assert ("ended in the middle of a line" in ended.err) is torn
+    assert ("incomplete last line" in ended.err) is torn
     assert run.asked - asked == len(journal) - data.count(b"\n")
     assert without_times(run.journal) == journal
     assert run.files == files
@@ -160,14 +160,14 @@ def test_a_worker_that_is_killed_costs_only_what_it_was_doing(authority: Authori
         assert run.lockwarden.leftovers() == []
 
 
-def test_without_a_scheduler_or_its_library_a_sentence_tells_it(
-    backfilled: RegistryRun, monkeypatch: pytest.MonkeyPatch
+def test_unreachable_scheduler_or_missing_library_is_an_error(
+    refusing_address: str, backfilled: RegistryRun, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     backfilled.serve(made())
-    told = backfilled.backfill("--scheduler", "tcp://127.0.0.1:9", expected=2)
-    assert "no scheduler can be spoken to at tcp://127.0.0.1:9" in told.err
+    told = backfilled.backfill("--scheduler", f"tcp://{refusing_address}", expected=2)
+    assert f"scheduler at tcp://{refusing_address}" in told.err
     monkeypatch.setitem(__import__("sys").modules, "distributed", None)
     told = backfilled.backfill("--workers", "2", expected=2)
-    assert "needs Dask's “distributed”, which is not installed" in told.err
+    assert "`distributed`" in told.err
     assert "./lockwarden[cluster]" in told.err
     assert backfilled.asked == 0

@@ -71,7 +71,8 @@ def test_organisations_are_told_the_same_to_the_byte_whoever_fetched(
 
     here, asked_here = told()
     there, asked_there = told("--scheduler", cluster.address)
-    assert there == here
+    for remote_report, local_report in zip(there, here, strict=True):
+        assert remote_report == local_report
     assert asked_there == asked_here
     assert "410" in here[0]
     assert lockwarden.leftovers() == []
@@ -84,7 +85,8 @@ def test_a_backfill_on_a_scheduler_has_the_journal_of_one_in_this_process_and_go
     backfilled.backfill("--step", "run", "--journal", "here.jsonl", expected=0)
     backfilled.backfill("--step", "run", "--journal", "there.jsonl", "--scheduler", cluster.address, expected=0)
     here, there = (without_times(backfilled.folder / f"{name}.jsonl") for name in ("here", "there"))
-    assert there == here
+    for remote_report, local_report in zip(there, here, strict=True):
+        assert remote_report == local_report
     assert len(here) == 4
     # The scheduler goes away with two packages done: they are kept, and the others are done by the next run.
     (tmp_path / "dying").mkdir()
@@ -102,7 +104,7 @@ def test_a_backfill_on_a_scheduler_has_the_journal_of_one_in_this_process_and_go
 
         backfilled.server.serve(respond)
         ended = backfilled.backfill("--host-requests", "1", "--scheduler", dying.address, expected=2)
-    assert "hint: what is known so far is kept" in ended.err
+    assert "hint: progress was saved" in ended.err
     kept = backfilled.journal.read_bytes()
     assert kept.count(b"\n") == 2
     backfilled.server.serve(made().respond)
@@ -113,17 +115,17 @@ def test_a_backfill_on_a_scheduler_has_the_journal_of_one_in_this_process_and_go
     assert without_times(backfilled.journal) == here
 
 
-def test_an_organisation_whose_scheduler_dies_or_is_none_is_told_in_a_sentence(
-    lockwarden: Lockwarden, three_providers: ThreeProviders, served: HttpsServer, tmp_path: Path
+def test_organisation_reports_an_unreachable_or_lost_scheduler(
+    refusing_address: str, lockwarden: Lockwarden, three_providers: ThreeProviders, served: HttpsServer, tmp_path: Path
 ) -> None:
     clones = Clones(folder=tmp_path / "clones", environment=lockwarden.environment)
     clones.folder.mkdir()
     clones.make("a", {LOCK: lock_text(three_providers.releases)})
     words = ("organisation", "clones", *ASKED)
-    told = lockwarden.run(*words, "--scheduler", "tcp://127.0.0.1:9", folder=tmp_path, expected=2)
-    assert "no scheduler can be spoken to at tcp://127.0.0.1:9" in told.err
+    told = lockwarden.run(*words, "--scheduler", f"tcp://{refusing_address}", folder=tmp_path, expected=2)
+    assert f"scheduler at tcp://{refusing_address}" in told.err
     told = lockwarden.run(*words, "--scheduler", "x", "--workers", "2", folder=tmp_path, expected=2)
-    assert "--workers and --scheduler exclude each other" in told.err
+    assert "cannot be combined" in told.err
     with running_cluster(tmp_path, workers=1) as dying:
         world = of_world(three_providers.world())
 
@@ -134,5 +136,5 @@ def test_an_organisation_whose_scheduler_dies_or_is_none_is_told_in_a_sentence(
 
         served.serve(respond)
         told = lockwarden.run(*words, "--scheduler", dying.address, folder=tmp_path, expected=2)
-    assert "hint: what is known so far is kept" in told.err
+    assert "hint: progress was saved" in told.err
     assert told.out == ""

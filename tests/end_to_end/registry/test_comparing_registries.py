@@ -48,12 +48,12 @@ def test_what_is_the_same_at_both_and_what_is_not(
     (tmp_path / LOCK).write_text(HEADER + block(release, AMD))
     told = lockwarden.run(*ask, folder=tmp_path, expected=0)
     assert told.out.splitlines() == [
-        f"{LOCK}: the same at both",
+        f"{LOCK}: the registries match",
         f"  registry.example.test/acme/one 1.4.0: registry.example.test and {OTHER}",
         "    ✓ the same 3 platforms",
         f"    ✓ the same signers: {three_providers.key.fingerprint}",
-        "    ✓ 3 packages, same bytes",
-        "    ✓ 4 locked hashes, the same bytes at both",
+        "    ✓ 3 packages, identical",
+        "    ✓ 4 locked hashes, identical at both registries",
     ]
 
     (tmp_path / LOCK).write_text(HEADER + block(release, AMD) + block(three, AMD) + block(two, AMD))
@@ -72,8 +72,8 @@ def test_what_is_the_same_at_both_and_what_is_not(
     assert standings[two.packages[AMD].zh] == "other"
 
     page = lockwarden.run(*ask, "--format", "markdown", folder=tmp_path, expected=1).out
-    assert "| `registry.example.test/acme/two` | `1.4.0` | ✗ other | ✓ same | 0 of 3 the same bytes |" in page
+    assert "| `registry.example.test/acme/two` | `1.4.0` | ✗ different | ✓ same | 0 of 3 identical |" in page
     lockwarden.run("compare-registries", folder=tmp_path, expected=3)
     lockwarden.run(*ask, "--offline", folder=tmp_path, expected=3)
     wrong = lockwarden.run("compare-registries", "--host", OTHER, "--host", OTHER, folder=tmp_path, expected=2)
-    assert "is always the same as itself" in wrong.err
+    assert "with itself" in wrong.err

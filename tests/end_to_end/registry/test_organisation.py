@@ -124,29 +124,27 @@ def test_whatever_is_wrong_with_a_repository_is_told_in_its_row_and_the_others_a
     (planted,) = (each for each in done.report["findings"] if each["code"] == "disowned")
     assert planted["hash"] == MADE_UP
     assert [each["repository"] for each in planted["where"]] == ["sound@refs/heads/main", "sound"]
-    assert "not-cloned: error: there is no folder" in done.err
+    assert "not-cloned: error:" in done.err
     assert "/etc/hostname" not in done.out
     assert "`not-cloned`" in (clones.folder.parent / "report.md").read_text()
     assert done.report["exit_code"] == 2
 
 
-def test_a_run_that_finds_nothing_to_look_at_is_not_good_and_wrong_words_are_told(
-    clones: Clones, lockwarden: Lockwarden, tmp_path: Path
-) -> None:
+def test_empty_audit_and_invalid_arguments_exit_with_2(clones: Clones, lockwarden: Lockwarden, tmp_path: Path) -> None:
     clones.make("docs", {"README": "nothing\n"})
     done = lockwarden.run("organisation", "--offline", "clones", folder=tmp_path, expected=2)
-    assert done.out.startswith("No lock file was found: 1 repository, 0 lock files")
+    assert done.out.splitlines()[-1].startswith("No lock file was found: 1 repository, 0 lock files"), done.out
     (tmp_path / "empty.txt").write_text("# nothing\n")
     (tmp_path / "bytes.txt").write_bytes(b"caf\xe9")
     (tmp_path / LOCK).write_text("")
     for words, sentence in (
-        (("empty.txt",), "the list empty.txt names no repository"),
+        (("empty.txt",), "empty.txt is empty"),
         (("bytes.txt",), "is not UTF-8"),
-        ((LOCK,), "is a lock file, and no list of repositories"),
-        (("nowhere/*",), "“nowhere/*” fits nothing"),
-        (("clones", "--policy", "absent.hcl"), "there is no such file"),
-        (("clones", "--policy", "clones/docs/README"), "lies in the working tree of a repository that is looked at"),
-        (("clones", "--report", "sarif:x"), "FORM is one of text, json, markdown and html"),
+        ((LOCK,), "is a lock file"),
+        (("nowhere/*",), "“nowhere/*”"),
+        (("clones", "--policy", "absent.hcl"), "absent.hcl"),
+        (("clones", "--policy", "clones/docs/README"), "inside an audited repository"),
+        (("clones", "--report", "sarif:x"), "text, json, markdown and html"),
     ):
         told = lockwarden.run("organisation", "--offline", *words, folder=tmp_path, expected=2)
         assert sentence in told.err

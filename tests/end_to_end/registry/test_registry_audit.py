@@ -43,7 +43,7 @@ def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun
         json.dumps({"providers": [{"namespace": "acme", "name": "good", "version": "0.9.0", "reason": "x"}]})
     )
     (backfilled.folder / "providers" / "a" / "acme" / "broken.json").write_text("{")
-    assert "providers/a/acme/broken.json: Cannot be read: " in audit(backfilled, expected=2).out
+    assert re.search(r"acme/broken\.json .*\[metadata-unreadable\]", audit(backfilled, expected=2).out)
     (backfilled.folder / "providers" / "a" / "acme" / "broken.json").unlink()
 
     forms = [f"--report={form}:{form}.out" for form in ("json", "markdown", "sarif", "junit")]
@@ -64,11 +64,11 @@ def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun
     line = problems["providers/a/acme/half.json", "metadata-hash"]
     assert '"os": "linux"' in half[line]
     assert ("keys/a/alone/provider.asc", "metadata-key") in problems
-    assert ".: Nothing to object to: 3 metadata files, 4 versions (2 filled, 1 partly), 4 targets" in said.out
+    assert "3 metadata files, 4 versions (2 complete, 1 partial), 4 targets" in said.out
     for form in ("markdown", "sarif", "junit"):
         text = (backfilled.folder / f"{form}.out").read_text()
-        assert "and no size" in text
-        assert "must not be added" in text
+        assert "`size` is missing" in text
+        assert "blacklisted" in text
     results = json.loads((backfilled.folder / "sarif.out").read_text())["runs"][0]["results"]
     places = [result["locations"][0]["physicalLocation"] for result in results if result["ruleId"] == "metadata-hash"]
     assert [each["region"]["startLine"] for each in places] == [line]
@@ -83,13 +83,13 @@ def test_a_file_that_the_registrys_tools_read_in_another_way_is_an_error(backfil
     for name, value in (("Shasum", '"ee"'), ("\u017fhasum", '"ee"'), ("H1", f'"{SAMPLE_H1}"')):
         path.write_text(honest.replace('"h1":', f'"{name}": {value},\n          "h1":'))
         told = audit(backfilled, expected=1).out
-        assert re.search(f"“{name}” (stands twice|is “h1”) .*, so readers may differ in what it says", told)
+        assert re.search(rf"error\[metadata-form\].*ambiguous key: “{name}”", told)
     path.write_text(honest.replace('"h1":', '"H1":'))
     told = audit(backfilled, expected=1).out
-    assert "“H1” is “h1” to the registry's tools, which mind no case, so readers may differ in what it says" in told
-    assert "a target has a key “H1”, in another case than the registry's" in told
+    assert re.search(r"error\[metadata-form\].*“H1”.*“h1”", told)
+    assert re.search(r"warning\[metadata-form\].*“H1”", told)
     before = path.read_bytes()
-    assert "“H1” is “h1” to the registry's tools" in backfilled.backfill(expected=2).err
+    assert "ambiguous key: “H1”" in backfilled.backfill(expected=2).err
     assert path.read_bytes() == before
 
 
@@ -97,7 +97,7 @@ def test_what_a_link_or_a_folder_that_cannot_be_read_hides_is_told_and_never_pas
     backfilled: RegistryRun,
 ) -> None:
     backfilled.serve(Registry([filled("good")]))
-    assert "Nothing to object to" in audit(backfilled, expected=0).out
+    assert "Passed" in audit(backfilled, expected=0).out
     top, elsewhere = backfilled.folder, backfilled.folder.parent / "elsewhere"
     elsewhere.mkdir()
     (elsewhere / "evil.json").write_text('{"versions": []}')
@@ -106,11 +106,11 @@ def test_what_a_link_or_a_folder_that_cannot_be_read_hides_is_told_and_never_pas
     key.mkdir(parents=True)
     places = {
         # What stands there, and what of it is told, also where the registry's tools would read what it leads to.
-        top / "providers/a/acme/evil.json": "providers/a/acme/evil.json is a symbolic link, and was not followed",
-        top / "providers/e": "providers/e is a symbolic link, and was not followed",
-        key / "provider.asc": "it is a symbolic link, and was not followed: whether it has keys, and whose, is open",
-        top / "keys/e": "it is a symbolic link, and was not followed: whether it has keys, and whose, is open",
-        blacklist: "versions_blacklist.json is a symbolic link, and was not followed",
+        top / "providers/a/acme/evil.json": "providers/a/acme/evil.json is a symlink",
+        top / "providers/e": "providers/e is a symlink",
+        key / "provider.asc": "is a symlink",
+        top / "keys/e": "is a symlink",
+        blacklist: "versions_blacklist.json is a symlink",
     }
     for place, told in places.items():
         place.symlink_to(elsewhere / "evil.json" if place.suffix else elsewhere)
@@ -120,7 +120,7 @@ def test_what_a_link_or_a_folder_that_cannot_be_read_hides_is_told_and_never_pas
             assert told in backfilled.backfill(expected=2).err
         place.unlink()
     _too_deep(top / "other")
-    assert "cannot be read: File name too long" in audit(backfilled, expected=2).out
+    assert "File name too long" in audit(backfilled, expected=2).err
     assert backfilled.files == before
     assert backfilled.asked == 0
 
@@ -142,10 +142,8 @@ def test_a_sample_is_fetched_again_and_says_how_sure_it_makes(backfilled: Regist
     backfilled.serve(made)
     sampled = ("--sample", "5", "--seed", "7", "--host-starts", "1000")
     told = audit(backfilled, *sampled, expected=0)
-    assert (
-        "5 of 5 packages that were fetched again, of 8 that are filled, are as the metadata says (seed 7)" in told.out
-    )
-    assert "with 95% confidence at most 45.07% of all are wrong" in told.out
+    (note,) = (line for line in told.out.splitlines() if "[metadata-sampled]" in line)
+    assert all(value in note for value in ("5 of 5", "from 8", "seed 7", "95%", "45.07%"))
     first = sorted(request.path for request in backfilled.server.journal.requests)
     assert len(first) == 5
     audit(backfilled, *sampled, expected=0)
@@ -160,9 +158,10 @@ def test_a_sample_is_fetched_again_and_says_how_sure_it_makes(backfilled: Regist
         lambda host, path, headers: Response(status=404) if path == gone else made.respond(host, path, headers)
     )
     told = audit(backfilled, *sampled, expected=1)
-    assert f"it is conflict: the file has {SAMPLE_H1}, and it is {wrong.right_h1}" in told.out
-    assert "1 package of the sample could not be checked" in told.out
-    assert "3 of 4 packages that were fetched again" in told.out
+    (error,) = (line for line in told.out.splitlines() if "error[metadata-sample-differs]" in line)
+    assert error.index(SAMPLE_H1) < error.index(wrong.right_h1)
+    assert "[metadata-sample-open]: 1 " in told.out
+    assert "[metadata-sampled]: 3 of 4 " in told.out
     wrong.h1 = wrong.right_h1
     made.write(backfilled.folder)
     assert "metadata-sample-open" in audit(backfilled, *sampled, "--format", "json", expected=3).out
@@ -171,7 +170,7 @@ def test_a_sample_is_fetched_again_and_says_how_sure_it_makes(backfilled: Regist
     for made_target in made.targets:
         made_target.h1, made_target.size = "", 0
     made.write(backfilled.folder)
-    assert "no package could be drawn" in audit(backfilled, *sampled, expected=3).out
+    assert "[metadata-sample-open]" in audit(backfilled, *sampled, expected=3).out
 
 
 def test_metadata_is_audited_at_a_url_as_one_file_or_as_an_archive(backfilled: RegistryRun) -> None:
@@ -197,15 +196,15 @@ def test_metadata_is_audited_at_a_url_as_one_file_or_as_an_archive(backfilled: R
     backfilled.server.serve(respond)
     base = f"https://{HOST}"
     told = audit(backfilled, f"{base}/main/providers/a/acme/good.json", expected=0)
-    assert "1 metadata file, 1 version (1 filled, 0 partly)" in told.out
+    assert "1 metadata file, 1 version (1 complete, 0 partial)" in told.out
     told = audit(backfilled, f"{base}/main.tar.gz", expected=1)
     assert f"{base}/main.tar.gz/registry-main/providers/a/acme/half.json" in told.out
-    assert "it has an h1 and no size" in told.out
-    assert "answered 404" in audit(backfilled, f"{base}/main/providers/a/acme/gone.json", expected=2).err
-    assert "is not named like a metadata file" in audit(backfilled, f"{base}/x.json", expected=2).err
-    assert "no metadata can be had" in audit(backfilled, f"{base}/gone.tar.gz", expected=2).err
+    assert "error[metadata-hash]" in told.out
+    assert "404" in audit(backfilled, f"{base}/main/providers/a/acme/gone.json", expected=2).err
+    assert "not a metadata file" in audit(backfilled, f"{base}/x.json", expected=2).err
+    assert "404" in audit(backfilled, f"{base}/gone.tar.gz", expected=2).err
     told = audit(backfilled, f"{base}/deep.tar.gz", expected=2)
-    assert "it has more than 256 folders within each other, which is the limit" in told.err
+    assert "more than 256" in told.err
     assert backfilled.lockwarden.leftovers() == []
 
 

@@ -56,31 +56,30 @@ def replaced(
     return Replaced(tmp_path, release.packages[AMD], anew.packages[AMD], three_providers.key.fingerprint)
 
 
-def test_what_was_kept_is_held_against_what_is_given_out_now(lockwarden: Lockwarden, replaced: Replaced) -> None:
+def test_cached_package_is_compared_with_the_current_one(lockwarden: Lockwarden, replaced: Replaced) -> None:
     told = lockwarden.run("check", *ASKED, "--explain", "acme/one", folder=replaced.folder, expected=1).out
-    assert f"    {replaced.old.zh} is kept; locked are " in told
-    assert replaced.old.h1 in told.partition("is kept; locked are ")[2].splitlines()[0]
-    assert "the release was made anew: registry.example.test had it when it was asked on" in told
-    assert f"signed by the same key as then: {replaced.fingerprint}" in told
+    assert f"    {replaced.old.zh} is cached. Locked hashes: " in told
+    assert replaced.old.h1 in told.partition("is cached. Locked hashes: ")[2].splitlines()[0]
+    assert "republished: registry.example.test" in told
+    assert f"signed by the same key as before: {replaced.fingerprint}" in told
     assert f"seen at registry registry.example.test as {HOST}/acme/one 1.4.0 for {AMD}, last on" in told
-    assert f"✗ other files, beside the {AMD} package of today, which is the most like it" in told
+    assert f"✗ different files, compared with the closest current package ({AMD})" in told
     assert f"      - {replaced.old.zh}\n      + {replaced.new.zh}\n" in told
-    assert "changed: terraform-provider-one_v1.4.0 (the program, " in told
+    assert "changed: terraform-provider-one_v1.4.0 (" in told
 
 
 def test_on_the_screen_it_stands_among_everything_about_a_hash(lockwarden: Lockwarden, replaced: Replaced) -> None:
     with in_terminal((PROGRAM, *ASKED), folder=replaced.folder, environment=lockwarden.environment) as terminal:
         terminal.wait_for(b"disowned", seconds=PATIENCE)
         terminal.press(b"n\r")
-        terminal.wait_for(b"What earlier runs kept of its package", seconds=PATIENCE)
-        terminal.wait_for(b"the release was made anew", seconds=PATIENCE)
+        terminal.wait_for(b"republished", seconds=PATIENCE)
 
 
 def test_reports_tell_of_it_where_they_are_asked_for_more_and_something_is_kept(
     lockwarden: Lockwarden, replaced: Replaced
 ) -> None:
     verbose = lockwarden.run("check", *ASKED, "-v", folder=replaced.folder, expected=1).out
-    assert "Kept packages of hashes that nothing vouches for" in verbose
+    assert "Previously seen packages" in verbose
     (found,) = lockwarden.run("check", *ASKED, "-v", "--format", "json", folder=replaced.folder, expected=1).report[
         "rereleases"
     ]
@@ -115,24 +114,21 @@ def test_without_the_cache_the_journal_of_a_backfill_is_what_is_left_of_it(
     journal.write_bytes(encode_journal_line(line))
     with_journal = ("check", *ASKED, "--no-cache", "--journal", journal.name)
     told = lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=1).out
-    assert f"a backfill got other bytes from {url} on 2026-10-01: {replaced.new.zh}" in told
-    assert "? what is other today is not known: its bytes are not kept, only what a backfill saw of it" in told
-    assert "add -v" in lockwarden.run(*with_journal, folder=replaced.folder, expected=2).err
+    assert f"a different package from {url} on 2026-10-01: {replaced.new.zh}" in told
+    assert "? cannot compare" in told
+    assert "--verbose" in lockwarden.run(*with_journal, folder=replaced.folder, expected=2).err
     journal.write_text("{}\n")
-    assert (
-        "journal.jsonl:1: the journal is damaged here"
-        in lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=2).err
-    )
+    assert "journal.jsonl:1: corrupt" in lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=2).err
     journal.unlink()
-    assert "there is no journal" in lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=2).err
+    assert "journal.jsonl not found" in lockwarden.run(*with_journal, "-v", folder=replaced.folder, expected=2).err
 
 
-def test_two_packages_are_held_against_each_other(lockwarden: Lockwarden, replaced: Replaced) -> None:
+def test_package_diff_compares_two_packages(lockwarden: Lockwarden, replaced: Replaced) -> None:
     lockwarden.run("check", *ASKED, folder=replaced.folder, expected=1)  # keeps what is given out now, too
     (replaced.folder / "new.zip").write_bytes(replaced.new.archive)
     shown = lockwarden.run("package-diff", replaced.old.zh, "new.zip", folder=replaced.folder, expected=1).out
     assert shown.splitlines()[:5] == [
-        "other files",
+        "different files",
         f"  - {replaced.old.zh}, {len(replaced.old.archive)} bytes",
         f"    {replaced.old.h1}",
         f"  + {replaced.new.zh}, {len(replaced.new.archive)} bytes",
@@ -143,8 +139,8 @@ def test_two_packages_are_held_against_each_other(lockwarden: Lockwarden, replac
     ).report
     assert (report["relation"], report["files"]) == ("the same bytes", [])
     for wrong, why in (
-        (f"zh:{'0' * 64}", "is not among the packages that are kept"),
-        ("none.zip", "cannot be read"),
+        (f"zh:{'0' * 64}", "cache"),
+        ("none.zip", "cannot read none.zip"),
         (LOCK, f"{LOCK}: the file is not a zip archive"),
     ):
         assert why in lockwarden.run("package-diff", wrong, "new.zip", folder=replaced.folder, expected=2).err
