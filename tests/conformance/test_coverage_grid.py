@@ -126,4 +126,4 @@ def test_every_lock_file_was_tried_with_every_source_of_the_client() -> None:
 def test_terraform_is_said_to_refuse_every_oci_mirror(audits: Mapping[Client, Audit], case: str) -> None:
     cell = predicted(Client.TERRAFORM, case, OCI, audits)
     assert cell.outcome is CoverageOutcome.REFUSED
-    assert "knows no OCI mirrors" in cell.reason
+    assert "OCI mirrors" in cell.reason

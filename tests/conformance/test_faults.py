@@ -34,7 +34,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import Stage
 
-WORDS = {
+FATAL_STAGES = {
     "versions": Stage.VERSIONS,
     "metadata": Stage.METADATA,
     "sums": Stage.SUMS,
@@ -42,7 +42,7 @@ WORDS = {
     "index": Stage.INDEX,
     "archives": Stage.ARCHIVES,
 }
-"""What the errors call the stages whose failure leaves nothing to audit."""
+"""The stages whose failure leaves nothing to audit."""
 PACKAGES = frozenset({"package", "mirrorpackage"})
 NO_JSON = frozenset({"html", "empty", "badjson", "array"})
 ALTERED = frozenset({"trailing", "longer"})
@@ -193,7 +193,9 @@ def test_a_failure_is_a_problem_of_the_stage_that_failed(faced: dict[Fault, Face
         assert answer.platforms
         assert "package" in problems[0].message
     elif answer.outcome is Outcome.NO_ANSWER:
-        assert f"({WORDS[fault.stage]})" in problems[0].message
+        assert problems[0].cause is not None
+        assert problems[0].cause.stage is FATAL_STAGES[fault.stage]
+        assert FATAL_STAGES[fault.stage].label in problems[0].message
     else:
         assert fault.stage in {"sums", "signature"} or fault.fault == "s404"
 

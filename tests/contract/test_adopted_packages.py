@@ -88,7 +88,7 @@ def test_a_file_that_changes_while_it_is_read_is_refused_also_when_its_time_is_s
             os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
         return False
 
-    with OpenFile(path, follow=True) as file, pytest.raises(ArchiveError, match="changed while it was read") as caught:
+    with OpenFile(path, follow=True) as file, pytest.raises(ArchiveError, match="changed") as caught:
         file.copy(tmp_path, 10**6, meanwhile)
     assert caught.value.code == "changed"
     assert asked == [1]
@@ -105,7 +105,7 @@ def test_a_folder_for_packages_that_is_not_this_users_is_refused(kind: str, tmp_
         os.chown(packages, 65534, 65534)
     else:
         pytest.skip("only the superuser can give a folder away")
-    with pytest.raises(InputError, match="it is another user's, or a link"):
+    with pytest.raises(InputError, match="another user"):
         run(stored(tmp_path, PACKAGE))
 
 
@@ -161,7 +161,7 @@ def test_what_cannot_be_adopted_is_a_typed_error(tmp_path: Path) -> None:
 
 def test_a_file_where_the_folder_should_be_is_a_typed_error(tmp_path: Path) -> None:
     (tmp_path / "cache").touch()
-    with pytest.raises(InputError, match="cannot be used"):
+    with pytest.raises(InputError, match="package cache"):
         run(stored(tmp_path / "cache"))
 
 

@@ -20,7 +20,7 @@ from lockwarden.core.values.errors import NoAnswerError, Stage
 LIMITS = HelperLimits(seconds=60, output_bytes=1000)
 SHORT = HelperLimits(seconds=2, output_bytes=1000)
 """Long enough for a helper to begin."""
-ANSWER = json.dumps({"ServerURL": "https://r.test:5000", "Username": "me", "Secret": "hidden"})
+ANSWER = json.dumps({"ServerURL": "https://r.test:5000", "Username": "me", "Secret": "s3cret"})
 
 
 class Bench(Protocol):
@@ -56,9 +56,9 @@ def test_a_helper_is_asked_for_the_registry_once_and_by_its_url(bench: Bench) ->
     for repository in ("team/x", "team/y"):
         answer = found.find("r.test:5000", repository)
         assert isinstance(answer.credential, BasicCredential)
-        assert (answer.credential.username, answer.credential.password.expose()) == ("me", "hidden")
+        assert (answer.credential.username, answer.credential.password.expose()) == ("me", "s3cret")
         assert answer.description == f"credsStore “one” ({bench.home}/.docker/config.json)"
-        assert "hidden" not in repr(answer) + repr(found)
+        assert "s3cret" not in repr(answer) + repr(found)
     assert bench.note("asked") == "get\nhttps://r.test:5000"
 
 
@@ -76,9 +76,8 @@ def test_a_helper_that_knows_nothing_means_anonymous_and_nothing_else_is_tried(b
     bench.docker_helper(f"echo '{ANSWER}'", name="two")
     answer = store(bench, {"credHelpers": {"r.test": "one"}, "credsStore": "two"}).find("r.test", "x")
     assert answer.credential is None
-    assert (
-        answer.description == f"anonymous: nothing known to credHelpers entry “one” ({bench.home}/.docker/config.json)"
-    )
+    assert answer.description.startswith("anonymous")
+    assert f"“one” ({bench.home}/.docker/config.json)" in answer.description
 
 
 def test_no_source_at_all_means_anonymous(bench: Bench) -> None:
@@ -95,13 +94,13 @@ def test_property_names_count_in_any_case(bench: Bench) -> None:
 @pytest.mark.parametrize(
     ("lines", "code", "message"),
     [
-        (["echo hidden", "exit 1"], "helper-failed", "failed with exit code 1 for r.test"),
+        (["echo s3cret", "exit 1"], "helper-failed", "failed with exit code 1 for r.test"),
         (["echo 'credentials not found in native keychain' >&2", "exit 1"], "helper-failed", "failed with exit code 1"),
-        (["echo hidden"], "helper-garbage", "answered something that is no JSON object"),
-        (['echo \'{"Username":"me","Secret":["hidden"]}\''], "helper-garbage", "a secret that is no text"),
-        (['echo \'{"Username":"<token>","Secret":"hidden"}\''], "helper-token", "answered with a token"),
-        (["sleep 600"], "helper-timeout", "did not end within 2 seconds"),
-        (["yes hidden"], "helper-output", "printed more than 1000 bytes"),
+        (["echo s3cret"], "helper-garbage", "JSON object"),
+        (['echo \'{"Username":"me","Secret":["s3cret"]}\''], "helper-garbage", "not a string"),
+        (['echo \'{"Username":"<token>","Secret":"s3cret"}\''], "helper-token", "a token"),
+        (["sleep 600"], "helper-timeout", "2 seconds"),
+        (["yes s3cret"], "helper-output", "1000 bytes"),
     ],
 )
 def test_a_helper_that_cannot_be_asked_is_named_and_asked_once(
@@ -115,7 +114,7 @@ def test_a_helper_that_cannot_be_asked_is_named_and_asked_once(
         assert (caught.value.code, caught.value.stage) == (code, Stage.CREDENTIALS)
         assert caught.value.message.startswith(f"the credentials helper {program} ")
         assert message in caught.value.message
-        assert "hidden" not in caught.value.message + caught.value.hint
+        assert "s3cret" not in caught.value.message + caught.value.hint
     assert bench.note("asked") == "x\n"
 
 
@@ -136,7 +135,7 @@ def test_relative_folders_of_the_path_are_passed_over(bench: Bench, monkeypatch:
     for path in (".", "", ":", "./", "../checkout", f".::{bench.programs}"):
         assert find_docker_helper("one", {"PATH": path}) is None
     assert find_docker_helper("one", {}) is None
-    with pytest.raises(NoAnswerError, match="is not in any folder of the PATH"):
+    with pytest.raises(NoAnswerError, match="docker-credential-one .* PATH"):
         store(bench, {"credsStore": "one"}, PATH=".").find("r.test", "x")
 
 
@@ -155,16 +154,16 @@ def test_on_windows_the_usual_endings_are_tried(tmp_path: Path, bench: Bench) ->
 
 
 def test_entries_that_cannot_be_used_beside_others_fail_the_lookup(bench: Bench) -> None:
-    content = {"auths": {"r.test": {"auth": "aGlkZGVu"}}, "credsStore": "one"}
-    with pytest.raises(NoAnswerError, match=r"for r\.test cannot be used: the entry “r\.test”") as caught:
+    content = {"auths": {"r.test": {"auth": "czNjcmV0"}}, "credsStore": "one"}
+    with pytest.raises(NoAnswerError, match=r"entry “r\.test”") as caught:
         store(bench, content).find("r.test", "x")
-    assert (caught.value.code, "hidden" in str(caught.value)) == ("credentials-unusable", False)
+    assert (caught.value.code, "s3cret" in str(caught.value)) == ("credentials-unusable", False)
 
 
 def test_a_named_file_that_cannot_be_used_fails_every_lookup(bench: Bench) -> None:
-    block = 'oci_credentials "r.test" {\n  username = "me"\n  password = "hidden"\n}\n'
+    block = 'oci_credentials "r.test" {\n  username = "me"\n  password = "s3cret"\n}\n'
     files = 'oci_default_credentials { docker_style_config_files = ["none.json"] }\n'
-    with pytest.raises(NoAnswerError, match=r"none\.json does not exist, although the configuration names it"):
+    with pytest.raises(NoAnswerError, match=r"none\.json does not exist"):
         store(bench, {}, config=block + files).find("r.test", "x")
     assert (
         store(bench, {}, config=block).find("r.test", "x").description

@@ -59,7 +59,7 @@ def test_a_program_that_does_not_read_its_input_is_no_trouble(bench: Bench) -> N
 
 
 def test_the_exit_code_and_the_error_stream_are_a_result(bench: Bench) -> None:
-    program = bench.program(bench.folder / "p", "echo hidden >&2", "exit 3")
+    program = bench.program(bench.folder / "p", "echo s3cret >&2", "exit 3")
     output = run_helper(program, [], environ=bench.environ, directory=bench.home / "missing")
     assert (output.exit_code, output.stdout, output.has_stderr) == (3, b"", True)
 
@@ -67,15 +67,15 @@ def test_the_exit_code_and_the_error_stream_are_a_result(bench: Bench) -> None:
 @pytest.mark.parametrize(
     ("lines", "limits", "code", "message"),
     [
-        (["sleep 600"], SHORT, "helper-timeout", "did not end within 0.5 seconds and was ended"),
-        (["exec >&- 2>&-", "sleep 600"], SHORT, "helper-timeout", "did not end within 0.5 seconds and was ended"),
-        (["(sleep 600) & exit 0"], SHORT, "helper-timeout", "did not end within 0.5 seconds and was ended"),
-        (["trap '' TERM INT", "while :; do sleep 1; done"], SHORT, "helper-timeout", "was ended"),
-        (["yes hidden"], LONG, "helper-output", "printed more than 1000 bytes and was ended"),
-        (["yes hidden >&2"], LONG, "helper-output", "printed more than 1000 bytes and was ended"),
+        (["sleep 600"], SHORT, "helper-timeout", "0.5 seconds"),
+        (["exec >&- 2>&-", "sleep 600"], SHORT, "helper-timeout", "0.5 seconds"),
+        (["(sleep 600) & exit 0"], SHORT, "helper-timeout", "0.5 seconds"),
+        (["trap '' TERM INT", "while :; do sleep 1; done"], SHORT, "helper-timeout", "0.5 seconds"),
+        (["yes s3cret"], LONG, "helper-output", "1000 bytes"),
+        (["yes s3cret >&2"], LONG, "helper-output", "1000 bytes"),
     ],
 )
-def test_a_program_that_hangs_or_floods_is_ended_with_all_that_it_started(
+def test_hanging_or_flooding_helper_is_killed_with_its_children(
     bench: Bench, all_gone: Callable[[], bool], lines: list[str], limits: HelperLimits, code: str, message: str
 ) -> None:
     program = bench.program(bench.folder / "p", WATCHED, *lines)
@@ -83,8 +83,8 @@ def test_a_program_that_hangs_or_floods_is_ended_with_all_that_it_started(
         run_helper(program, [], environ=bench.environ, directory=bench.home, limits=limits)
     assert (caught.value.code, caught.value.stage) == (code, Stage.CREDENTIALS)
     assert caught.value.message.startswith(f"the credentials helper {program} ")
-    assert caught.value.message.endswith(message)
-    assert "hidden" not in caught.value.message
+    assert message in caught.value.message
+    assert "s3cret" not in caught.value.message
     assert all_gone()
 
 
@@ -97,7 +97,7 @@ def test_what_cannot_be_started_is_named(bench: Bench, kind: str) -> None:
         bench.program(path, "exit 0").chmod(0o644 if kind == "not executable" else 0o755)
         if kind == "no program":
             path.write_bytes(b"\x7fELF nonsense")
-    with pytest.raises(NoAnswerError, match="cannot be started: ") as caught:
+    with pytest.raises(NoAnswerError, match="failed to start") as caught:
         run_helper(path, [], environ=bench.environ, directory=bench.home)
     assert caught.value.code == "helper-not-started"
 

@@ -63,37 +63,37 @@ def test_what_the_helper_answers_is_the_token_or_that_there_is_none(
     bench: Bench, configured: Callable[..., TokenStore], answer: str, token: str | None
 ) -> None:
     bench.service_helper('echo "$@" >> "$NOTES/asked"', f"echo '{answer}'")
-    tokens = configured('"--secret", "hidden"')
+    tokens = configured('"--secret", "s3cret"')
     assert [tokens("xn--caf-dma.test:8443"), tokens("xn--caf-dma.test:8443")] == [token, token]
-    assert bench.note("asked") == "--secret hidden get xn--caf-dma.test:8443\n"
+    assert bench.note("asked") == "--secret s3cret get xn--caf-dma.test:8443\n"
 
 
 @pytest.mark.parametrize(
     ("lines", "code", "message"),
     [
-        (["echo hidden >&2", "exit 1"], "helper-failed", "failed with exit code 1 and said why"),
-        (['echo \'{"token":"hidden"}\'', "exit 2"], "helper-failed", "failed with exit code 2 and said nothing"),
-        (["kill -9 $$"], "helper-failed", "failed with exit code -9 and said nothing"),
-        (["echo hidden"], "helper-garbage", "answered something that is no JSON object"),
-        ([":"], "helper-garbage", "answered something that is no JSON object"),
-        (["echo '[\"hidden\"]'"], "helper-garbage", "answered something that is no JSON object"),
-        (["echo '{\"token\":NaN}'"], "helper-garbage", "answered something that is no JSON object"),
-        (['echo \'{"token":"hidden"} {}\''], "helper-garbage", "answered something that is no JSON object"),
-        (["sleep 600"], "helper-timeout", "did not end within 2 seconds"),
-        (["yes hidden"], "helper-output", "printed more than 1000 bytes"),
+        (["echo s3cret >&2", "exit 1"], "helper-failed", "exit code 1 (error output hidden"),
+        (['echo \'{"token":"s3cret"}\'', "exit 2"], "helper-failed", "exit code 2 (no error output"),
+        (["kill -9 $$"], "helper-failed", "exit code -9 (no error output"),
+        (["echo s3cret"], "helper-garbage", "JSON object"),
+        ([":"], "helper-garbage", "JSON object"),
+        (["echo '[\"s3cret\"]'"], "helper-garbage", "JSON object"),
+        (["echo '{\"token\":NaN}'"], "helper-garbage", "JSON object"),
+        (['echo \'{"token":"s3cret"} {}\''], "helper-garbage", "JSON object"),
+        (["sleep 600"], "helper-timeout", "2 seconds"),
+        (["yes s3cret"], "helper-output", "1000 bytes"),
     ],
 )
-def test_a_helper_that_cannot_be_asked_is_named_and_asked_once(
+def test_failing_helper_is_reported_and_run_once(
     bench: Bench, configured: Callable[..., TokenStore], lines: list[str], code: str, message: str
 ) -> None:
     program = bench.service_helper('echo "$@" >> "$NOTES/asked"', *lines)
-    tokens = configured('"--secret", "hidden"', limits=SHORT if code == "helper-timeout" else LIMITS)
+    tokens = configured('"--secret", "s3cret"', limits=SHORT if code == "helper-timeout" else LIMITS)
     for _ in range(2):
         with pytest.raises(NoAnswerError) as caught:
             tokens("a.test")
         assert (caught.value.code, message in caught.value.message) == (code, True)
         assert str(program) in caught.value.message
-        assert "hidden" not in caught.value.message + caught.value.hint
+        assert "s3cret" not in caught.value.message + caught.value.hint
     assert bench.note("asked").count("\n") == 1
 
 

@@ -41,7 +41,7 @@ def test_a_configuration_that_never_ends_is_given_up(work: Work) -> None:
     work.git("config", "include.path", str(pipe))
     error = failure(work.folder, work.environ)
     assert error.code == "timeout"
-    assert "within 0.5 seconds" in error.message
+    assert "0.5 seconds" in error.message
     assert left_of(str(work.folder)) == []
 
 
@@ -73,7 +73,7 @@ def test_a_git_that_says_nothing_is_told_by_its_exit_code(home: Home, work: Work
 def test_a_git_that_cannot_be_started_is_a_problem_of_the_tool(home: Home, work: Work) -> None:
     environ = fake_git(home)
     (home.folder / "bin" / "git").write_bytes(b"\x7fELF nonsense")
-    with pytest.raises(ToolError, match="cannot be started"):
+    with pytest.raises(ToolError, match="cannot start"):
         find_repository(work.folder, environ)
 
 

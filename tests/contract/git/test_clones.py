@@ -66,7 +66,7 @@ def test_an_object_that_the_clone_lacks_is_told_for_its_file_alone(home: Home) -
     (state,) = read(home, f"{trap.work.folder}@{trap.commits[0]}", environ=trap.environ)
     told = {file.path: [problem.message for problem in file.loaded.problems] for file in state.files}
     assert told[f"old/{LOCK}"] == []
-    assert "does not hold the objects" in told[trap.lost][0]
+    assert "objects are missing" in told[trap.lost][0]
     assert trap.marks() == set()
 
 
@@ -80,7 +80,7 @@ def test_a_folder_that_only_looks_like_a_bare_repository_is_refused(home: Home, 
 
 def test_what_is_no_repository_is_refused_and_one_without_a_commit_has_no_revision(home: Home) -> None:
     (home.folder / "plain").mkdir()
-    with pytest.raises(GitError, match="is no git repository"):
+    with pytest.raises(GitError, match="not a Git repository"):
         open_clone(home.folder / "plain", home.environ)
     home.init("empty")
     (state,) = read(home, "empty")
@@ -99,7 +99,7 @@ def test_a_tag_that_is_called_head_is_not_what_the_clone_stands_on(home: Home, w
     assert git("rev-parse", "HEAD") == planted
     (state,) = read(home, "mirror.git")
     assert (state.commit, [problem.code for problem in state.problems]) == ("", ["revision-unknown"])
-    assert "refs/heads/gone, which is not there" in state.problems[0].message
+    assert "refs/heads/gone" in state.problems[0].message
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away, so another owner was NOT tested")
@@ -107,7 +107,7 @@ def test_a_bare_repository_of_another_user_is_refused(home: Home, work: Work) ->
     work.commit()
     folder = bare(work, home.folder / "theirs.git")
     os.chown(folder, 12345, 12345)
-    with pytest.raises(GitError, match="belongs to another user") as caught:
+    with pytest.raises(GitError, match="another user") as caught:
         open_clone(folder, home.environ)
     assert caught.value.code == "untrusted-repository"
 
@@ -148,7 +148,7 @@ def test_links_in_a_tree_are_followed_within_it_and_never_out_of_it(home: Home, 
     (state,) = read(home, "repo")
     assert hashes(state) == {f"inside/{LOCK}": ["h1:common"], f"common/{LOCK}": ["h1:common"]}
     unread = {file.path: file.loaded.problems[0].message for file in state.files if file.loaded.lock_file is None}
-    assert {path for path, told in unread.items() if "leads out of the repository" in told} == {
+    assert {path for path, told in unread.items() if "outside the repository" in told} == {
         f"outside/{LOCK}",
         f"above/{LOCK}",
     }

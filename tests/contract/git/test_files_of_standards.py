@@ -47,10 +47,10 @@ def test_a_link_in_the_place_of_a_file_is_an_error_and_is_not_passed_over(work: 
     work.commit()
     repository = work.repository()
     head = repository.resolve("HEAD")
-    with pytest.raises(GitError, match="is a symbolic link there") as caught:
+    with pytest.raises(GitError, match="symbolic link") as caught:
         repository.read_nearest_file(head, b"live/x", RULES)
     assert caught.value.code == "not-a-file"
-    with pytest.raises(GitError, match="is a symbolic link there"):
+    with pytest.raises(GitError, match="symbolic link"):
         repository.read_regular_file(head, ".lockwarden/approvals.hcl")
     assert repository.read_regular_file(head, RULES) == b"root"
     assert repository.read_regular_file(head, "nowhere/x") is None

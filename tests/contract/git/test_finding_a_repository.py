@@ -38,7 +38,7 @@ def test_outside_every_repository_no_git_program_is_needed(home: Home) -> None:
 def test_a_missing_git_program_is_said_with_a_hint(work: Work) -> None:
     with pytest.raises(ToolError, match="git is not installed") as caught:
         find_repository(work.folder, {**work.environ, "PATH": str(work.folder)})
-    assert "install git" in caught.value.hint
+    assert "install Git" in caught.value.hint
 
 
 def test_a_git_program_in_the_working_tree_is_never_run(work: Work, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -165,7 +165,7 @@ def test_an_empty_or_broken_git_folder_is_an_error_and_not_the_repository_above(
 def test_a_working_tree_that_the_configuration_moves_elsewhere_is_an_error(home: Home, work: Work) -> None:
     work.commit()
     work.git("config", "core.worktree", str(home.folder))
-    with pytest.raises(GitError, match="for the working tree") as caught:
+    with pytest.raises(GitError, match="working tree") as caught:
         find_repository(work.folder, work.environ)
     assert "core.worktree" in caught.value.hint
 
@@ -177,7 +177,7 @@ def test_a_repository_of_another_user_is_refused_until_the_operator_allows_it(ho
     work.commit()
     for path in (work.folder, work.folder / ".git"):
         os.chown(path, 12345, 12345)
-    with pytest.raises(GitError, match="belongs to another user") as caught:
+    with pytest.raises(GitError, match="another user") as caught:
         find_repository(work.folder, work.environ)
     assert caught.value.code == "untrusted-repository"
     command = caught.value.hint.partition(": ")[2]
@@ -233,7 +233,7 @@ def test_a_pre_commit_hook_reads_the_last_commit_and_the_file_on_disk(work: Work
         "from lockwarden.core.git.repository import find_repository\n"
         f"path = pathlib.Path('live/../{LOCK}')\n"
         "repository = find_repository(path, os.environ)\n"
-        "before = repository.file_at(repository.resolve('HEAD'), path, now=path.read_bytes())\n"
+        "before = repository.read_file(repository.resolve('HEAD'), path, current_data=path.read_bytes())\n"
         "known = [name for name in ('GIT_DIR', 'GIT_INDEX_FILE') if name in os.environ]\n"
         "said = [str(repository.root), before.data.decode(), path.read_text(), known]\n"
         "pathlib.Path('.git/said').write_text(json.dumps(said))\n",

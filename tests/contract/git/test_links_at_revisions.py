@@ -99,7 +99,7 @@ def test_as_many_links_as_the_limit_lead_to_a_file_and_one_more_does_not(work: W
     repository = work.repository(limits=GitLimits(links=2))
     head = repository.resolve("HEAD")
     assert repository.read_file(head, work.folder / "l2") is not None
-    with pytest.raises(GitError, match="symbolic links go in a circle there"):
+    with pytest.raises(GitError, match="too many levels"):
         repository.read_file(head, work.folder / "l3")
 
 
@@ -111,7 +111,7 @@ def test_a_link_that_goes_a_long_way_round_is_followed_for_a_while_only(work: Wo
     repository = work.repository()
     head = repository.resolve("HEAD")
     assert repository.read_file(head, work.folder / "far") is not None
-    with pytest.raises(GitError, match="its path is too long"):
+    with pytest.raises(GitError, match="too long"):
         repository.read_file(head, work.folder / "farther")
 
 

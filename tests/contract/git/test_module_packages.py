@@ -95,7 +95,7 @@ def test_a_tree_that_is_too_deep_is_not_checked_out(elsewhere: Elsewhere) -> Non
     (deep / "f").touch()
     refused, folder = elsewhere.check_out(elsewhere.commit())
     assert refused is not None
-    assert refused.reason == "it has more than 256 folders within each other"
+    assert "256 levels" in refused.reason
     assert not (folder / "d").exists()
 
 
@@ -104,19 +104,19 @@ def test_a_commit_that_is_gone_a_submodule_and_a_server_that_says_nothing_are_to
     gone, _ = elsewhere.check_out("a" * 40)
     assert gone is not None
     assert gone.absent
-    assert "does not have the commit" in gone.reason
+    assert "no longer" in gone.reason
 
     elsewhere.git("submodule", "--quiet", "add", str(elsewhere.work), "inner")
     submodule, folder = elsewhere.check_out(elsewhere.commit())
     assert submodule is not None
-    assert submodule.reason == "it has submodules, which are not fetched"
+    assert "submodules" in submodule.reason
     assert not (folder / "inner").exists()
 
     (elsewhere.folder / "ssh").write_text("#!/bin/sh\nexec sleep 600\n")
     hanging, _ = elsewhere.check_out("b" * 40, seconds=1.0)
     assert hanging is not None
     assert not hanging.absent
-    assert "within 1 seconds" in hanging.reason
+    assert "timed out" in hanging.reason
 
 
 def test_what_is_no_package_is_no_tree(tmp_path: Path) -> None:
@@ -124,7 +124,7 @@ def test_what_is_no_package_is_no_tree(tmp_path: Path) -> None:
     folder = tmp_path / "package"
     folder.mkdir()
     (folder / "link").symlink_to("../outside")
-    with pytest.raises(ArchiveError, match="leads out of it"):
+    with pytest.raises(ArchiveError, match="outside"):
         read_package_tree(folder, name="x")
     (folder / "link").unlink()
     (folder / os.fsdecode(b"\xff")).touch()

@@ -69,7 +69,7 @@ def test_a_rebase_has_what_it_made_so_far_and_the_commit_being_applied(work: Wor
     work.git("checkout", "--quiet", "feature")
     work.git("rebase", backend, "main", expected=1)
     assert told(work) == [
-        (ours, f"{ours[:7]}, what the rebase made so far"),
+        (ours, f"{ours[:7]}, the rebase target"),
         (theirs, "feature, being applied again by the rebase"),
     ]
 
@@ -77,7 +77,7 @@ def test_a_rebase_has_what_it_made_so_far_and_the_commit_being_applied(work: Wor
 def test_a_cherry_pick_has_the_commit_being_picked(work: Work) -> None:
     ours, theirs = conflict(work)
     work.git("cherry-pick", "feature", expected=1)
-    assert told(work) == [(ours, "main, this branch"), (theirs, "feature, being picked")]
+    assert told(work) == [(ours, "main, this branch"), (theirs, "feature, being cherry-picked")]
 
 
 def test_each_worktree_has_its_own_merge(home: Home, work: Work) -> None:
@@ -87,7 +87,7 @@ def test_each_worktree_has_its_own_merge(home: Home, work: Work) -> None:
     side = home.at(home.folder / "other")
     assert told(side) == []
     side.git("cherry-pick", "feature", expected=1)
-    assert [label for _, label in told(side)] == ["other, this branch", "feature, being picked"]
+    assert [label for _, label in told(side)] == ["other, this branch", "feature, being cherry-picked"]
     assert len(told(work)) == 2
 
 

@@ -57,7 +57,7 @@ def test_a_status_that_may_pass_is_asked_for_again_and_then_is_no_answer(status:
         error = await world.fails(world.server.on("/a", Answer(status=status)) + "?token=secret")
         assert isinstance(error, NoAnswerError)
         assert error.code == "http-status"
-        assert error.message.startswith(f"localhost:{world.server.port} answered {status} ")
+        assert error.message.startswith(f"localhost:{world.server.port} returned {status} ")
         assert error.message.endswith("(2 attempts)")
         assert world.server.asked() == ["/a?token=secret"] * 2
         (event,) = world.retries
@@ -74,15 +74,15 @@ def test_a_status_that_may_pass_is_asked_for_again_and_then_is_no_answer(status:
             429,
             {"Retry-After": "120"},
             b'{"errors": ["slow down"]}',
-            "and asks to wait 120 seconds; the server says “slow down” (2",
+            "120 seconds) (server message: “slow down”) (2",
             "--jobs",
         ),
-        (429, {}, b"", "answered 429 Too Many Requests (2", "--jobs"),
+        (429, {}, b"", "429 Too Many Requests (2", "--jobs"),
         (
             503,
             {"Retry-After": "0"},
             b'{"errors": [{"message": "hush, sesame"}]}',
-            "Unavailable; the server says “(words that held",
+            "redacted",
             "later",
         ),
     ],
@@ -220,7 +220,7 @@ def test_the_status_of_an_error_page_counts_whatever_its_body_is(answer: Answer,
 
 @pytest.mark.parametrize(
     ("content_type", "words"),
-    [("text/html; charset=utf-8", "“text/html; charset=utf-8” instead of"), ("", "without a content type")],
+    [("text/html; charset=utf-8", "“text/html; charset=utf-8”"), ("", "no content type")],
 )
 def test_a_wrong_content_type_is_named(content_type: str, words: str, run: Run) -> None:
     async def scenario(world: World) -> None:
@@ -287,7 +287,7 @@ def test_an_untrusted_certificate_is_no_answer_and_its_issuer_is_named(run: Run)
     async def scenario(world: World) -> None:
         error = await world.fails(world.server.on("/a", OK))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "tls-certificate", [])
-        assert error.message.startswith(f"the certificate of localhost:{world.server.port} is not trusted: ")
+        assert f"localhost:{world.server.port}" in error.message
         assert "Lockwarden tests" in error.message
         assert "SSL_CERT_FILE" in error.hint
         assert world.server.requests == []

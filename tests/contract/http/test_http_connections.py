@@ -58,18 +58,18 @@ def test_this_machine_is_never_asked_through_a_proxy(run: Run, monkeypatch: pyte
 @pytest.mark.parametrize("value", ["socks5://127.0.0.1:1080", "gopher://proxy.example.test"])
 def test_a_proxy_variable_that_cannot_be_used_is_wrong_usage(value: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HTTPS_PROXY", value)
-    with pytest.raises(InputError, match="proxy variable"):
+    with pytest.raises(InputError, match="HTTPS_PROXY"):
         asyncio.run(get({}, DISCOVERY))
 
 
-def test_a_stranger_behind_a_proxy_is_not_asked_for_its_name(
+def test_certificate_issuer_is_not_looked_up_behind_a_proxy(
     proxy: Proxy, https_server: HttpsServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("HTTPS_PROXY", proxy.url)
     with pytest.raises(NoAnswerError) as caught:
         asyncio.run(get({}, DISCOVERY))
     assert caught.value.code == "tls-certificate"
-    assert "issued it" not in caught.value.message
+    assert "issuer" not in caught.value.message
 
 
 def test_a_folder_of_certificates_is_read_whatever_its_files_are_called(

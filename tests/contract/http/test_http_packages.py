@@ -189,7 +189,8 @@ def test_a_package_that_cannot_be_had_is_a_typed_error_and_leaves_nothing(name: 
         assert ("(3 attempts)" in error.message) == (requests == 3)
         if code == "http-status":
             place = f"localhost:{world.server.port}" if requests == 3 else world.server.url("/a.zip")
-            assert f"{place} answered {answer.status} " in error.message
+            assert f"{place} " in error.message
+            assert f" {answer.status} " in error.message
 
     run(scenario)
 
@@ -220,7 +221,7 @@ def test_a_package_that_drips_runs_out_of_time_and_is_not_tried_again(run: Run, 
     async def scenario(world: World) -> None:
         error = await fetch_fails(world, tmp_path, world.server.on("/a.zip", Answer(length=10**6, end=End.DRIP)))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "too-slow", [])
-        assert "did not come to its end in 0.3 seconds" in error.message
+        assert "within 0.3 seconds" in error.message
 
     run(scenario, package_timeout=0.3)
 
@@ -238,7 +239,7 @@ def test_a_package_that_comes_below_the_lowest_rate_is_given_up_at_once(
     async def scenario(world: World) -> None:
         error = await fetch_fails(world, tmp_path, world.server.on("/a.zip", answer))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "too-slow", [])
-        assert "sent fewer than 100000 bytes in 0.3 seconds, which is the lowest rate" in error.message
+        assert "100000 bytes in 0.3 seconds" in error.message
 
     run(scenario, package_window=0.3, package_least=100_000)
 

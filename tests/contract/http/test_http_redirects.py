@@ -55,13 +55,13 @@ def test_a_redirect_to_another_host_is_followed_over_https(run: Run) -> None:
 
 
 REFUSED = {
-    "plain http on the same host": ("http://localhost/", "plain http"),
-    "plain http elsewhere": ("http://example.test/", "plain http"),
+    "plain http on the same host": ("http://localhost/", "downgrades"),
+    "plain http elsewhere": ("http://example.test/", "downgrades"),
     "a file": ("file:///etc/hostname", "scheme “file”"),
     "ftp": ("ftp://example.test/", "scheme “ftp”"),
-    "a password": ("https://user:s3cret@example.test/", "user name"),
-    "no host name": ("https://[", "no host name"),
-    "no URL": ("https://example.test:port/", "cannot be read"),
+    "a password": ("https://user:s3cret@example.test/", "username"),
+    "no host name": ("https://[", "invalid hostname"),
+    "no URL": ("https://example.test:port/", "URL is invalid"),
     "a very long URL": ("/" + "../" * 6000, "18001 characters"),
 }
 
@@ -195,7 +195,7 @@ def test_a_token_goes_to_a_further_host_only_when_the_caller_names_it(run: Run) 
     async def scenario(world: World) -> None:
         url = world.server.on("/a", OK)
         for further in (frozenset({here(world)}), frozenset[str]()):
-            await world.get(url, credentials_for="example.test", credentials_also_at=further)
+            await world.get(url, credentials_for="example.test", extra_credential_hosts=further)
         assert tokens(world.server) == ["Bearer token of example.test", None]
 
     run(scenario, credentials=lambda host: f"token of {host}")
@@ -298,5 +298,5 @@ def test_plain_http_is_asked_where_the_operator_allows_the_host() -> None:
 
     assert asyncio.run(scenario("example.test", "http://example.test:8080/")) == "nothing"
     assert asyncio.run(scenario("example.test:8080", "http://example.test:8080/")) == "nothing"
-    with pytest.raises(BadAnswerError, match="plain http"):
+    with pytest.raises(BadAnswerError, match="plain HTTP"):
         asyncio.run(scenario("example.test:8080", "http://example.test/"))

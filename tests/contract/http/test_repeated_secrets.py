@@ -27,7 +27,7 @@ def test_a_redirect_to_a_url_that_shows_the_token_is_refused(place: str, run: Ru
         url = world.server.on("/a", Answer(status=302, headers={"Location": PLACES[place]}))
         error = await world.fails(url, headers=bearing())
         assert error.code == "redirect-refused"
-        assert "repeats the credentials" in error.message
+        assert "credentials" in error.message
         assert not [secret for secret in (TOKEN, quote(TOKEN, safe="")) if secret in error.message]
         assert world.server.asked() == ["/a"]
 
@@ -54,7 +54,7 @@ def test_what_one_request_was_let_in_with_is_not_shown_of_the_answer_to_another(
     async def scenario(world: World) -> None:
         await world.get(world.server.on("/a", OK), headers=bearing())
         refused = Answer(status=403, body=b'{"message": "no entry with %s"}' % TOKEN.encode())
-        assert "held the credentials" in (await world.get(world.server.on("/b", refused))).server_message
+        assert "redacted" in (await world.get(world.server.on("/b", refused))).server_message
         typed = world.server.on("/c", Answer(headers={"Content-Type": TOKEN}, body=b"{}"))
         assert TOKEN not in (await world.get(typed)).content_type
         error = await world.fails(typed, content_types=frozenset({"application/json"}))

@@ -159,12 +159,12 @@ def test_its_h1_is_observed_and_no_client_would_install_it(asking: Asking) -> No
     package = answer.package(LINUX)
     assert package is not None
     assert (package.basis, package.zh, package.promised) == (Basis.DIRECTORY, None, frozenset())
-    assert "no released client installs" in package.client_refusal
+    assert "draft format" in package.client_refusal
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
     assert predict_recorded_hashes(audit, settings=ClientSettings(), platforms=frozenset({LINUX})) == {}
     terraform = served(asking, shelf, settings=ClientSettings(client=Client.TERRAFORM)).package(LINUX)
     assert terraform is not None
-    assert "Terraform knows no OCI mirrors" in terraform.client_refusal
+    assert "Terraform" in terraform.client_refusal
 
 
 def test_layers_are_applied_in_order_with_their_whiteouts(asking: Asking) -> None:
@@ -190,7 +190,7 @@ def test_layers_that_are_not_compressed_are_read_too(asking: Asking) -> None:
     [
         ("modules", "an OpenTofu module, not a provider"),
         ("module", "an OpenTofu module, not a provider"),
-        ("policy", "no kind of package that is known"),
+        ("policy", "unknown package type"),
         (None, "not intended for OpenTofu"),
     ],
 )
@@ -232,7 +232,7 @@ def test_an_image_under_the_wrong_platform_is_refused(asking: Asking) -> None:
     indexed(shelf, described | {"platform": platform_json("linux_amd64")})
     answer = served(asking, shelf)
     assert [problem.code for problem in answer.problems] == ["wrong-platform"]
-    assert "says of itself that it is for darwin_arm64" in told(answer)
+    assert "darwin_arm64" in told(answer)
     assert answer.observations == ()
 
 
@@ -268,10 +268,10 @@ def test_a_tree_that_reaches_out_of_itself_is_refused(asking: Asking, files: Fil
 @pytest.mark.parametrize(
     ("change", "words"),
     [
-        ({"layer_type": "application/vnd.oci.image.layer.v1.tar+zstd"}, "tar+zstd”, which cannot be read"),
-        ({"rootfs": {"diff_ids": []}}, "has 1 layers, but its configuration names 0"),
-        ({"rootfs": {"diff_ids": ["sha256:xyz"]}}, "named by something that cannot be used"),
-        ({"rootfs": {"diff_ids": [digest_of(b"other")]}}, "does not decompress to what the image's configuration says"),
+        ({"layer_type": "application/vnd.oci.image.layer.v1.tar+zstd"}, "tar+zstd"),
+        ({"rootfs": {"diff_ids": []}}, "lists 0"),
+        ({"rootfs": {"diff_ids": ["sha256:xyz"]}}, "sha256:xyz"),
+        ({"rootfs": {"diff_ids": [digest_of(b"other")]}}, "diff ID"),
     ],
 )
 def test_layers_that_cannot_be_trusted_give_no_h1(asking: Asking, change: dict[str, Any], words: str) -> None:

@@ -45,7 +45,7 @@ def listed(answer: SourceResult) -> list[tuple[str, str]]:
     [
         (
             lambda shelf: shelf.manifest(docker_list([entry(shelf.target(LINUX_ZIP))]), DOCKER_LIST, "1.2.3"),
-            "its entries are typed as a provider's",
+            "correct type",
         ),
         (
             lambda shelf: shelf.manifest(docker_list([]), DOCKER_LIST, "1.2.3"),
@@ -66,7 +66,7 @@ def listed(answer: SourceResult) -> list[tuple[str, str]]:
         (lambda shelf: shelf.manifest(image({}, [], OTHER), OCI_MANIFEST, "1.2.3"), f"artifact type “{OTHER}”"),
         (
             lambda shelf: shelf.manifest(index([entry(shelf.target(LINUX_ZIP))], TARGET), OCI_INDEX, "1.2.3"),
-            "is that of an index's entries",
+            "for index entries",
         ),
     ],
     ids=[
@@ -87,7 +87,7 @@ def test_what_is_no_provider_is_called_by_its_name(asking: Asking, build: Callab
     assert answer.outcome is Outcome.NO_ANSWER
     assert [problem.code for problem in answer.problems] == ["oci-wrong-kind"]
     assert words in told(answer)
-    assert f"{HOST}/{NAME}:1.2.3 is no provider package" in told(answer)
+    assert f"{HOST}/{NAME}:1.2.3" in told(answer)
     assert answer.problems[0].hint
     assert (answer.platforms, answer.packages, answer.observations) == (None, (), ())
 

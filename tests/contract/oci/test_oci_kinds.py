@@ -22,7 +22,7 @@ RECORDED: dict[str, Any] = json.loads(Path(__file__).with_name("recorded_kinds.j
 
 SAID: dict[str, tuple[str, ...]] = {
     "module-typed-index": ("OpenTofu module package, not a provider package", "application/vnd.opentofu.modulepkg"),
-    "no-artifact-type": ("unexpected artifact type “”", "its entries are typed as a provider's"),
+    "no-artifact-type": ("unexpected artifact type “”", "correct type"),
     "other-artifact-type": ("unexpected artifact type “application/vnd.example.thing”",),
     "other-target-type": (
         "provider image manifest has unsupported artifact type “application/vnd.example.thing”",

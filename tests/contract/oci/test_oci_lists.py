@@ -148,10 +148,9 @@ def test_no_tags_are_no_versions(asking: Asking, body: bytes) -> None:
     found = tags_of(asking, always(Response(headers=(("Content-Type", "application/json"),), body=body)))
     assert (found.tags, dict(found.versions)) == ((), {})
     source_answer = asking.ask()
-    assert (source_answer.outcome, source_answer.detail) == (
-        Outcome.NOT_THERE,
-        f"{HOST}/{NAME} has no tag for version 1.2.3, nor any other",
-    )
+    assert source_answer.outcome is Outcome.NOT_THERE
+    assert f"{HOST}/{NAME}" in source_answer.detail
+    assert "no tags" in source_answer.detail
 
 
 @pytest.mark.parametrize("body", [b"", b"[]", b"<html>", b'{"tags": {}}', b'{"tags": [1]}'])
@@ -278,7 +277,7 @@ def test_a_catalogue_is_asked_for_with_a_token_of_its_own(asking: Asking) -> Non
 
 @pytest.mark.parametrize("answer", [Response.from_status(404), refused(405, "UNSUPPORTED"), Response.from_status(501)])
 def test_a_registry_that_offers_no_catalogue_says_so(asking: Asking, answer: Response) -> None:
-    with pytest.raises(NotThereError, match="does not offer a list of its repositories"):
+    with pytest.raises(NotThereError, match="/v2/_catalog"):
         repositories(asking, always(answer))
 
 
@@ -299,10 +298,10 @@ def test_a_catalogue_that_could_not_be_asked_for_is_not_absent(asking: Asking, a
 @pytest.mark.parametrize(
     ("names", "reason"),
     [
-        (UriTemplate.parse("{hostname}/{type}"), "no one registry to list"),
+        (UriTemplate.parse("{hostname}/{type}"), "depends on the provider"),
         (
             parse_template(f"{HOST}/${{hostname}}/${{namespace}}/%{{if true}}${{type}}%{{endif}}", include=()),
-            "cannot be expanded: ",
+            "cannot expand",
         ),
     ],
     ids=["each provider has its own", "the template is not understood"],

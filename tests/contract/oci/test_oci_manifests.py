@@ -64,7 +64,7 @@ def test_a_registry_that_refuses_head_is_asked_for_the_manifest_itself(asking: A
     package = source_answer.package(LINUX)
     assert package is not None
     assert package.hashes == {zh(LINUX), h1(LINUX)}
-    assert "cannot resolve the tag" in package.client_refusal
+    assert "HEAD" in package.client_refusal
     assert codes(source_answer) == ["oci-tag-unresolved"]
     assert {chain.index_digest for chain in source_answer.chains} == {shelf.tags["1.2.3"]}
 
@@ -162,13 +162,13 @@ def index_answered(asking: Asking, answer: Callable[[Response], Response]) -> So
             "digest-mismatch",
             "manifest content does not match digest",
         ),
-        (lambda right: manifest_response(OCI_INDEX, right.body + b" "), "wrong-size", "should have"),
+        (lambda right: manifest_response(OCI_INDEX, right.body + b" "), "wrong-size", "size mismatch"),
         (lambda right: manifest_response(OCI_MANIFEST, right.body), "content-type", "image.manifest.v1+json"),
         (lambda right: manifest_response("text/html", right.body), "content-type", "text/html"),
         (
             lambda right: manifest_response(OCI_INDEX, right.body, digest=digest_of(b"x")),
             "digest-mismatch",
-            "says that",
+            "registry reported",
         ),
         (lambda right: refused(404, "MANIFEST_UNKNOWN"), "http-status", "MANIFEST_UNKNOWN"),
         (lambda right: refused(500, "UNKNOWN"), "http-status", "500"),
@@ -193,7 +193,7 @@ def test_a_manifest_of_five_mebibytes_is_too_large(asking: Asking, padding: int,
     assert hashed(source_answer) is accepted
     if not accepted:
         assert codes(source_answer) == ["too-large"]
-        assert "exceeds the client's size limit of 4 MiB" in source_answer.detail
+        assert "4 MiB" in source_answer.detail
         assert not [each for each in asking.asked() if each.startswith("GET") and "/manifests/" in each]
 
 
@@ -202,7 +202,7 @@ def test_a_manifest_of_five_mebibytes_is_too_large(asking: Asking, padding: int,
     [
         (b"[]", "invalid manifest content"),
         (b"<html>", "invalid manifest content"),
-        (json.dumps(image({}, [{"mediaType": "archive/zip"}])).encode(), "is an image manifest where an index"),
+        (json.dumps(image({}, [{"mediaType": "archive/zip"}])).encode(), "is an image manifest"),
         (json.dumps({"manifests": [{"size": -1}], "artifactType": PROVIDER}).encode(), "invalid manifest content"),
     ],
 )

@@ -118,7 +118,7 @@ def test_a_blob_that_is_missing_is_no_answer(asking: Asking) -> None:
     package = source_answer.package(LINUX)
     assert package is not None
     assert (package.outcome, codes(source_answer)) == (Outcome.NO_ANSWER, ["http-status"])
-    assert "names a blob that its registry does not have" in package.detail
+    assert "BLOB_UNKNOWN" in package.detail
 
 
 @pytest.mark.parametrize(
@@ -137,7 +137,7 @@ def test_a_blob_that_is_refused_could_not_be_had(asking: Asking, answer: Respons
     events: list[AuditEvent] = []
     source_answer = served(asking, scripted.respond, report=events.append)
     assert codes(source_answer) == [code]
-    assert [event.outcome for event in events if isinstance(event, PackageChecked)] == ["no answer"]
+    assert [event.outcome for event in events if isinstance(event, PackageChecked)] == [Outcome.NO_ANSWER.label]
     assert [hash_ for hash_, seen in source_answer.observations if isinstance(seen, ListedByMirror)].count(
         zh(LINUX)
     ) == 1

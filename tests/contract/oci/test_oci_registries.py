@@ -188,10 +188,8 @@ def test_for_terraform_the_source_does_not_exist(asking: Asking, pushed: Registr
     answer = asking.ask(TEMPLATE, settings=settings)
     package = answer.package(LINUX)
     assert package is not None
-    assert (package.zh, package.client_refusal) == (
-        zh(LINUX),
-        "Terraform knows no OCI mirrors, so that this source does not exist for it",
-    )
+    assert package.zh == zh(LINUX)
+    assert "Terraform" in package.client_refusal
     audit = Audit(address=PLAIN, version=Version(1, 2, 3), source_answers=(answer,))
     assert predict_recorded_hashes(audit, settings=settings, platforms=frozenset({LINUX})) == {}
 

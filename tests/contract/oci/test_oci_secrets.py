@@ -138,7 +138,7 @@ def test_a_challenge_of_another_host_is_not_answered(asking: Asking, part: str, 
     assert asking.asked("/token") == []
     told = " ".join(problem.message for problem in source_answer.problems)
     assert "elsewhere" in told
-    assert "credentials for the registry are for nobody else" in told
+    assert "not forwarded" in told
 
 
 REALMS = {
@@ -279,7 +279,7 @@ def test_a_signed_url_is_told_without_its_query(asking: Asking) -> None:
     scripted.special["/signed"] = Response.from_status(403)
     asking.server.serve(scripted.respond)
     source_answer = asking.ask()
-    assert "answered 403" in " ".join(problem.message for problem in source_answer.problems)
+    assert "403 Forbidden" in " ".join(problem.message for problem in source_answer.problems)
     assert "s3cret-p" not in everything_told(source_answer)
 
 

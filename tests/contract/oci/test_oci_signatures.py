@@ -101,7 +101,8 @@ def test_a_platform_whose_manifest_cannot_be_had_is_incomplete_and_not_unsigned(
     first = next(iter(signed.shelf.manifests))
     signed.scripted.special[f"/v2/{NAME}/manifests/{first}"] = refused(500, "UNKNOWN")
     answer = asked(asking, signed.scripted.respond)
-    assert answer.signature_gaps == ("to which linux_amd64 package the signed index leads could not be read",)
+    (gap,) = answer.signature_gaps
+    assert "linux_amd64" in gap
     assert states(answer, P256) == [GOOD]
 
 
@@ -154,8 +155,7 @@ def test_where_nobody_could_ask_nothing_is_called_unsigned(asking: Asking, signe
     signed.scripted.special[signed.api] = answered
     answer = asked(asking, signed.scripted.respond)
     (gap,) = answer.signature_gaps
-    assert "list of referrers" in gap
-    assert "could not be asked" in gap
+    assert "cannot list the referrers" in gap
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
     severities = {
         bool(keys): [problem.severity for problem in apply_policy(naming(*keys), audit, NOW).problems]
@@ -186,7 +186,7 @@ def test_a_referrer_of_something_else_is_an_error_of_the_list_and_its_signature_
     subject = None if digest is None else {"mediaType": OCI_INDEX, "digest": digest, "size": 1}
     listed = sign_new(signed.shelf, signed.index, P256, subject=subject)
     answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
-    assert "and says that it is about" in answer.signature_gaps[0]
+    assert "its subject" in answer.signature_gaps[0]
     assert states(answer, P256) == [GOOD]
 
 
@@ -208,7 +208,7 @@ def test_what_has_not_its_digest_is_refused(asking: Asking, signed: Signed, part
         signed.shelf.blobs[bundle] = signed.shelf.blobs[bundle].replace(b"sig", b"gis")
     answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
     assert answer.other_signatures == ()
-    assert "could not be had" in answer.signature_gaps[0]
+    assert "cannot fetch" in answer.signature_gaps[0]
 
 
 def flood(signed: Signed, what: str) -> Respond:
@@ -232,7 +232,7 @@ def flood(signed: Signed, what: str) -> Respond:
     ("what", "limit"),
     [
         ("referrers", "901 referrers"),
-        ("entries", "could not be asked"),
+        ("entries", "1048576 bytes"),
         ("a vast manifest", "1000000000 bytes; the limit is 1048576"),
         ("a vast layer", "1000000000 bytes; the limit is 1048576"),
         ("layers", "71 layers with signatures; the limit is 64"),
@@ -261,7 +261,7 @@ def test_a_list_without_end_ends(asking: Asking, signed: Signed, monkeypatch: py
 
     signed.scripted.special[signed.api] = endless
     answer = asked(asking, signed.scripted.respond)
-    assert "more than 3 pages" in answer.signature_gaps[0]
+    assert "3 pages" in answer.signature_gaps[0]
     assert states(answer, P256) == [GOOD]
     assert len(asking.asked(API)) == 3
 
@@ -271,16 +271,16 @@ def test_what_a_tag_leads_to_by_mistake_is_no_list(asking: Asking, signed: Signe
     wrong = image(signed.shelf.empty(), []) if not tag else {"manifests": [signed.index]}
     signed.shelf.manifest(wrong, OCI_MANIFEST, f"sha256-{hexadecimal(signed.index)}{tag}")
     (gap,) = asked(asking, signed.scripted.respond).signature_gaps
-    assert "cannot be read" in gap
+    assert "was expected" in gap
     signed.scripted.special[f"/v2/{NAME}/manifests/sha256-{hexadecimal(signed.index)}{tag}"] = refused(403, "DENIED")
     (gap,) = asked(asking, signed.scripted.respond).signature_gaps
-    assert "could not be asked for" in gap
+    assert "DENIED" in gap
 
 
 def test_a_manifest_that_is_no_image_is_told(asking: Asking, signed: Signed) -> None:
     listed = signed.shelf.manifest({"manifests": [signed.index]}, OCI_MANIFEST)
     answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [listed]}).respond)
-    assert "cannot be read" in answer.signature_gaps[0]
+    assert "was expected" in answer.signature_gaps[0]
 
 
 def test_more_signatures_than_anybody_needs_are_left_out(

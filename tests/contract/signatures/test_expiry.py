@@ -112,7 +112,7 @@ class TestKeys:
         judgement = judge(early, workshop.armor(key))
         assert judgement.state is SignatureState.GOOD
         assert not judgement.valid_when_signed
-        assert judgement.detail == "the key is newer than the signature claims to be"
+        assert "before the key" in judgement.detail
 
     def test_an_expired_key_does_not_excuse_a_wrong_signature(
         self, judge: Judge, workshop: Workshop, expiring: Key

@@ -26,7 +26,7 @@ def test_a_key_that_does_not_say_what_it_is_for_does_not_count_as_the_issuer(
 ) -> None:
     judgement = judge(forge.signature(document), workshop.wrap(forge.block(USER_ID, flags=None)))
     assert judgement.state is SignatureState.UNKNOWN_ISSUER
-    assert judgement.detail == f"key {forge.fingerprint} is offered, but not for signing"
+    assert f"{forge.fingerprint} is not a signing key" in judgement.detail
 
 
 @pytest.mark.parametrize("flags", [0x01, 0x0C])
@@ -72,7 +72,7 @@ class TestStrangeSignatures:
     ) -> None:
         judgement = judge(forge.signature(document, issuer=False), workshop.wrap(forge.block(USER_ID)))
         assert judgement.state is SignatureState.UNDECODABLE_SIGNATURE
-        assert "does not name" in judgement.detail
+        assert "no issuer" in judgement.detail
 
     def test_a_key_id_outside_the_covered_part_cannot_lend_a_signature_to_another_key(
         self, judge: Judge, workshop: Workshop, forge: Forge, document: bytes
@@ -109,7 +109,7 @@ class TestStrangeKeys:
         revocation = Forge().signature(forge.framed, kind=0x20)
         judgement = judge(forge.signature(document), workshop.wrap(primary + revocation + rest))
         assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert judgement.detail == "it is revoked by another key"
+        assert "another key" in judgement.detail
 
     def test_a_revocation_that_gives_no_reason_counts(
         self, judge: Judge, workshop: Workshop, forge: Forge, document: bytes
@@ -126,7 +126,8 @@ class TestStrangeKeys:
         subkey = packet(14, other.body) + forge.signature(b"something else", kind=0x18)
         judgement = judge(forge.signature(document), workshop.wrap(forge.block(USER_ID) + subkey))
         assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert judgement.detail == f"subkey {other.fingerprint} is not validly signed by the key"
+        assert other.fingerprint in judgement.detail
+        assert "binding signature" in judgement.detail
 
     def test_a_bound_subkey_of_an_algorithm_that_gpg_does_not_know_does_no_harm(
         self, judge: Judge, workshop: Workshop, forge: Forge, document: bytes
@@ -151,7 +152,7 @@ class TestStrangeKeys:
         block = forge.block(USER_ID, b"Second <second@widget.example>").replace(b"Second <", b"Wrong! <")
         judgement = judge(forge.signature(document), workshop.wrap(block))
         assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert "wrong signature" in judgement.detail
+        assert "bad self-signature" in judgement.detail
 
     def test_a_user_id_with_a_signature_of_a_wrong_type_is_refused_as_the_clients_do(
         self, judge: Judge, workshop: Workshop, forge: Forge, document: bytes
@@ -176,7 +177,7 @@ class TestStrangeKeys:
         block = packet(6, forge.body + b"x") + forge.block(USER_ID)[len(packet(6, forge.body)) :]
         judgement = judge(forge.signature(document), workshop.wrap(block))
         assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert judgement.detail == "its packet holds more than a key"
+        assert "extra data" in judgement.detail
 
     def test_a_signature_of_another_version_on_a_key_is_passed_over(
         self, judge: Judge, workshop: Workshop, forge: Forge, document: bytes

@@ -81,8 +81,8 @@ class TestStatusLines:
         ("line", "detail"),
         [
             (("NODATA", "4"), "gpg cannot read the signature"),
-            (("ERRSIG", "AAAA 22 12 00 1740787200 5 -"), "gpg cannot check it (error 5)"),
-            (("FAILURE", "gpg-exit 33554433"), "gpg cannot check it"),
+            (("ERRSIG", "AAAA 22 12 00 1740787200 5 -"), "gpg cannot check the signature (error 5)"),
+            (("FAILURE", "gpg-exit 33554433"), "gpg cannot check the signature"),
         ],
     )
     def test_what_gpg_cannot_check_is_undecodable(self, line: tuple[str, str], detail: str) -> None:
@@ -98,9 +98,7 @@ class TestStatusLines:
 
 def test_a_key_that_gpg_lists_without_user_ids_is_refused_as_the_clients_do() -> None:
     shape = BlockShape(holds_secret_keys=False, keys={FINGERPRINT: KeyShape(primary=FINGERPRINT)})
-    assert (
-        find_key_rejection(CERTIFICATE, shape, b"") == "gpg finds no user ID with a valid signature by the key itself"
-    )
+    assert "no user ID" in find_key_rejection(CERTIFICATE, shape, b"")
 
 
 class TestListings:

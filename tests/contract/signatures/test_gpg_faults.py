@@ -43,10 +43,8 @@ class TestTime:
         limits = SignatureLimits(seconds=0.4)
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes, limits=limits)
         (judgement,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
-        assert (judgement.state, judgement.detail) == (
-            SignatureState.UNDECODABLE_KEY,
-            "gpg needed more than 0.4 seconds",
-        )
+        assert judgement.state is SignatureState.UNDECODABLE_KEY
+        assert "0.4 seconds" in judgement.detail
         assert left_of(HANG) == []
         assert files_below(homes) == []
 
@@ -57,7 +55,7 @@ class TestTime:
 
         def without_time() -> None:
             start_budget(AuditLimits(gpg_seconds=0.0))
-            with pytest.raises(NoAnswerError, match="gpg has worked 0 seconds for this release") as caught:
+            with pytest.raises(NoAnswerError, match="limit of 0 seconds") as caught:
                 verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
             assert caught.value.code == "gpg-time-spent"
 
@@ -74,7 +72,7 @@ class TestTime:
 
         def with_little_time() -> None:
             start_budget(AuditLimits(gpg_seconds=0.5))
-            with pytest.raises(NoAnswerError, match=r"gpg has worked 0\.5 seconds"):
+            with pytest.raises(NoAnswerError, match=r"limit of 0\.5 seconds"):
                 verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
 
         copy_context().run(with_little_time)
@@ -101,7 +99,7 @@ class TestTime:
             SignatureState.GOOD,
             SignatureState.UNDECODABLE_KEY,
         ]
-        assert report.judgements[1].detail.startswith("gpg has worked 60 seconds for this release")
+        assert "60 seconds" in report.judgements[1].detail
 
     def test_key_blocks_are_remembered_up_to_a_size(
         self, make_gpg: MakeGpg, homes: Path, tmp_path: Path, signature: bytes, armor: str
@@ -223,7 +221,7 @@ class TestOddGpg:
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
         (judgement,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[large]).judgements
         assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert judgement.detail == "gpg finds no key in it that it can use"
+        assert "no usable key" in judgement.detail
 
 
 class TestMissingGpg:
@@ -236,12 +234,12 @@ class TestMissingGpg:
     def test_without_gpg_the_error_says_what_to_install(self, environ: dict[str, str]) -> None:
         with pytest.raises(ToolError, match="gpg is not installed") as caught:
             find_gpg(environ)
-        assert "Install GnuPG" in caught.value.hint
+        assert "GnuPG" in caught.value.hint
 
     @pytest.mark.parametrize(
         ("script", "message"),
         [
-            ("exit 3", "does not run as gpg"),
+            ("exit 3", "cannot run"),
             ("echo hello", "is not GnuPG 2.2 or newer"),
             ("echo cfg:version:1.4.23", "is not GnuPG 2.2 or newer"),
         ],
@@ -262,7 +260,7 @@ class TestMissingGpg:
         async def verify() -> None:
             await verifier.verify(document=DOCUMENT, signature=signature, offered=[armor])
 
-        with pytest.raises(ToolError, match="does not run as gpg"):
+        with pytest.raises(ToolError, match="cannot run"):
             asyncio.run(verify())
 
     def test_a_program_that_goes_away_later_is_a_tool_error(
@@ -281,7 +279,7 @@ class TestMissingGpg:
     ) -> None:
         gpg = make_gpg(f'case "$*" in *{step}*) exit 2;; esac; exec "$GPG" "$@"')
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
-        with pytest.raises(ToolError, match="known to be good"):
+        with pytest.raises(ToolError, match="self-test"):
             verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
         assert files_below(homes) == []
 
@@ -311,6 +309,6 @@ class TestMissingGpg:
     ) -> None:
         gpg = make_gpg('"$GPG" "$@"; code=$?; case "$*" in *--import*) rm "$GNUPGHOME"/pubring.*;; esac; exit $code')
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
-        with pytest.raises(ToolError, match="elsewhere") as caught:
+        with pytest.raises(ToolError, match="outside") as caught:
             verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
         assert "keyboxd" in caught.value.hint

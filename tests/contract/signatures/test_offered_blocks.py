@@ -118,7 +118,7 @@ class TestUnusableBlocks:
         bare = next(raw for tag, raw in workshop.packets(workshop.export(key)) if tag == 6)
         judgement = judge(signature, workshop.wrap(bare))
         assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert judgement.detail == "gpg finds no user ID with a valid signature by the key itself"
+        assert "no user ID" in judgement.detail
 
     def test_a_user_id_that_nobody_signed_is_not_accepted(
         self, judge: Judge, workshop: Workshop, key: Key, signature: bytes
@@ -159,7 +159,7 @@ class TestLimits:
         [
             ({"armor_bytes": 100}, SignatureState.UNDECODABLE_KEY, "larger than 100 bytes"),
             ({"keys": 0}, SignatureState.UNDECODABLE_KEY, "more than 0 keys"),
-            ({"blocks": 0}, SignatureState.UNDECODABLE_KEY, "more than 0 keys are offered"),
+            ({"blocks": 0}, SignatureState.UNDECODABLE_KEY, "0 signing keys"),
             ({"signature_bytes": 10}, SignatureState.UNDECODABLE_SIGNATURE, "larger than 10 bytes"),
             ({"document_bytes": 10}, SignatureState.UNDECODABLE_SIGNATURE, "document is larger than 10 bytes"),
         ],

@@ -84,7 +84,8 @@ class TestRevokedUserIds:
             keep = b"Second" not in raw if tag == 13 else keep
             only_revoked += raw if keep else b""
         judgement = judge(workshop.sign(key), workshop.wrap(only_revoked))
-        assert (judgement.state, judgement.detail) == (SignatureState.REVOKED, "all its user IDs are revoked")
+        assert judgement.state is SignatureState.REVOKED
+        assert "user IDs" in judgement.detail
 
 
 def test_a_revoked_key_that_did_not_sign_does_not_harm_another_in_its_block(

@@ -67,7 +67,7 @@ class TestKeysThatMayNotSign:
         workshop.edit(key, *commands)
         judgement = judge(signature, workshop.armor(key))
         assert judgement.state is SignatureState.UNKNOWN_ISSUER
-        assert judgement.detail == f"key {key.subkeys[0]} is offered, but not for signing"
+        assert f"{key.subkeys[0]} is not a signing key" in judgement.detail
         assert judgement.keys[0].signing_subkeys == ()
 
     def test_a_primary_key_that_only_certifies_does_not_count_as_the_issuer(
@@ -100,7 +100,7 @@ class TestCrossCertification:
         for signer in (key.subkeys[0], key.fingerprint):
             judgement = judge(workshop.sign(signer), stripped)
             assert judgement.state is SignatureState.UNDECODABLE_KEY
-            assert "cross-certification" in judgement.detail
+            assert "cross-certified" in judgement.detail
 
     def test_another_key_in_the_same_block_is_still_used(
         self, judge: Judge, workshop: Workshop, key: Key, stranger: Key
@@ -108,4 +108,4 @@ class TestCrossCertification:
         block = workshop.wrap(workshop.without_cross_certification(workshop.export(key)) + workshop.export(stranger))
         judgement = judge(workshop.sign(stranger), block)
         assert judgement.state is SignatureState.GOOD
-        assert any("cross-certification" in note for note in judgement.keys[0].notes)
+        assert any("cross-certified" in note for note in judgement.keys[0].notes)

@@ -62,7 +62,7 @@ def test_a_package_without_its_program_is_refused_by_the_clients(name: str, usab
 
 @pytest.mark.parametrize(
     ("content", "word"),
-    [(b"<html>Sign in</html>", "HTML"), (b"", "empty"), (b"PK\5\6" + bytes(18), "empty archive")],
+    [(b"<html>Sign in</html>", "HTML"), (b"", "empty"), (b"PK\5\6" + bytes(18), "is empty")],
 )
 def test_a_file_that_is_no_package_has_a_zh_and_is_refused(content: bytes, word: str, tmp_path: Path) -> None:
     archive_path(tmp_path).write_bytes(content)

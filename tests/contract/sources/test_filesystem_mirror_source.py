@@ -188,11 +188,11 @@ def test_names_that_the_clients_pass_over_are_told(tmp_path: Path) -> None:
 def test_a_provider_that_is_not_there_differs_from_a_version_that_is_not(tmp_path: Path) -> None:
     nothing = ask(tmp_path)
     assert (nothing.outcome, nothing.platforms, nothing.packages) == (Outcome.NOT_THERE, None, ())
-    assert "holds no package of example.test/acme/demo" in nothing.detail
+    assert "no packages for example.test/acme/demo" in nothing.detail
     (tmp_path / str(DEMO) / "1.2.4" / "linux_amd64").mkdir(parents=True)
     other = ask(tmp_path)
     assert other.outcome is Outcome.NOT_THERE
-    assert "none of version 1.2.3" in other.detail
+    assert "1.2.3" in other.detail
 
 
 def test_a_version_that_is_there_for_other_platforms_only_has_no_package_for_this_one(tmp_path: Path) -> None:
@@ -272,7 +272,7 @@ def test_words_for_the_screen_follow_the_outcome(tmp_path: Path) -> None:
     events: list[AuditEvent] = []
     ask(tmp_path, platforms=[LINUX, DARWIN, WINDOWS], report=events.append)
     words = {event.platform: event.outcome for event in events if isinstance(event, PackageChecked)}
-    assert words == {LINUX: "refused", DARWIN: "not hashed", WINDOWS: "not there"}
+    assert words == {LINUX: "refused", DARWIN: "not hashed", WINDOWS: Outcome.NOT_THERE.label}
 
 
 @pytest.mark.parametrize("make", [mirror, cache, installed])

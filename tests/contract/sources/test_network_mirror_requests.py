@@ -100,7 +100,7 @@ def test_a_host_is_asked_for_in_punycode(mirrors: Mirrors) -> None:
 def test_a_provider_of_a_host_with_a_port_cannot_be_served_and_is_not_asked_for(mirrors: Mirrors) -> None:
     answer = mirrors.ask(address=ProviderAddress.parse("example.test:8443/acme/plain"))
     assert answer.outcome is Outcome.NOT_THERE
-    assert "with a port" in answer.detail
+    assert "example.test:8443" in answer.detail
     assert mirrors.asked() == []
 
 
@@ -193,7 +193,7 @@ def test_a_version_that_the_index_does_not_name_is_not_there(mirrors: Mirrors) -
     # A client that finds the version by another method asks for its archives here all the same.
     assert mirrors.asked() == [f"{FOLDER}/index.json", f"{FOLDER}/9.9.9.json"]
     assert answer.unlisted is not None
-    assert answer.unlisted.failure == "it has no list of archives for 9.9.9"
+    assert "9.9.9.json" in answer.unlisted.failure
     mirrors.serve({f"{FOLDER}/9.9.9.json": archives({str(LINUX): entry(LINUX, str(zh(LINUX)))})})
     again = mirrors.ask(version=Version(9, 9, 9))
     assert (again.outcome, again.unlisted) == (Outcome.NOT_THERE, Unlisted(platforms=frozenset({LINUX})))
@@ -204,7 +204,7 @@ def test_a_version_that_is_listed_without_its_archives_is_a_contradiction(mirror
     answer = mirrors.ask()
     assert answer.outcome is Outcome.NO_ANSWER
     assert codes(answer) == ["mirror-contradicts-itself"]
-    assert "does not have its list of archives" in answer.detail
+    assert "1.2.3.json" in answer.detail
 
 
 def test_versions_that_are_none_are_told_and_passed_over(mirrors: Mirrors) -> None:

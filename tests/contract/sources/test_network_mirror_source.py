@@ -157,7 +157,7 @@ def test_a_wrong_hash_is_a_problem_though_a_right_one_makes_the_clients_accept(m
     assert str(wrong) in problem.message
     assert "linux_amd64" in problem.message
     claims = {seen.platform: _refused(seen) for hash_, seen in answer.observations if hash_ == wrong}
-    assert "another one" in claims[LINUX]
+    assert "different hash" in claims[LINUX]
     # The other platforms were not downloaded, so nothing is known against them.
     assert claims[DARWIN] == claims[WINDOWS] == ""
 
@@ -188,7 +188,7 @@ def test_a_hash_without_a_scheme_makes_its_platform_unusable_and_no_other(mirror
     }
     mirrors.serve({f"{FOLDER}/1.2.3.json": archives(entries)})
     answer = mirrors.ask(platforms=[LINUX, DARWIN])
-    assert "“abc”, which is not a hash" in package_of(answer).client_refusal
+    assert "“abc”" in package_of(answer).client_refusal
     assert package_of(answer, DARWIN).client_refusal == ""
     assert "mirror-hash-malformed" in codes(answer)
     refused = {

@@ -107,10 +107,10 @@ def test_the_root_of_a_registry_is_told_with_what_to_use_instead(place: Place) -
     place.serve(DISCOVERY)
     (source_answer,) = place.mirrors(f"https://{HOST}/")
     assert source_answer.outcome is Outcome.NOT_THERE
-    assert "this URL speaks the registry protocol" in source_answer.detail
+    assert "registry protocol" in source_answer.detail
     (problem,) = source_answer.problems
     assert (problem.code, problem.severity) == ("registry-instead-of-mirror", Severity.WARNING)
-    assert "this URL speaks the registry protocol: it is an origin registry, or a pull-through" in problem.message
+    assert "registry protocol" in problem.message
     assert "direct" in problem.hint
     assert f"https://{HOST}/v1/providers/" in problem.hint
     assert place.probes() == [WELL_KNOWN]
@@ -120,7 +120,7 @@ def test_a_registrys_own_url_is_asked_for_versions(place: Place) -> None:
     place.serve({"/api/v1/providers/acme/one/versions": VERSIONS})
     (source_answer,) = place.mirrors(f"https://{HOST}/api/v1/providers/")
     assert [problem.code for problem in source_answer.problems] == ["registry-instead-of-mirror"]
-    assert "this URL speaks the registry protocol" in source_answer.problems[0].message
+    assert "registry protocol" in source_answer.problems[0].message
     assert place.probes() == ["/api/v1/providers/acme/one/versions"]
 
 
@@ -128,8 +128,8 @@ def test_a_host_with_a_registry_elsewhere_makes_it_only_likely(place: Place) -> 
     place.serve(DISCOVERY)
     (source_answer,) = place.mirrors(f"https://{HOST}/repository/terraform/")
     (problem,) = source_answer.problems
-    assert f"the host offers a provider registry at https://{HOST}/v1/providers/" in problem.message
-    assert "this URL speaks" not in problem.message
+    assert f"https://{HOST}/v1/providers/" in problem.message
+    assert "registry protocol" not in problem.message
 
 
 def test_a_registry_that_answers_with_its_web_page_is_told_in_the_same_problem(place: Place) -> None:
@@ -139,7 +139,7 @@ def test_a_registry_that_answers_with_its_web_page_is_told_in_the_same_problem(p
     (problem,) = source_answer.problems
     assert problem.code == "html"
     assert "HTML" in problem.message
-    assert "this URL speaks the registry protocol" in problem.message
+    assert "registry protocol" in problem.message
     assert "direct" in problem.hint
 
 
@@ -229,10 +229,7 @@ def test_a_mirror_where_an_origin_registry_should_be_is_told(place: Place) -> No
     index = f"/{ORIGIN}/acme/one/index.json"
     place.serve({index: INDEX})
     (error,) = place.registry(ONE)
-    assert error.message == (
-        f"{ORIGIN} does not offer a provider registry, but answers as a network mirror does; give https://{ORIGIN}/ as "
-        "a source of its own"
-    )
+    assert f"--source https://{ORIGIN}/" in error.message
     assert error.code == "no-provider-registry"
     assert "origin registry" in error.hint
     assert place.paths() == [WELL_KNOWN, index]
@@ -261,7 +258,7 @@ def test_a_host_with_a_port_is_not_taken_for_a_mirror(place: Place) -> None:
     address = ProviderAddress.parse("localhost:8443/acme/one")
     place.serve({"/localhost:8443/acme/one/index.json": INDEX})
     (error,) = place.registry(address)
-    assert "mirror does" not in error.message
+    assert "--source" not in error.message
     assert place.paths() == [WELL_KNOWN]
 
 

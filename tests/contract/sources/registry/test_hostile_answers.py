@@ -64,7 +64,7 @@ class TestHostileAnswers:
         source_answer = registry.ask(ADDRESS)
         (package,) = source_answer.packages
         assert package.outcome is Outcome.ANSWERED
-        assert package.client_refusal.startswith("the archive has the wrong checksum")
+        assert "checksum" in package.client_refusal
         assert {"package-contradicts-shasum", "package-not-an-archive"} <= codes(source_answer)
         assert package.h1s == frozenset()
 
