@@ -115,22 +115,20 @@ def test_a_shallow_clone_says_how_to_fetch_what_it_lacks_and_that_works(home: Ho
         error = failure(clone, name)
         assert error.code == "unknown-revision"
         assert "shallow clone" in error.message
-        command = error.hint.removeprefix("fetch it first: ").partition(";")[0]
+        command = error.hint.split("`")[1]
         assert command.startswith("git fetch --depth=1 origin ")
         clone.git(*shlex.split(command)[1:])
         assert clone.repository().resolve(name).subject == subject
     assert "--deepen=" in failure(clone, "HEAD~1").hint
 
 
-def test_a_branch_that_a_whole_clone_has_not_fetched_is_told_with_the_command_that_fetches_it(
-    home: Home, work: Work
-) -> None:
+def test_hint_for_unfetched_branch_has_a_working_fetch_command(home: Home, work: Work) -> None:
     work.commit("first")
     clone = home.clone(work.folder, "clone", "--single-branch")
     work.git("branch", "later")
     error = failure(clone, "origin/later")
     assert "shallow" not in error.message
-    clone.git(*shlex.split(error.hint.partition(": ")[2])[1:])
+    clone.git(*shlex.split(error.hint.split("`")[1])[1:])
     assert clone.repository().resolve("origin/later").subject == "first"
 
 

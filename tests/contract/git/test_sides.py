@@ -70,7 +70,7 @@ def test_a_rebase_has_what_it_made_so_far_and_the_commit_being_applied(work: Wor
     work.git("rebase", backend, "main", expected=1)
     assert told(work) == [
         (ours, f"{ours[:7]}, the rebase target"),
-        (theirs, "feature, being applied again by the rebase"),
+        (theirs, "feature, being rebased"),
     ]
 
 

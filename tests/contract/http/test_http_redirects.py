@@ -94,7 +94,7 @@ def test_a_dangerous_redirect_is_refused_and_named_without_its_secrets(name: str
         "224.0.0.1",
     ],
 )
-def test_a_server_elsewhere_may_not_lead_to_this_machine_or_its_link(target: str) -> None:
+def test_redirect_from_remote_host_to_local_address_is_refused(target: str) -> None:
     asked: list[str] = []
 
     def respond(request: httpx.Request) -> httpx.Response:
@@ -105,9 +105,9 @@ def test_a_server_elsewhere_may_not_lead_to_this_machine_or_its_link(target: str
         async with HttpClient(HttpSettings(), transport=httpx.MockTransport(respond), now=time.time) as client:
             await client.get_document("https://example.test/", stage=Stage.INDEX, limit=100)
 
-    with pytest.raises(NoAnswerError, match="inside this machine"):
+    with pytest.raises(NoAnswerError) as caught:
         asyncio.run(scenario())
-    assert asked == ["https://example.test/"]
+    assert (caught.value.code, asked) == ("redirect-refused", ["https://example.test/"])
 
 
 def test_a_redirect_to_nowhere_is_a_bad_answer(run: Run) -> None:
