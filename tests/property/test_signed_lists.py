@@ -187,7 +187,7 @@ def test_unsigned_claims_make_no_verdict_better_beside_a_signed_list(
     before, release = said_of(base(address), LINUX), data.draw(extended(address))
     after = said_of(release, LINUX)
     rule = predict_recorded_hashes(after.audit, settings=release.settings, platforms=frozenset({LINUX, *MADE_UP}))
-    may_lead_elsewhere = bool(release.open) or any(document.unsigned for document in release.documents)
+    may_lead_elsewhere = bool(release.unresolved) or any(document.signature_rejection for document in release.documents)
     for hash_ in EVERY_HASH:
         was, is_ = evaluate_locked_hash(hash_, before).verdict, evaluate_locked_hash(hash_, after).verdict
         if is_ is Verdict.CONFIRMED:

@@ -139,7 +139,7 @@ def test_a_mistake_is_told_with_its_line_and_what_to_do(text: str, line: int, me
 
 
 @table("name", ["version", "hashes", "verdict", "by", "at", "reason"])
-def test_a_record_without_a_needed_setting_is_refused(name: str) -> None:
+def test_missing_required_argument_is_rejected(name: str) -> None:
     with pytest.raises(ApprovalsError, match=f"required argument “{name}”"):
         read(record(str(ADDRESS), **{name: None}))
 
@@ -185,7 +185,7 @@ def test_the_document_has_a_serial_number_and_says_who_signs_it() -> None:
         ('document "a" {\n  serial = 7\n}\n', "takes no label"),
     ],
 )
-def test_a_document_that_is_not_understood_is_refused(block: str, why: str) -> None:
+def test_invalid_document_block_is_rejected(block: str, why: str) -> None:
     with pytest.raises(ApprovalsError) as refused:
         read(block + record())
     told = " ".join(diagnostic.message for diagnostic in refused.value.diagnostics)
@@ -211,7 +211,7 @@ def test_a_record_can_say_of_which_platform_its_hashes_are() -> None:
 
 
 @table("platform", ["linux", "Linux_amd64", "linux_amd64_x", "l" * 300 + "_-"])
-def test_a_platform_is_written_as_the_clients_write_it(platform: str) -> None:
+def test_invalid_platform_is_rejected(platform: str) -> None:
     with pytest.raises(ApprovalsError, match="invalid platform"):
         read(record(platform=f'"{platform}"'))
 

@@ -142,7 +142,7 @@ def test_approvals_that_were_changed_meanwhile_are_not_overwritten(lock_file: Pa
 
 
 class TestHostilePlaces:
-    def test_a_folder_that_is_a_link_is_neither_read_nor_written_through(self, lock_file: Path, tmp_path: Path) -> None:
+    def test_symlinked_directory_is_not_read_or_written(self, lock_file: Path, tmp_path: Path) -> None:
         elsewhere = tmp_path / "elsewhere"
         elsewhere.mkdir()
         (elsewhere / "approvals.hcl").write_bytes(b"")
@@ -154,7 +154,7 @@ class TestHostilePlaces:
         assert (elsewhere / "approvals.hcl").read_bytes() == b""
 
     @pytest.mark.parametrize("kind", ["link", "folder", "pipe"])
-    def test_what_is_no_plain_file_is_refused(self, lock_file: Path, kind: str) -> None:
+    def test_non_regular_file_is_rejected(self, lock_file: Path, kind: str) -> None:
         path = locate_approvals(lock_file, root=None)
         path.parent.mkdir()
         match kind:
@@ -170,7 +170,7 @@ class TestHostilePlaces:
             read_approvals_file(lock_file, root=None)
         assert caught.value.path == APPROVALS_FILE
 
-    def test_a_file_in_the_place_of_the_folder_means_no_approvals_and_is_kept(self, lock_file: Path) -> None:
+    def test_file_at_the_directory_path_is_not_overwritten(self, lock_file: Path) -> None:
         (lock_file.parent / ".lockwarden").write_bytes(b"mine")
         assert read_approvals_file(lock_file, root=None) == NO_APPROVALS
         with pytest.raises(SaveError, match="cannot create"):

@@ -50,12 +50,12 @@ def test_a_file_of_comments_alone_can_have_one() -> None:
     assert numbered("# none any more", 3, "").startswith("document")
 
 
-def test_a_block_with_a_comment_in_it_is_not_guessed_at() -> None:
+def test_block_with_a_comment_is_not_edited() -> None:
     with pytest.raises(OwnFileEditError, match="serial number"):
         numbered(FIRST.replace("  serial = 1", "  # not yet\n  serial = 1"), 2)
 
 
-def test_what_cannot_be_read_cannot_get_one() -> None:
+def test_invalid_signer_is_rejected() -> None:
     with pytest.raises(OwnFileEditError, match="`signer`"):
         numbered(BLOCK, 1, "a\u202eb")
     assert set_serial(NO_APPROVALS, 1, "") == b"document {\n  serial = 1\n}\n\n"

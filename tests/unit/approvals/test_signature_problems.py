@@ -47,7 +47,7 @@ def test_of_a_good_one_nothing_is_told_unless_the_file_is_an_older_one() -> None
         (EvidenceState.KEY_NOT_YET_VALID, "approvals-signer-not-valid", Severity.WARNING),
     ],
 )
-def test_each_state_has_its_own_words(state: EvidenceState, code: str, severity: Severity) -> None:
+def test_signature_state_determines_code_and_severity(state: EvidenceState, code: str, severity: Severity) -> None:
     (problem,) = report_approval_signature(replace(GOOD, state=state, detail="so it is"), APPROVALS, PLAIN)
     assert (problem.code, problem.severity) == (code, severity)
     assert "approvals.hcl" in problem.message
@@ -70,7 +70,7 @@ def test_lines_that_might_have_let_it_count_are_told_where_it_does_not() -> None
     assert problem.message.endswith("line 1: it has no key")
 
 
-def test_what_counts_and_what_does_not_is_told() -> None:
+def test_applied_and_ignored_approvals_are_reported() -> None:
     note = report_signed_approvals(replace(GOOD, owner=""), APPROVALS, "main")
     assert note.code == "approvals-signed"
     assert all(detail in note.message for detail in ("SHA256:lbms", "serial 7", "main"))

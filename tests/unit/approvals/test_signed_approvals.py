@@ -91,7 +91,7 @@ def test_it_counts_for_the_providers_of_the_key_alone() -> None:
     assert verdict.is_accepted
 
 
-def test_of_several_policies_each_has_to_name_the_key_for_the_provider() -> None:
+def test_every_policy_must_trust_the_key() -> None:
     one, two = policy(key(providers=f"{HOST}/acme/*")), policy(key(providers=f"{HOST}/other/*"))
     assert judged(ADA.over(DOCUMENT), one, one)[0] == [True, False]
     assert judged(ADA.over(DOCUMENT), one, two)[0] == [False, False]
@@ -122,18 +122,18 @@ def test_what_is_no_signature_is_malformed(signature: str | bytes) -> None:
     assert state(signature)[0] is EvidenceState.MALFORMED
 
 
-def test_what_cannot_be_verified_is_named() -> None:
+def test_certificates_and_untouched_security_keys_are_unsupported() -> None:
     certificate = ADA.over(DOCUMENT)
     signer = replace(ADA, blob=b"\0\0\0\x20ssh-ed25519-cert-v01@openssh.com" + ADA.blob[15:])
     result, detail = state(signer.over(DOCUMENT))
     assert (result, "certificate" in detail) == (EvidenceState.UNSUPPORTED, True)
     untouched = security_key("sk-ssh-ed25519@openssh.com", flags=0)
     found, why = state(untouched.over(DOCUMENT), policy(key(untouched)))
-    assert (found, "touch" in why) == (EvidenceState.UNSUPPORTED, True)
+    assert (found, "user presence" in why) == (EvidenceState.UNSUPPORTED, True)
     assert certificate
 
 
-def test_a_key_past_its_end_or_revoked_does_not_count_whoever_else_names_it() -> None:
+def test_expired_or_revoked_key_is_rejected() -> None:
     over = policy(key(more='  not_after = "2026-05-31T00:00:00Z"\n'))
     found, why = state(ADA.over(DOCUMENT), over)
     assert (found, "2026-05-31" in why) == (EvidenceState.KEY_EXPIRED, True)
@@ -187,13 +187,13 @@ def test_a_line_of_the_list_lets_the_signer_that_it_names_sign_for_every_provide
         ),
     ],
 )
-def test_a_line_that_does_not_let_sign_says_why(line: str, expected: EvidenceState, why: str) -> None:
+def test_allowed_signers_rejection_gives_the_reason(line: str, expected: EvidenceState, why: str) -> None:
     found, detail = state(ADA.over(DOCUMENT), listing(line))
     assert found is expected
     assert why in detail
 
 
-def test_a_file_that_does_not_say_who_signs_it_is_signed_by_nobody_of_the_list() -> None:
+def test_allowed_signers_require_a_signer_name() -> None:
     data = DOCUMENT.replace(b'  signer = "ada@example.test"\n', b"")
     line = f'* namespaces="{NAMESPACE}" {ADA.public}'
     _, why = state(ADA.over(data), listing(line), approvals=read_approvals(data, path="p"))
@@ -221,7 +221,7 @@ def test_minisign_and_signify_count_by_the_whole_key_and_in_their_own_form(schem
     assert state(text, policy(key(OURS, other)))[0] is EvidenceState.NO_KNOWN_KEY
 
 
-def test_the_same_id_with_another_key_is_bad_and_another_id_is_not_known() -> None:
+def test_key_id_collision_is_bad_and_other_id_is_unknown() -> None:
     found, why = state(OURS.over(DOCUMENT), policy(key(Minisigner(bytes(32)), "minisign")))
     assert (found, "ID" in why) == (EvidenceState.BAD, True)
     counts, verdict = judged(OURS.over(DOCUMENT), policy(key(Minisigner(id=bytes(8)), "minisign")))

@@ -141,7 +141,7 @@ def test_a_registry_without_an_answer_is_no_other_answer(outcome: Outcome, there
     assert (made.second.outcome, made.second.detail) == (outcome, "so it is")
 
 
-def test_a_registry_that_is_not_among_the_sources_was_not_asked() -> None:
+def test_unselected_registry_is_not_queried() -> None:
     reviews = [
         review_provider(locked(*AMD, address=address), made, settings=ClientSettings(), platforms=frozenset({LINUX}))
         for address, made in ((ADDRESS, None), (OTHER, audit(address=OTHER)))

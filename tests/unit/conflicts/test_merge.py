@@ -66,7 +66,7 @@ class TestOneVersion:
         assert provider.is_incomplete
         assert made.compute_exit_code(None) is ExitCode.INCOMPLETE
 
-    def test_sides_with_other_constraints_alone_are_in_conflict_and_ours_stand(self) -> None:
+    def test_conflicting_constraints_default_to_ours(self) -> None:
         made = resolution_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*AMD, constraints="~> 1.2")), NOW
         )
@@ -95,9 +95,7 @@ class TestOneVersion:
             ),
         ],
     )
-    def test_constraints_are_those_of_the_configuration_where_it_is_known(
-        self, asked: str, notes: tuple[str, ...]
-    ) -> None:
+    def test_constraints_come_from_the_configuration(self, asked: str, notes: tuple[str, ...]) -> None:
         conflicted = conflict_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*ARM, constraints="~> 1.2"))
         )
@@ -139,11 +137,11 @@ class TestVersions:
             ("9.0.0", "1.3.0", "the higher version"),
         ],
     )
-    def test_the_higher_one_is_taken_unless_something_was_chosen(self, taken: str, version: str, why: str) -> None:
+    def test_higher_version_is_the_default(self, taken: str, version: str, why: str) -> None:
         assert self.made(taken) == (Version.parse(version), why)
 
     @pytest.mark.parametrize("taken", ["widget=9.0.0", "widget=block-2"])
-    def test_what_was_chosen_of_one_provider_has_to_be_there(self, taken: str) -> None:
+    def test_unknown_side_or_version_is_rejected(self, taken: str) -> None:
         with pytest.raises(InputError, match=taken.partition("=")[2]) as caught:
             self.made(taken)
         assert "1.2.3" in caught.value.hint
@@ -159,7 +157,7 @@ class TestVersions:
         assert all(out_hash.other_version for out_hash in provider.omitted)
         assert not provider.is_incomplete
 
-    def test_a_platform_that_loses_its_h1_is_told(self) -> None:
+    def test_lost_h1_is_reported(self) -> None:
         text = conflict(entry_text(*ARM), self.THEIRS)
         other = audit(replace(origin_with(LINUX), lists=origin_with(LINUX).lists), address=ADDRESS, version=LATER)
         (provider,) = resolution_of(text, NOW, other).providers
@@ -182,7 +180,7 @@ class TestWholeFiles:
         assert [provider.address for provider in made.unchanged] == [GADGET]
         assert strange in made.render_lock_file(SECOND_READER).decode()
 
-    def test_a_provider_of_one_side_is_kept_as_far_as_it_is_confirmed(self) -> None:
+    def test_provider_on_one_side_keeps_confirmed_hashes(self) -> None:
         added = entry_text(*AMD, STRANGE, address=str(GADGET))
         text = conflict(entry_text(*AMD), added + entry_text(*AMD))
         made = resolution_of(text, NOW, audit(origin_with(LINUX), address=GADGET), choices=MergeChoices(default="ours"))
@@ -231,7 +229,7 @@ class TestChoices:
         assert (choices.default, dict(choices.by_provider)) == (all_, of)
 
     @table("word", ["", "acme/widget=", "no address at all/x/y/z=ours", "=ours"])
-    def test_what_is_none_is_refused_with_an_example(self, word: str) -> None:
+    def test_invalid_choice_is_rejected(self, word: str) -> None:
         with pytest.raises(InputError, match="--take") as caught:
             parse_merge_choices([word])
         assert "ours" in caught.value.hint
@@ -241,7 +239,7 @@ class TestChoices:
         assert choices.get_choice(ADDRESS) == ("ours", True)
         assert choices.get_choice(GADGET) == (VersionPreference.HIGHER, False)
 
-    def test_a_choice_of_a_provider_that_nobody_locks_is_refused(self) -> None:
+    def test_choice_for_unlocked_provider_is_rejected(self) -> None:
         made = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
         validate_merge_choices(parse_merge_choices(["acme/widget=ours", "ours"]), [made.conflict])
         with pytest.raises(InputError, match="acme/other") as caught:

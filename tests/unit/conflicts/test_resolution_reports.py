@@ -27,7 +27,7 @@ NOW = audit(origin_with(LINUX, DARWIN))
 TEXT = HEADER + between(entry_text(*AMD, STRANGE), entry_text(*ARM, constraints="~> 1.2"))
 
 
-def test_the_text_tells_the_sides_what_is_taken_what_is_left_out_and_the_difference() -> None:
+def test_text_shows_sides_result_omissions_and_diff() -> None:
     made = replace(resolved_of(TEXT, NOW), review=review([*AMD, *ARM], NOW))
     told = list(render_resolution_text(made))
     assert told[:9] == [
@@ -46,11 +46,11 @@ def test_the_text_tells_the_sides_what_is_taken_what_is_left_out_and_the_differe
     assert told[-1] == "After resolving: Passed: 4 confirmed"
 
 
-def test_the_text_says_of_what_nothing_can_be_written() -> None:
+def test_text_names_unresolved_providers() -> None:
     told = list(render_resolution_text(resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW)))
     assert told[0] == f"{PATH}: duplicate provider blocks"
-    assert "  block-2 1.2.3, line 11: no hash at all" in told
-    assert "  ✗ 1.2.3, the only version: nothing of it is confirmed, so no entry can be made of it" in told
+    assert "  block-2 1.2.3, line 11: no hashes" in told
+    assert "  ✗ 1.2.3, the only version: cannot be locked because no hash is confirmed" in told
     assert told[-1] == "Cannot write the lock file: no confirmed hash for registry.example.test/acme/widget"
 
 
@@ -61,7 +61,7 @@ def test_many_conflicts_and_other_versions_are_counted() -> None:
     made = resolved_of(text, NOW, replace(next_one, version=next_one.version.parse("1.3.0")))
     told = list(render_resolution_text(made))
     assert told[0].endswith(" and 2 more")
-    assert "    omitted: 2 hashes of another version" in told
+    assert "    omitted: 2 hashes for another version" in told
     assert any(each.startswith("    · darwin_arm64 no longer has an h1 hash") for each in told)
 
 

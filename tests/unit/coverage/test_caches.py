@@ -28,7 +28,7 @@ def test_a_locked_h1_is_used_and_runs(source: SourceRef) -> None:
 
 
 @BOTH
-def test_anything_else_is_passed_over_without_a_remedy(source: SourceRef) -> None:
+def test_unmatched_copy_is_skipped_without_a_hint(source: SourceRef) -> None:
     for hashes in ((zh("linux"),), (h1("other"),), ()):
         said = cell(holding(source), *hashes)
         assert (said.outcome, said.installability, said.hint) == (PASSED_OVER, Installability.UNUSED, "")
@@ -43,7 +43,7 @@ def test_what_is_installed_runs_until_init_replaces_it_only_by_the_locked_hashes
 
 
 @BOTH
-def test_what_is_not_there_is_passed_over(source: SourceRef) -> None:
+def test_missing_package_is_skipped(source: SourceRef) -> None:
     for said in (
         answer(source, outcome=Outcome.NOT_THERE, platforms=None),
         answer(source, packages=[package(LINUX, outcome=Outcome.NOT_THERE)], platforms=[DARWIN]),
@@ -54,7 +54,7 @@ def test_what_is_not_there_is_passed_over(source: SourceRef) -> None:
         assert "not here" in found.reason
 
 
-def test_a_package_without_its_program_is_a_trap_where_its_h1_is_locked() -> None:
+def test_locked_package_without_executable_fails() -> None:
     broken = folder(client_refusal=NO_PROGRAM)
     cached = cell(holding(CACHE, broken), h1("linux"))
     assert (cached.outcome, cached.runtime) == (REFUSED, None)
@@ -68,7 +68,7 @@ def test_a_package_without_its_program_is_a_trap_where_its_h1_is_locked() -> Non
 
 
 @BOTH
-def test_content_that_no_client_can_hash_is_passed_over(source: SourceRef) -> None:
+def test_unhashable_content_is_skipped(source: SourceRef) -> None:
     facts = replace(unhashed(basis=Basis.DIRECTORY), client_refusal="a broken link")
     said = cell(holding(source, facts), h1("linux"))
     assert (said.outcome, said.runtime) == (PASSED_OVER, None)

@@ -146,7 +146,7 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
         ),
     ],
 )
-def test_the_method_that_decides_and_how(
+def test_deciding_installation_method(
     said: tuple[SourceResult, ...], standing: Installability, source: str, words: str
 ) -> None:
     verdict = chain(*said)
@@ -159,7 +159,7 @@ def test_terraform_drops_an_oci_mirror_and_goes_on_with_the_others() -> None:
     assert chain(silent(OCI, Stage.VERSIONS), DIRECT, client=Client.TERRAFORM).installability is WORKS
 
 
-def test_a_table_of_a_chain_says_what_the_chain_comes_to() -> None:
+def test_matrix_summarizes_the_chain() -> None:
     said = (has(MIRROR), silent(ORIGIN, Stage.VERSIONS))
     together = replace(audit(*said), chain=("mirror", "direct"))
     table = CoverageMatrix.from_audit(locked(*LOCKED), together, settings=ClientSettings(), platforms=[LINUX])

@@ -83,7 +83,7 @@ def test_the_sentence_names_the_schemes_that_match() -> None:
     assert cell(unpacked(), zh("linux"), h1("linux")).reason == "the locked h1 matches"
 
 
-def test_a_package_that_was_not_fetched_again_is_told_as_such() -> None:
+def test_cached_package_is_reported_as_cached() -> None:
     seen = replace(computed(LINUX, package_zh=zh("linux")), computed_on=datetime(2026, 5, 1, 23, 0, tzinfo=UTC))
     said = cell(answer(ORIGIN, (h1("linux"), seen), packages=[THIS, OTHER]), h1("linux"))
     assert said.outcome is ACCEPTED
@@ -110,7 +110,7 @@ def test_the_archives_h1_alone_does_not_install_the_folder() -> None:
     assert "add its h1" in said.hint
 
 
-def test_an_unpacked_package_with_only_zh_locked_is_taken_whatever_it_is() -> None:
+def test_zh_only_entry_accepts_any_unpacked_package() -> None:
     for hashes in ((zh("linux"),), (zh("something else"),), (MALFORMED_ZH,)):
         said = cell(unpacked("anything"), *hashes)
         assert (said.outcome, said.runtime, said.completing_h1) == (ANYTHING, REFUSED, h1("anything"))
@@ -144,14 +144,14 @@ def test_hashes_of_other_platforms_alone_are_refused_and_named(said: SourceResul
     assert "lockwarden lock --platform linux_amd64" in found.hint
 
 
-def test_many_other_platforms_are_named_in_part() -> None:
+def test_long_platform_list_is_truncated() -> None:
     names = [Platform("os", str(number)) for number in range(7)]
     packages = [THIS, *(archive(str(name), name) for name in names)]
     said = cell(answer(ORIGIN, packages=packages), *(zh(str(name)) for name in names))
     assert "os_0, os_1, os_2, os_3, os_4 and 2 more" in said.reason
 
 
-def test_a_zh_that_the_registry_lists_for_another_platform_is_known_to_be_its() -> None:
+def test_registry_listing_identifies_the_platform() -> None:
     said = answer(ORIGIN, (zh("w"), reported(WINDOWS)), packages=[THIS])
     assert "other platforms: windows_amd64" in cell(said, zh("w")).reason
 
@@ -167,25 +167,25 @@ def test_a_zh_that_the_registry_lists_for_another_platform_is_known_to_be_its() 
     ],
     ids=["refused", "an unsigned h1", "no platform", "a mirror's list", "an observation without its package"],
 )
-def test_a_claim_does_not_tell_which_platform_a_locked_hash_is_of(claim: tuple[Hash, object]) -> None:
+def test_unverified_claim_does_not_identify_the_platform(claim: tuple[Hash, object]) -> None:
     said = answer(ORIGIN, claim, packages=[THIS])  # type: ignore[arg-type]
     assert "only applicable locked hash" in cell(said, claim[0]).reason
 
 
-def test_a_package_that_its_source_cannot_vouch_for_tells_nothing_of_a_locked_hash() -> None:
+def test_rejected_package_does_not_identify_the_platform() -> None:
     stranger = answer(MIRROR, packages=[archive("x", DARWIN, client_refusal="no")])
     said = cell(both(), zh("x"), beside=(stranger,))
     assert "only applicable locked hash" in said.reason
 
 
-def test_strange_hashes_are_to_be_found_out_about_and_not_locked_anew() -> None:
+def test_unknown_hashes_do_not_suggest_relocking() -> None:
     said = cell(both(), zh("x"), h1("y"), UNKNOWN_SCHEME)
     assert "none of the 2" in said.reason
     assert "verdicts" in said.hint
     assert "lockwarden lock" not in said.hint
 
 
-def test_other_bytes_for_the_same_platform_are_not_to_be_locked() -> None:
+def test_archive_mismatch_suggests_investigating() -> None:
     mirror = answer(MIRROR, packages=[archive("other bytes")])
     said = cell(mirror, zh("linux"), h1("linux"), beside=(both(),))
     assert "archive differs" in said.reason
@@ -196,19 +196,19 @@ def test_other_bytes_for_the_same_platform_are_not_to_be_locked() -> None:
     assert "publisher" in at_origin.hint
 
 
-def test_other_content_in_a_folder_is_not_to_be_locked() -> None:
+def test_directory_mismatch_is_reported() -> None:
     said = cell(unpacked("changed"), h1("linux"), beside=(both(),))
     assert "content differs" in said.reason
 
 
-def test_a_folder_whose_platform_has_only_its_zh_locked_wants_its_h1() -> None:
+def test_unpacked_package_requires_an_h1() -> None:
     said = cell(unpacked(), zh("linux"), h1("darwin"), beside=(both(),))
     assert said.outcome is REFUSED
     assert "only a zh" in said.reason
     assert "add its h1" in said.hint
 
 
-def test_a_folder_with_only_other_platforms_h1_locked_says_so() -> None:
+def test_unpacked_package_reports_other_locked_platforms() -> None:
     said = cell(unpacked(), zh("unknown"), h1("darwin"), beside=(both(),))
     assert "other platforms: darwin_arm64" in said.reason
 
@@ -220,7 +220,7 @@ def test_an_entry_whose_hashes_can_never_match_is_refused(said: SourceResult, ha
     assert "can match any package" in found.reason
 
 
-def test_an_oci_mirror_wants_the_zh() -> None:
+def test_oci_mirror_requires_a_zh() -> None:
     oci = answer(OCI, packages=[THIS])
     assert cell(oci, zh("linux"), h1("linux")).outcome is ACCEPTED
     assert cell(oci, zh("linux"), h1("linux")).reason == "the locked zh matches"
@@ -241,7 +241,7 @@ def test_terraform_installs_nothing_from_an_oci_mirror(hashes: tuple[Hash, ...])
 
 
 @pytest.mark.parametrize("outcome", [Outcome.ANSWERED, Outcome.NO_ANSWER])
-def test_what_the_client_refuses_by_itself_no_hash_can_help(outcome: Outcome) -> None:
+def test_client_rejection_overrides_locked_hashes(outcome: Outcome) -> None:
     facts = package(LINUX, outcome=outcome, zh=zh("linux"), h1=h1("linux"), client_refusal="it is not signed")
     said = cell(answer(ORIGIN, packages=[facts]), zh("linux"), h1("linux"))
     assert (said.outcome, said.runtime) == (REFUSED, None)
@@ -252,7 +252,7 @@ def test_what_the_client_refuses_by_itself_no_hash_can_help(outcome: Outcome) ->
 
 
 @pytest.mark.parametrize("ended", [Stage.DISCOVERY, Stage.VERSIONS])
-def test_no_version_is_to_be_chosen_where_the_registry_does_not_know_the_provider(ended: Stage) -> None:
+def test_unknown_provider_does_not_suggest_another_version(ended: Stage) -> None:
     unknown = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="no such provider", platforms=None, hint="check it")
     found = cell(replace(unknown, ended_at=ended), zh("linux"))
     assert (found.outcome, found.hint) == (CoverageOutcome.NOT_THERE, "install from another source; check it")

@@ -53,13 +53,13 @@ def test_rows_are_platforms_by_popularity_and_columns_sources_in_their_order() -
     assert len(table.cells) == 6
 
 
-def test_when_all_is_well_it_says_so() -> None:
+def test_summary_of_success() -> None:
     table = matrix(origin_with(*EVERY), mirror(*EVERY), hashes=hashes_of(*EVERY))
     assert table.worst is Installability.WORKS
     assert table.summary == "`init` would succeed for all checked platforms and sources"
 
 
-def test_a_cache_that_is_passed_over_takes_nothing_from_that() -> None:
+def test_skipped_cache_does_not_affect_the_summary() -> None:
     cached = answer(CACHE, packages=[folder("something else")], platforms=[LINUX])
     table = matrix(origin_with(LINUX), cached, hashes=hashes_of(LINUX), platforms=(LINUX,))
     assert table.summary == "`init` would succeed for all checked platforms and sources"
@@ -69,7 +69,7 @@ def test_a_cache_that_is_passed_over_takes_nothing_from_that() -> None:
     assert only.worst is Installability.UNUSED
 
 
-def test_every_kind_of_trouble_is_named_with_its_place_the_worst_first() -> None:
+def test_summary_lists_worst_outcome_first() -> None:
     unpacked = answer(FOLDER, packages=[folder()], platforms=[LINUX])
     said = (origin_with(LINUX, listed_too=[DARWIN]), mirror(LINUX), unpacked)
     table = matrix(*said, hashes=(zh("linux_amd64"),), platforms=(LINUX, DARWIN))
@@ -81,7 +81,7 @@ def test_every_kind_of_trouble_is_named_with_its_place_the_worst_first() -> None
     )
 
 
-def test_what_holds_everywhere_is_said_once() -> None:
+def test_uniform_outcome_is_summarized_once() -> None:
     strange = (zh("x"), h1("x"))
     assert (
         matrix(origin_with(*EVERY), hashes=strange).summary == "`init` would fail for all checked platforms and sources"
@@ -97,7 +97,7 @@ def test_what_holds_everywhere_is_said_once() -> None:
     assert matrix(silent, hashes=strange).summary == "unknown for all requested platforms and sources"
 
 
-def test_many_places_are_named_in_part() -> None:
+def test_long_summary_is_truncated() -> None:
     many = tuple(Platform("os", str(number)) for number in range(5))
     table = matrix(origin_with(LINUX, *many), hashes=hashes_of(LINUX), platforms=(LINUX, *many))
     assert table.summary == ("`init` would fail on os_0 from direct, os_1 from direct, os_2 from direct, and 2 more")

@@ -25,6 +25,6 @@ CELL = Coverage(platform=LINUX, source="direct", outcome=CoverageOutcome.ACCEPTE
         ("moved_from", f"{FAILS} OpenTofu must migrate the entry from {OTHER}"),
     ],
 )
-def test_a_cell_says_that_an_init_that_may_not_write_fails(side: str, reason: str) -> None:
+def test_moved_entry_notes_readonly_failure(side: str, reason: str) -> None:
     of = replace(entry(), **{side: OTHER}) if side else entry()
     assert add_readonly_note(CELL, of) == replace(CELL, reason=reason)

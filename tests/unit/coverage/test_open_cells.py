@@ -49,7 +49,7 @@ def unseen(source: SourceRef, *seen: tuple[Hash, Observation], facts: PackageFac
     return answer(source, *seen, platforms=[LINUX], packages=[] if facts is None else [facts])
 
 
-def test_a_promised_hash_that_is_locked_would_pass() -> None:
+def test_locked_listed_hash_is_expected_to_pass() -> None:
     said = cell(unseen(ORIGIN, SUMS), zh("linux"), h1("something"))
     assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ACCEPTED, None)
     assert (said.installability, said.completing_h1) == (Installability.OPEN, None)
@@ -88,20 +88,20 @@ def test_what_is_no_promise_for_the_package_tells_nothing(seen: tuple[Hash, Obse
     assert cell(unseen(ORIGIN, seen), zh("linux"), zh("other")).expected is None
 
 
-def test_a_promised_hash_that_is_not_locked_would_be_refused() -> None:
+def test_unlocked_listed_hash_is_expected_to_fail() -> None:
     said = cell(unseen(ORIGIN, SUMS), zh("darwin"))
     assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, REFUSED, None)
     assert "expected to reject" in said.reason
     assert "lockwarden lock --platform linux_amd64" in said.hint
 
 
-def test_while_an_h1_is_locked_and_none_is_promised_nothing_is_expected() -> None:
+def test_no_prediction_without_a_listed_h1() -> None:
     said = cell(unseen(ORIGIN, SUMS), zh("darwin"), h1("darwin"))
     assert (said.outcome, said.expected) == (UNKNOWN, None)
     assert said.reason == "the package was not checked"
 
 
-def test_an_entry_that_takes_anything_takes_also_what_was_not_looked_at() -> None:
+def test_entry_without_usable_hashes_accepts_unchecked_package() -> None:
     for hashes in ((), (UNKNOWN_SCHEME,)):
         said = cell(unseen(ORIGIN, SUMS), *hashes)
         assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ANYTHING, None)
@@ -109,7 +109,7 @@ def test_an_entry_that_takes_anything_takes_also_what_was_not_looked_at() -> Non
         assert "add its hashes" in said.hint
 
 
-def test_without_an_h1_it_is_certain_that_no_run_works() -> None:
+def test_commands_fail_without_an_h1() -> None:
     said = cell(unseen(ORIGIN, SUMS), zh("linux"))
     assert (said.outcome, said.expected, said.runtime) == (UNKNOWN, ACCEPTED, REFUSED)
     assert "valid h1" in said.reason
@@ -122,7 +122,7 @@ def test_hashes_that_can_never_match_are_refused_without_a_look() -> None:
     assert cell(unseen(FOLDER), MALFORMED_ZH, MALFORMED_H1).outcome is REFUSED
 
 
-def test_what_lies_in_a_folder_may_be_packed_or_not_until_it_is_looked_at() -> None:
+def test_no_prediction_for_unchecked_filesystem_mirror() -> None:
     said = cell(unseen(FOLDER), MALFORMED_ZH)
     assert (said.outcome, said.expected) == (UNKNOWN, None)
     not_asked = package(LINUX, outcome=Outcome.NOT_ASKED, detail="cancelled")
@@ -132,7 +132,7 @@ def test_what_lies_in_a_folder_may_be_packed_or_not_until_it_is_looked_at() -> N
     assert "valid h1" in said.reason
 
 
-def test_a_registry_is_asked_also_for_a_platform_that_it_does_not_name() -> None:
+def test_unlisted_platform_is_unknown() -> None:
     said = cell(answer(ORIGIN, platforms=[DARWIN]), zh("linux"), h1("linux"))
     assert said.outcome is UNKNOWN
     assert "does not list this platform" in said.reason
@@ -155,7 +155,7 @@ def test_a_registry_is_asked_also_for_a_platform_that_it_does_not_name() -> None
         ),
     ],
 )
-def test_a_silent_source_is_an_open_question(
+def test_source_without_response_is_unknown(
     outcome: Outcome, expected: CoverageOutcome, reason: str, remedy: str
 ) -> None:
     for source in (ORIGIN, MIRROR, FOLDER, CACHE):
@@ -164,7 +164,7 @@ def test_a_silent_source_is_an_open_question(
         assert (said.installability, said.json_value) == (Installability.OPEN, expected.value)
 
 
-def test_a_package_that_cannot_be_had_is_no_answer_and_keeps_its_promise() -> None:
+def test_failed_download_predicts_from_listed_hashes() -> None:
     facts = package(LINUX, outcome=Outcome.NO_ANSWER, detail="cut off")
     said = cell(unseen(MIRROR, LISTED, facts=facts), zh("linux"), h1("linux"))
     assert (said.outcome, said.expected) == (CoverageOutcome.NO_ANSWER, ACCEPTED)
@@ -187,7 +187,7 @@ def test_a_wrong_zh_is_refused_once_no_h1_could_match() -> None:
     assert (said.outcome, said.expected, said.reason) == (UNKNOWN, None, "the package could not be hashed")
 
 
-def test_what_is_known_of_the_bytes_goes_before_what_is_promised() -> None:
+def test_computed_hash_overrides_listed_hash() -> None:
     seen = (LISTED, (h1("linux"), listed(LINUX)))
     other = unhashed(zh=zh("other bytes"))
     assert cell(unseen(MIRROR, *seen, facts=other), zh("linux"), h1("something")).expected is REFUSED
@@ -196,7 +196,7 @@ def test_what_is_known_of_the_bytes_goes_before_what_is_promised() -> None:
     assert "source lists is locked" in by_h1.reason
 
 
-def test_a_folder_that_could_not_be_hashed_is_not_said_to_be_taken() -> None:
+def test_unhashed_directory_is_unknown() -> None:
     facts = unhashed(basis=Basis.DIRECTORY)
     taken = cell(unseen(FOLDER, facts=facts), zh("linux"))
     assert (taken.outcome, taken.expected, taken.runtime) == (UNKNOWN, ANYTHING, REFUSED)
@@ -205,7 +205,7 @@ def test_a_folder_that_could_not_be_hashed_is_not_said_to_be_taken() -> None:
     assert cell(unseen(FOLDER, facts=facts), MALFORMED_H1).outcome is REFUSED
 
 
-def test_an_oci_mirror_refuses_by_the_digest_that_it_names_and_accepts_by_nothing_else() -> None:
+def test_oci_digest_can_reject_but_not_confirm() -> None:
     named = unseen(OCI, LISTED)
     assert cell(named, zh("other"), h1("linux")).outcome is REFUSED
     said = cell(named, zh("linux"), h1("linux"))

@@ -58,7 +58,7 @@ def test_a_server_that_keeps_silent_is_told_after_a_second_and_until_it_answers(
     assert told(70, (0.5, sent()), (69, RequestEnded(number=1))) == ["1:10"]
 
 
-def test_each_silent_host_is_told_once_the_longest_first() -> None:
+def test_slow_hosts_are_listed_once_longest_first() -> None:
     assert told(9, (3, sent(1)), (1, sent(2, "b.example.test", Stage.SUMS)), (2, sent(3))) == [
         "9 s",
         "waiting for b.example.test (SHA256SUMS, 8 s)",
@@ -66,7 +66,7 @@ def test_each_silent_host_is_told_once_the_longest_first() -> None:
     ]
 
 
-def test_what_arrives_is_told_with_all_of_it_its_rate_and_the_time_left() -> None:
+def test_download_shows_size_rate_and_time_left() -> None:
     package = sent(stage=Stage.PACKAGE)
     events = ((0, package), (2, arrived(1_000_000, 20_000_000)), (4, arrived(5_000_000, 20_000_000)))
     assert told(4.5, *events) == ["4 s", "5.0 MB of 20.0 MB, 1.1 MB/s, 13 s left"]
@@ -95,7 +95,7 @@ def test_what_has_arrived_stays_counted() -> None:
     assert told(99, *events, (98.5, sent(2)), (99, arrived(100, 1_000, 2)))[-1] == "600 B of 1.5 kB, 20 B/s, 45 s left"
 
 
-def test_a_retry_is_told_until_it_is_due_the_next_first() -> None:
+def test_pending_retries_are_listed_soonest_first() -> None:
     later = "retrying b.example.test in 7 s (attempt 2): it answered 503"
     events = ((1, retry(8, "b.example.test", "https://b/")), (1, retry(4)))
     assert told(1.5, *events) == [

@@ -101,7 +101,7 @@ class TestTheKeyThatIsNamed:
         known = audit(answer(ORIGIN, (zh("linux_amd64"), by_subkey), platforms=[LINUX]))
         assert apply_policy(policy(key(STRANGER)), known).alarmed
 
-    def test_one_of_several_signers_is_enough_and_the_others_are_no_alarm(self) -> None:
+    def test_one_pinned_signer_is_enough(self) -> None:
         known = audit(signed_by(STRANGER, FINGERPRINT, downloaded=[LINUX]))
         assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.CONFIRMED}
         assert problems(known) == ()
@@ -138,7 +138,7 @@ class TestAnotherKey:
         assert done.top_error == (provider, provider.problems[0])
         assert done.exit_code is ExitCode.FINDINGS
 
-    def test_the_alarm_has_both_whole_fingerprints_the_owner_and_the_rule(self) -> None:
+    def test_key_change_names_fingerprints_owner_and_rule(self) -> None:
         (alarm,) = problems(audit(signed_by(STRANGER, downloaded=[LINUX])))
         assert STRANGER in alarm.message
         assert ".lockwarden.hcl line 1" in alarm.message
@@ -180,7 +180,7 @@ class TestAnotherKey:
         assert verdict(zh("other"), known, NO_POLICY) is Verdict.CONFIRMED
         assert verdict(zh("other"), known) is Verdict.UNCHECKED
 
-    def test_what_was_not_downloaded_is_not_called_open_since_no_download_would_make_it_count(self) -> None:
+    def test_h1_without_pinned_signature_is_unexplained(self) -> None:
         known = audit(signed_by(STRANGER, listed_too=[LINUX]))
         assert verdict(h1("linux_amd64"), known) is Verdict.UNEXPLAINED
         assert "pinned key" in why(h1("linux_amd64"), known)
@@ -207,7 +207,7 @@ class TestAnotherKey:
         assert row.disposition.signed_by_fingerprints == {STRANGER}
         assert row.disposition.verified_locally
 
-    def test_a_hash_that_nobody_lists_is_told_of_an_unpinned_list_not_of_an_unsigned_one(self) -> None:
+    def test_unlisted_hash_mentions_the_pinned_key(self) -> None:
         known = audit(signed_by(STRANGER, downloaded=[LINUX]))
         assert verdict(zh("nobody"), known) is Verdict.UNEXPLAINED
         assert "pinned key" in why(zh("nobody"), known)
@@ -309,7 +309,7 @@ class TestTwoDocuments:
 
 
 class TestNoSignatureThatCounts:
-    def test_dropped_keys_are_an_error_and_nothing_counts(self) -> None:
+    def test_missing_pinned_key_is_an_error(self) -> None:
         known = audit(signed_by(downloaded=[LINUX]), address=DEFAULT_HOST_ADDRESS)
         (problem,) = problems(known)
         assert problem.code == "pinned-key-missing"
@@ -318,7 +318,7 @@ class TestNoSignatureThatCounts:
         assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
         assert not apply_policy(PINNED, known).alarmed
 
-    def test_a_worthless_signature_of_another_key_is_none_of_the_named_one(self) -> None:
+    def test_bad_signature_by_other_key_reports_missing_pin(self) -> None:
         bad = signed(LINUX, state=SignatureState.BAD, fingerprint=STRANGER)
         (problem,) = problems(audit(answer(ORIGIN, (zh("linux_amd64"), bad), platforms=[LINUX])))
         assert problem.code == "pinned-key-missing"
@@ -333,9 +333,7 @@ class TestNoSignatureThatCounts:
             (signed(LINUX, refused="it names files of other providers only"), "it names files of other providers only"),
         ],
     )
-    def test_a_worthless_signature_of_the_named_key_is_told_as_such_not_as_missing(
-        self, observation: object, words: str
-    ) -> None:
+    def test_invalid_signature_by_pinned_key_gives_the_reason(self, observation: object, words: str) -> None:
         known = audit(answer(ORIGIN, (zh("linux_amd64"), observation), platforms=[LINUX]))  # type: ignore[arg-type]
         (problem,) = problems(known)
         assert problem.code == "pinned-key-missing"

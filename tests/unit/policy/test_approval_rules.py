@@ -90,7 +90,7 @@ def test_a_key_without_a_fingerprint_is_named_whole(scheme: str) -> None:
         ),
     ],
 )
-def test_what_is_not_understood_is_refused(text: str, why: str) -> None:
+def test_invalid_rule_is_rejected(text: str, why: str) -> None:
     assert why in complaints(text)
 
 

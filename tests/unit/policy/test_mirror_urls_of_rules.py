@@ -11,7 +11,7 @@ from lockwarden.core.values.mirror_locations import mirror_location
 
 
 @pytest.mark.parametrize("url", ["https://[::1/", "https://a b.test/", "https:///providers/"])
-def test_a_url_without_a_host_name_that_could_be_used_is_refused(url: str, tmp_path: Path) -> None:
+def test_invalid_hostname_is_rejected(url: str, tmp_path: Path) -> None:
     with pytest.raises(InputError, match="hostname") as refused:
         mirror_location(url, directory=tmp_path)
     assert url not in str(refused.value)

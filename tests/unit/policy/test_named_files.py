@@ -20,7 +20,7 @@ def test_a_file_of_a_commit_is_named_from_the_policys_folder() -> None:
 
 
 @table("name", ["gone.pub", "../../acme.pub", "/etc/acme.pub", "../.."])
-def test_what_is_not_in_the_commit_is_nowhere(name: str) -> None:
+def test_file_outside_the_commit_is_rejected(name: str) -> None:
     asked: list[bytes] = []
     with pytest.raises(InputError, match="commit"):
         create_commit_reader("infra/.lockwarden.hcl", asked.append)(name)
@@ -35,7 +35,7 @@ def test_a_link_that_git_refuses_is_told() -> None:
         create_commit_reader(".lockwarden.hcl", refused)("keys/acme.pub")
 
 
-def test_a_file_on_disk_is_plain_and_within_limits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_file_must_be_regular_and_within_size_limits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "acme.pub").write_bytes(b"a key")
     (tmp_path / "empty.pub").write_bytes(b"")
     (tmp_path / "link.pub").symlink_to("acme.pub")

@@ -230,6 +230,6 @@ def test_a_mistake_is_told(text: str, message: str, hint: str) -> None:
         (PEM.replace(b"MCow", b"MCo"), "base64"),
     ],
 )
-def test_only_one_public_key_is_one(data: bytes, why: str) -> None:
+def test_pem_must_contain_one_public_key(data: bytes, why: str) -> None:
     with pytest.raises(InputError, match=why):
         decode_pem_public_key(data)

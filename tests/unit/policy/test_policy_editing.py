@@ -123,7 +123,7 @@ def test_a_template_of_the_cli_configuration_is_written_in_the_form_of_options()
 
 
 class TestRefusals:
-    def test_a_rule_that_is_there_already_is_not_added_again(self) -> None:
+    def test_duplicate_rule_is_rejected(self) -> None:
         once = read(with_signing_key(NO_POLICY, FINGERPRINT, "Acme", ACME))
         with pytest.raises(OwnFileEditError, match=r"\.lockwarden\.hcl.* line 4") as caught:
             with_signing_key(once, FINGERPRINT, "", ACME)
@@ -141,11 +141,11 @@ class TestRefusals:
         with pytest.raises(OwnFileEditError, match="empty"):
             with_signing_key(NO_POLICY, FINGERPRINT, "", ())
 
-    def test_a_name_that_no_file_can_hold_is_not_changed_in_silence(self) -> None:
+    def test_unencodable_owner_is_rejected(self) -> None:
         with pytest.raises(OwnFileEditError, match="expected rules"):
             with_signing_key(NO_POLICY, FINGERPRINT, "\ud800", ACME)
 
-    def test_a_pattern_that_means_another_than_it_says_is_not_added(self) -> None:
+    def test_inconsistent_pattern_is_rejected(self) -> None:
         lie = ProviderPattern("registry.example.test", "acme", "*", "*/*/*")
         with pytest.raises(OwnFileEditError, match="expected rules"):
             with_signing_key(NO_POLICY, FINGERPRINT, "", (lie,))

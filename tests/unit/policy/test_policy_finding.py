@@ -148,7 +148,7 @@ class TestReach:
         assert found is not None
         assert found.untrusted
 
-    def test_a_name_that_leads_into_the_repository_by_a_link_is_in_reach(self, tmp_path: Path, root: Path) -> None:
+    def test_symlink_into_the_repository_is_rejected(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "link.hcl").symlink_to(put(root))
         with pytest.raises(PolicyError, match="symlink"):
             find(root, option=str(tmp_path / "link.hcl"))
@@ -192,7 +192,7 @@ class TestReach:
 
 class TestRefusals:
     @pytest.mark.parametrize("by", ["option", "variable"])
-    def test_a_named_file_that_is_not_there_is_an_error(self, root: Path, by: str) -> None:
+    def test_missing_explicit_policy_is_an_error(self, root: Path, by: str) -> None:
         put(root)
         with pytest.raises(PolicyError, match=r"none\.hcl: .* does not exist") as caught:
             find(root, **{by: "none.hcl"})  # type: ignore[arg-type]
@@ -200,12 +200,12 @@ class TestRefusals:
 
     @pytest.mark.parametrize("text", ["", " ", "a\0b"])
     @pytest.mark.parametrize("by", ["option", "variable"])
-    def test_a_name_that_is_none_does_not_mean_the_file_that_lies_around(self, root: Path, by: str, text: str) -> None:
+    def test_invalid_path_does_not_fall_back_to_discovery(self, root: Path, by: str, text: str) -> None:
         put(root)
         with pytest.raises(InputError, match="not a valid path"):
             find(root, **{by: text})  # type: ignore[arg-type]
 
-    def test_a_folder_is_no_policy(self, root: Path) -> None:
+    def test_directory_is_rejected(self, root: Path) -> None:
         (root / POLICY_FILE_NAME).mkdir()
         with pytest.raises(PolicyError, match="directory") as caught:
             find(root)
@@ -219,19 +219,19 @@ class TestRefusals:
     @pytest.mark.parametrize(
         "target", ["/etc/passwd", "nowhere", POLICY_FILE_NAME], ids=["outside", "nowhere", "circle"]
     )
-    def test_a_link_is_no_policy_wherever_it_leads(self, root: Path, target: str) -> None:
+    def test_symlink_is_rejected(self, root: Path, target: str) -> None:
         (root / "infra" / POLICY_FILE_NAME).symlink_to(target)
         with pytest.raises(PolicyError, match="symlink") as caught:
             find(root)
         assert caught.value.path == f"infra/{POLICY_FILE_NAME}"
 
-    def test_a_link_of_the_operator_s_in_a_circle_is_refused(self, tmp_path: Path, root: Path) -> None:
+    def test_symlink_loop_is_rejected(self, tmp_path: Path, root: Path) -> None:
         (tmp_path / "circle").symlink_to("circle")
         with pytest.raises(PolicyError, match="symlink"):
             find(root, option=str(tmp_path / "circle"))
 
     @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
-    def test_a_file_that_may_not_be_read_is_not_taken_for_none(self, root: Path) -> None:
+    def test_unreadable_policy_is_an_error(self, root: Path) -> None:
         put(root).chmod(0)
         with pytest.raises(PolicyError, match="Permission denied"):
             find(root)

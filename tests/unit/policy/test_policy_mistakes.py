@@ -166,7 +166,7 @@ def test_all_mistakes_are_told_at_once_in_the_order_of_the_file() -> None:
 
 
 @table("key_id", ["89ABCDEF01234567", "89abcdef01234567", "0x89ABCDEF01234567", "01234567"])
-def test_a_key_id_is_answered_with_the_fingerprint_to_write_when_it_is_known(key_id: str) -> None:
+def test_known_key_id_suggests_the_fingerprint(key_id: str) -> None:
     error = refused(named_by(key_id), known=[FINGERPRINT, "F" * 40])
     assert FINGERPRINT in error.hint
 
@@ -205,14 +205,14 @@ REPEATED = {
 
 
 @pytest.mark.parametrize("block", REPEATED.values(), ids=REPEATED.keys())
-def test_a_block_that_says_the_same_as_another_is_refused(block: str) -> None:
+def test_duplicate_block_is_rejected(block: str) -> None:
     (diagnostic,) = refused(block + "\n" + block).diagnostics
     assert "duplicate" in diagnostic.message
     assert "line 1" in diagnostic.message
     assert diagnostic.line == block.count("\n") + 2
 
 
-def test_a_mirror_that_is_trusted_and_not_for_one_pattern_is_refused() -> None:
+def test_conflicting_mirror_trust_is_rejected() -> None:
     other = 'mirror "/srv/m" {\n  trusted = false\n  providers = ["acme/*", "*/*/*"]\n}\n'
     (diagnostic,) = refused(MIRROR % "/srv/m" + other).diagnostics
     assert diagnostic.line == 5
@@ -231,11 +231,11 @@ class TestLimits:
         (diagnostic,) = refused("require {}\n" * 501).diagnostics
         assert (diagnostic.line, diagnostic.message) == (501, "the file has more than 500 blocks")
 
-    def test_lists_in_lists_end_somewhere(self) -> None:
+    def test_nesting_depth_is_limited(self) -> None:
         (diagnostic,) = refused(KEY % f"providers = {'[' * 1000}").diagnostics
         assert f"{MAX_DEPTH} levels" in diagnostic.message
 
-    def test_after_many_mistakes_the_rest_is_not_judged(self) -> None:
+    def test_error_count_is_limited(self) -> None:
         error = refused("x {}\n" * (MAX_DIAGNOSTICS + 50))
         assert len(error.diagnostics) == MAX_DIAGNOSTICS + 1
         assert "not checked" in error.diagnostics[-1].message

@@ -103,7 +103,7 @@ class TestKeys:
         text = proposed([release(WIDGET), release(GADGET, bare=True)], locked(WIDGET), locked(GADGET))
         assert pins(text) == {FINGERPRINT: ["registry.example.test/acme/widget"]}
 
-    def test_the_facts_of_the_key_and_the_day_are_told(self) -> None:
+    def test_comments_include_key_details_and_date(self) -> None:
         key = KeySeen(
             fingerprint=FINGERPRINT,
             key_id=FINGERPRINT[-16:],
@@ -179,7 +179,7 @@ class TestKeysThatAreNotNamed:
         assert pins(text) == {}
         assert OTHER not in text
 
-    def test_a_key_that_signs_a_list_without_what_is_locked(self) -> None:
+    def test_key_is_not_pinned_if_locked_hash_is_unlisted(self) -> None:
         """A registry whose every answer was replaced has a key and a good signature, too."""
         file = lock_file(entry_text(zh("what we always had"), address=str(WIDGET)))
         text = proposed([release(WIDGET)], file)
@@ -191,7 +191,7 @@ class TestKeysThatAreNotNamed:
     def test_a_key_that_signs_some_of_what_is_locked_while_the_rest_is_disowned(self) -> None:
         assert pins(proposed([release(WIDGET)], locked(WIDGET, more=[zh("planted")]))) == {}
 
-    def test_a_key_whose_list_nothing_locked_is_known_to_belong_to(self) -> None:
+    def test_key_is_not_pinned_without_a_covered_hash(self) -> None:
         origin = answer(ORIGIN, (zh("x"), signed(LINUX)), lists=[zh_list(zh("x"))], platforms=[LINUX])
         file = lock_file(entry_text(h1("never downloaded"), address=str(WIDGET)))
         text = proposed([audit(origin, address=WIDGET)], file)
@@ -200,16 +200,16 @@ class TestKeysThatAreNotNamed:
 
 
 class TestWhatIsNotSigned:
-    def test_it_is_told_and_not_required(self) -> None:
+    def test_missing_key_is_noted_and_not_required(self) -> None:
         text = proposed([release(WIDGET, bare=True)], locked(WIDGET))
         assert f"{WIDGET} 1.2.3: the registry provides no signing key" in text
         assert not any(requirement.signed for requirement in policy_of(text).requirements)
 
-    def test_a_registry_that_did_not_answer_is_not_one_that_offers_no_key(self) -> None:
+    def test_unavailable_registry_is_noted(self) -> None:
         silent = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None), address=WIDGET)
         assert "1.2.3: unavailable, timed out" in proposed([silent], locked(WIDGET))
 
-    def test_a_registry_that_was_not_asked_is_told(self) -> None:
+    def test_unqueried_registry_is_noted(self) -> None:
         text = proposed([audit(answer(MIRROR), address=WIDGET)], locked(WIDGET))
         assert "not queried" in text
 
@@ -224,7 +224,7 @@ class TestWhatIsNotSigned:
             "registry.example.test/corp/*",
         ]
 
-    def test_a_provider_with_a_hash_that_no_signature_covers_is_told(self) -> None:
+    def test_unsigned_hash_is_noted(self) -> None:
         origin = release(WIDGET).source_answers[0]
         odd = replace(
             origin,

@@ -85,7 +85,7 @@ class TestSeveral:
 
 
 class TestProposed:
-    def test_it_is_judged_beside_and_decides_nothing(self) -> None:
+    def test_proposed_policy_does_not_affect_exit_code(self) -> None:
         standards = ReviewContext(proposed=under(PINNED))
         done = review(OWN, STRANGE, standards=standards)
         assert done.exit_code is review(OWN, STRANGE).exit_code
@@ -95,7 +95,7 @@ class TestProposed:
         assert done.providers[0].proposed is not None
         assert done.providers[0].proposed.key_changed
 
-    def test_that_it_would_say_the_same_is_told_too(self) -> None:
+    def test_unchanged_exit_code_is_reported(self) -> None:
         done = review(OWN, GOOD, standards=ReviewContext(proposed=under(policy(requirement(schemes=["h1"])))))
         (problem,) = done.problems
         assert problem.code == "proposed-standards"
@@ -104,7 +104,7 @@ class TestProposed:
     def test_before_the_audit_has_ended_nothing_is_told(self) -> None:
         assert review(OWN, standards=ReviewContext(proposed=under(PINNED))).problems == ()
 
-    def test_a_record_that_only_the_change_brings_is_told_at_its_hash(self) -> None:
+    def test_proposed_approval_is_noted_on_its_hash(self) -> None:
         records = Approvals(path="approvals.hcl", records=(approval(h1("planted")),))
         standards = ReviewContext(today=TODAY, proposed=ReviewContext(today=TODAY, approvals=records))
         done = review((*OWN, h1("planted")), GOOD, standards=standards)

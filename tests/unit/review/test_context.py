@@ -201,7 +201,7 @@ class TestSentences:
         assert row.reasons[0].kind is ReasonKind.CLIENT_WOULD_RECORD
         assert "pinned key" in row.reasons[0].text
 
-    def test_what_a_pinned_key_does_not_cover_at_an_unknown_release(self) -> None:
+    def test_hash_of_unknown_release_is_unexplained(self) -> None:
         gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
         evidence = under(
             apply_policy(policy(key()), audit(gone, answer(MIRROR, platforms=[LINUX]))), frozenset({LINUX})
@@ -211,7 +211,7 @@ class TestSentences:
         assert judgement.reasons[0].kind is ReasonKind.NO_EVIDENCE
         assert "does not have" in judgement.reasons[0].text
 
-    def test_what_settles_a_question_at_a_mirror_of_a_release_that_the_origin_does_not_know(self) -> None:
+    def test_hints_for_mirror_only_release(self) -> None:
         gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
         half = answer(MIRROR, platforms=[LINUX, DARWIN])
         silent = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)

@@ -59,7 +59,7 @@ def texts(provider: ProviderReview, hash_: Hash) -> list[str]:
     return [reason.text for reason in row.reasons]
 
 
-def test_a_finding_says_first_whose_it_is_and_stays_what_it_was() -> None:
+def test_finding_names_the_owner_and_keeps_its_verdict() -> None:
     before = reviewed(THEIRS, OF_WIDGET, OF_OTHER)
     (after,) = annotate_misplaced_hashes([before])
     was, now = before.get_provider(ADDRESS), after.get_provider(ADDRESS)

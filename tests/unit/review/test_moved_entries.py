@@ -122,7 +122,7 @@ def test_what_nothing_requires_is_never_installed_and_still_changes_the_set_of_p
     assert (review.exit_code is ExitCode.FINDINGS) is needed
 
 
-def test_where_both_are_required_the_set_of_providers_is_as_it_should_be(tmp_path: Path) -> None:
+def test_both_addresses_required(tmp_path: Path) -> None:
     """Seen: tofu 1.12.6 `init -lockfile=readonly` ends with 0, and init keeps both entries."""
     both = "".join(f'    p{at} = {{\n      source = "{each}"\n    }}\n' for at, each in enumerate((OLD, NEW)))
     configuration = f"terraform {{\n  required_providers {{\n{both}  }}\n}}\n"

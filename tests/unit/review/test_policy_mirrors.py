@@ -86,7 +86,7 @@ def held(known: Audit, *locked: Hash, rules: Policy = TRUSTING) -> Review:
 
 
 class TestAMirrorInTheOriginsPlace:
-    def test_its_package_counts_though_it_differs_from_the_origins_and_the_difference_is_told(self) -> None:
+    def test_trusted_package_mismatch_is_a_warning(self) -> None:
         known = audit(origin_with(LINUX), giving(LINUX, seed="rebuilt"))
         assert held(known, *REBUILT, rules=NO_POLICY).exit_code is ExitCode.FINDINGS
         done = held(known, *REBUILT)
@@ -110,19 +110,19 @@ class TestAMirrorInTheOriginsPlace:
     def test_what_the_origin_signs_counts_beside_it(self) -> None:
         assert verdict(zh("linux_amd64"), origin_with(LINUX), giving(LINUX, seed="rebuilt")) is Verdict.CONFIRMED
 
-    def test_a_strange_hash_is_a_finding_once_everything_was_looked_at(self) -> None:
+    def test_unknown_hash_fails_after_all_packages_are_checked(self) -> None:
         assert verdict(STRANGE[0], origin_with(LINUX), giving(LINUX, seed="rebuilt")) is Verdict.DISOWNED
         assert verdict(STRANGE[1], origin_with(LINUX), giving(LINUX, seed="rebuilt")) is Verdict.UNEXPLAINED
         text = why(STRANGE[1], origin_with(LINUX), giving(LINUX, seed="rebuilt"))
         assert "neither mirror nor registry.example.test" in text
 
-    def test_the_origin_need_not_be_asked(self) -> None:
+    def test_origin_is_optional(self) -> None:
         assert verdict(STRANGE[0], giving(LINUX)) is Verdict.UNEXPLAINED
         assert "mirror has no package" in why(STRANGE[0], giving(LINUX))
         assert "darwin_arm64" in why(STRANGE[0], giving(LINUX, listed_too=(DARWIN,)))
 
     @pytest.mark.parametrize("strange", STRANGE)
-    def test_a_package_of_it_that_was_not_looked_at_may_be_the_one(self, strange: Hash) -> None:
+    def test_undownloaded_package_leaves_hash_unchecked(self, strange: Hash) -> None:
         source_answers = (origin_with(LINUX), giving(LINUX, seed="rebuilt", listed_too=(DARWIN,)))
         assert verdict(strange, *source_answers) is Verdict.UNCHECKED
         reason = judged(strange, *source_answers).reasons[0]
@@ -130,7 +130,7 @@ class TestAMirrorInTheOriginsPlace:
         assert "every platform" in why(strange, *source_answers)
 
     @pytest.mark.parametrize("strange", STRANGE)
-    def test_one_that_does_not_answer_leaves_it_open(self, strange: Hash) -> None:
+    def test_unavailable_mirror_leaves_hash_unchecked(self, strange: Hash) -> None:
         silent = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
         assert verdict(strange, origin_with(LINUX), silent) is Verdict.UNCHECKED
         reason, hint = judged(strange, origin_with(LINUX), silent).reasons
@@ -147,7 +147,7 @@ class TestAMirrorInTheOriginsPlace:
         assert verdict(zh("claimed"), known, silent) is Verdict.UNCHECKED
 
     @pytest.mark.parametrize("strange", STRANGE)
-    def test_one_that_is_not_among_the_sources_leaves_it_open(self, strange: Hash) -> None:
+    def test_unconfigured_mirror_leaves_hash_unchecked(self, strange: Hash) -> None:
         text = why(strange, origin_with(LINUX))
         assert verdict(strange, origin_with(LINUX)) is Verdict.UNCHECKED
         assert MIRROR.location in text
@@ -157,7 +157,7 @@ class TestAMirrorInTheOriginsPlace:
             ReasonKind.HINT,
         ]
 
-    def test_one_that_does_not_have_the_release_leaves_the_word_to_the_origin(self) -> None:
+    def test_origin_decides_if_mirror_lacks_release(self) -> None:
         absent = answer(MIRROR, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
         assert verdict(STRANGE[0], origin_with(LINUX), absent) is Verdict.DISOWNED
         assert verdict(STRANGE[0], absent) is Verdict.UNCHECKED
@@ -195,7 +195,7 @@ class TestWhatItLists:
             packages=[fact],
         )
 
-    def test_a_listed_hash_counts_once_a_package_kept_the_promise(self) -> None:
+    def test_listing_is_accepted_after_a_package_matches(self) -> None:
         known = self.promising((zh("darwin_arm64"), listed(DARWIN)))
         assert verdict(zh("darwin_arm64"), known) is Verdict.CONFIRMED
         assert "trusted mirror" in why(zh("darwin_arm64"), known)
@@ -238,9 +238,7 @@ class TestWhatItLists:
         assert verdict(h1("lie"), known) is Verdict.UNCHECKED
 
     @pytest.mark.parametrize("platform", [DARWIN, None])
-    def test_what_it_lists_and_neither_its_package_nor_the_origins_list_has_is_told(
-        self, platform: Platform | None
-    ) -> None:
+    def test_hash_listed_only_by_mirror_warns(self, platform: Platform | None) -> None:
         known = audit(origin_with(LINUX, DARWIN), self.promising((zh("planted"), listed(platform))))
         done = held(known, zh("planted"))
         assert done.exit_code is ExitCode.OK
@@ -252,7 +250,7 @@ class TestWhatItLists:
         assert ".lockwarden.hcl line 6" in problem.message
         assert "registry.example.test" in problem.message
 
-    def test_an_h1_that_the_origins_own_package_lacks_is_told_and_many_are_summed_up(self) -> None:
+    def test_many_mirror_only_hashes_are_summarized(self) -> None:
         lies = [(h1(f"planted {number}"), listed(DARWIN)) for number in range(5)]
         done = held(audit(origin_with(LINUX, DARWIN), self.promising(*lies)), zh("linux_amd64"))
         assert [problem.code for problem in done.providers[0].problems] == ["mirror-lists-other"]
@@ -284,7 +282,7 @@ class TestWhatItLists:
 class TestTrustTakenBack:
     RULES = policy(mirror(trusted=False))
 
-    def test_what_the_command_line_trusts_is_a_claim_again(self) -> None:
+    def test_policy_overrides_command_line_trust(self) -> None:
         known = answer(MIRROR, (zh("a"), trusted(LINUX)), platforms=[LINUX])
         assert verdict(zh("a"), known, rules=NO_POLICY) is Verdict.CONFIRMED
         assert verdict(zh("a"), known, rules=self.RULES) is Verdict.UNCHECKED
@@ -349,7 +347,7 @@ class TestOtherMirrorsBesideATrustedOne:
         assert verdict(STRANGE[1], GONE, giving(LINUX), half) is Verdict.UNEXPLAINED
         assert verdict(STRANGE[1], GONE, half, rules=NO_POLICY) is Verdict.UNCHECKED
 
-    def test_nothing_new_is_taken_from_them(self) -> None:
+    def test_hashes_from_other_mirrors_are_only_offered(self) -> None:
         def offered(*source_answers: SourceResult, rules: Policy = TRUSTING) -> Evaluation:
             evidence = under(apply_policy(rules, audit(*source_answers)), frozenset({LINUX}))
             return evaluate_unlocked_hash(zh("other"), evidence, recorded="computed")

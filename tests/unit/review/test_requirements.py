@@ -126,7 +126,7 @@ class TestSigned:
         assert "signing key" in problem.hint
         assert done.exit_code is ExitCode.FINDINGS
 
-    def test_a_single_hash_is_told_in_the_singular(self) -> None:
+    def test_single_hash_uses_singular(self) -> None:
         done = held(origin_with(LINUX, authenticated=False), zh("linux_amd64"), rule=self.RULE)
         assert "1 locked hash is" in the_problem(done, "not-signed").message
 
@@ -150,7 +150,7 @@ class TestSigned:
         known = answer(MIRROR, (zh("x"), trusted(LINUX)), platforms=[LINUX])
         assert told(held(known, zh("x"), rule=self.RULE)) == [("not-signed", Severity.ERROR)]
 
-    def test_a_signature_that_does_not_count_is_none(self) -> None:
+    def test_revoked_signature_is_not_accepted(self) -> None:
         revoked = signed(LINUX, state=SignatureState.REVOKED)
         known = answer(
             ORIGIN,
@@ -211,7 +211,7 @@ class TestPlatforms:
         assert "lockwarden lock --platform darwin_arm64" in problem.hint
         assert done.exit_code is ExitCode.FINDINGS
 
-    def test_a_platform_of_which_the_list_knows_an_archive_that_is_not_locked_is_missing(self) -> None:
+    def test_listed_but_unlocked_platform_is_missing(self) -> None:
         done = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, rule=requirement(platforms=[DARWIN]))
         assert the_problem(done, "platform-required").subject == ":darwin_arm64"
 
@@ -234,7 +234,7 @@ class TestPlatforms:
         done = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, h1("darwin_arm64"), rule=rule)
         assert (told(done), done.exit_code) == ([], ExitCode.INCOMPLETE)
 
-    def test_a_platform_that_was_not_looked_at_is_open_never_missing_and_never_fine(self) -> None:
+    def test_unchecked_platform_is_incomplete(self) -> None:
         rule = requirement(platforms=[DARWIN], schemes=["h1"])
         done = held(origin_with(LINUX, listed_too=[DARWIN]), *OWN, rule=rule)
         assert told(done) == [("platform-unchecked", Severity.WARNING)]
@@ -309,6 +309,6 @@ class TestPlatforms:
         (answer(MIRROR, platforms=[LINUX]), "--platform darwin_arm64"),
     ],
 )
-def test_what_would_tell_whether_a_platform_is_locked_fits_why_it_is_open(known: SourceResult, hint: str) -> None:
+def test_unchecked_platform_hint_matches_the_cause(known: SourceResult, hint: str) -> None:
     done = held(known, rule=requirement(platforms=frozenset({DARWIN})))
     assert hint in the_problem(done, "platform-unchecked").hint

@@ -120,7 +120,7 @@ def test_platforms_that_only_a_mirror_claims_give_way_to_those_that_are_known() 
     assert found[zh("linux_amd64")] == {LINUX}
 
 
-def test_rows_before_the_audit_has_ended_say_that_nothing_is_known_yet() -> None:
+def test_pending_rows_are_unchecked() -> None:
     (row,) = build_pending_rows({zh("l"): 9})
     assert (row.verdict, row.line, row.locked, row.observations) == (Verdict.UNCHECKED, 9, True, ())
     assert row.reasons[0].kind is ReasonKind.AUDIT_PENDING

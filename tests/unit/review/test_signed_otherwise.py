@@ -92,7 +92,7 @@ def judged(rules: Policy, asked: Audit, now: datetime = NOW) -> Evidence:
     return build_evidence(apply_policy(rules, asked, now), PLATFORMS)
 
 
-def test_a_key_that_the_policy_names_confirms_and_offers_what_the_signed_index_leads_to() -> None:
+def test_trusted_key_confirms_hashes_of_signed_index() -> None:
     evidence = judged(naming(key()), audit(mirror()))
     verdict = evaluate_locked_hash(zh("darwin"), evidence)
     assert verdict.verdict is Verdict.CONFIRMED
@@ -108,7 +108,7 @@ def test_a_key_that_the_policy_names_confirms_and_offers_what_the_signed_index_l
     [naming(), naming(key(fingerprint=f"sha256:{'b' * 64}")), naming(key(providers="registry.example.test/other/*"))],
     ids=["no rule", "another key", "for other providers"],
 )
-def test_without_a_rule_for_the_provider_it_counts_for_nothing(rules: Policy) -> None:
+def test_signature_without_matching_rule_is_ignored(rules: Policy) -> None:
     """S32: an empty list of keys trusts nothing."""
     evidence = judged(rules, audit(mirror()))
     assert evaluate_locked_hash(zh("darwin"), evidence).verdict is Verdict.UNCHECKED
@@ -192,9 +192,7 @@ def test_two_signers_of_one_document_are_a_union() -> None:
     [(None, NOW, True), (None, LATER, False), (NOW, LATER, True), (LATER, NOW, False)],
     ids=["in time", "over, no time proven", "over, signed in time", "signed too late"],
 )
-def test_a_keys_window_is_judged_at_the_proven_time_or_else_now(
-    signed_at: datetime | None, now: datetime, counts: bool
-) -> None:
+def test_key_expiry_uses_verified_timestamp_or_now(signed_at: datetime | None, now: datetime, counts: bool) -> None:
     """S27."""
     rules = naming(key(not_after=datetime(2027, 6, 1, tzinfo=UTC)))
     (signing,) = collect_other_signings(
@@ -276,11 +274,11 @@ def test_a_scheme_covers_by_its_own_signatures_alone() -> None:
         ),
     ],
 )
-def test_words_never_say_more_than_was_checked(signature: SeenSignature, words: str) -> None:
+def test_description_matches_signature_state(signature: SeenSignature, words: str) -> None:
     assert describe_other_signature(signature).endswith(words)
 
 
-def test_claims_are_told_as_claims_and_a_time_as_proven_or_not() -> None:
+def test_evidence_labels_claims_and_timestamps() -> None:
     seen = replace(seen_signature(claims=(("release", "1.2.3"),)), log=LogState.NOT_CHECKED)
     assert list_signature_evidence(seen)[-2:] == (
         "log: not checked, no verified timestamp",

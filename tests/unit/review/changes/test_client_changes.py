@@ -51,9 +51,7 @@ def side(named: Client | None, *, name: str = "main", there: bool = True) -> Bas
         ),
     ],
 )
-def test_another_client_at_the_top_is_a_warning_that_says_who_judges(
-    had: Client | None, now: Client | None, judged_by: Client, told: str
-) -> None:
+def test_client_change_is_a_warning(had: Client | None, now: Client | None, judged_by: Client, told: str) -> None:
     (problem,) = check_client_change((side(had),), lock_file(now, judged_by=judged_by), override=None)
     assert problem.severity is Severity.WARNING
     assert told in problem.message
@@ -62,7 +60,7 @@ def test_another_client_at_the_top_is_a_warning_that_says_who_judges(
     assert f"--client {judged_by.other}" in problem.hint
 
 
-def test_where_the_operator_named_the_client_it_is_a_note() -> None:
+def test_client_change_with_override_is_a_note() -> None:
     (problem,) = check_client_change((side(TOFU),), lock_file(TERRAFORM, judged_by=TERRAFORM), override=TERRAFORM)
     assert problem.severity is Severity.NOTE
     assert "Terraform's rules" in problem.message
@@ -77,7 +75,7 @@ def test_nothing_is_said_where_a_side_names_the_same_or_had_no_such_file(sides: 
     assert list(check_client_change(sides, lock_file(TERRAFORM), override=None)) == []
 
 
-def test_a_file_of_the_base_that_cannot_be_read_still_says_whose_it_was() -> None:
+def test_unreadable_base_still_identifies_its_client() -> None:
     unreadable = side(TOFU, there=False)
     found = check_client_change(
         (side(None, name="ours"), unreadable), lock_file(TERRAFORM, judged_by=TOFU), override=None

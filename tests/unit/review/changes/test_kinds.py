@@ -94,7 +94,7 @@ class TestSwapped:
 
     @table(("right", "planted"), [(LINUX_H1, PLANTED_H1), (LINUX_ZH, PLANTED_ZH)])
     @table("known", [BOTH, DOWN, None], ids=["audited", "origin down", "not yet audited"])
-    def test_one_for_another_is_the_loudest_error(self, right: Hash, planted: Hash, known: Audit | None) -> None:
+    def test_swapped_hash_is_the_first_error(self, right: Hash, planted: Hash, known: Audit | None) -> None:
         (first, *_) = changes(entry(right, DARWIN_H1, DARWIN_ZH), entry(planted, DARWIN_H1, DARWIN_ZH), known)
         assert (first.kind, first.severity) == (K.HASHES_SWAPPED, Severity.ERROR)
         assert "1.2.3" in first.message
@@ -134,7 +134,7 @@ class TestSwapped:
         ]
         assert kinds(entry(LINUX_H1), entry(PLANTED_H1), known)[0] == (K.HASHES_SWAPPED, "error")
 
-    def test_right_hashes_for_such_that_nothing_confirms_are_told_so(self) -> None:
+    def test_swap_notes_unconfirmed_removed_hashes(self) -> None:
         """A repaired lock file, or a release that was made anew: only a person can tell which."""
         change = changes(entry(PLANTED_H1, LINUX_ZH), entry(LINUX_H1, LINUX_ZH))[0]
         assert (change.kind, change.severity) == (K.HASHES_SWAPPED, Severity.ERROR)
@@ -153,7 +153,7 @@ class TestSwapped:
 
 
 class TestProtection:
-    def test_where_what_is_left_can_never_match_no_consequence_of_its_absence_is_told(self) -> None:
+    def test_remaining_malformed_zh_omits_the_oci_warning(self) -> None:
         swapped, gone, *_ = changes(entry(LINUX_ZH, DARWIN_H1), entry(NEVER, DARWIN_H1))
         assert swapped.kind is K.HASHES_SWAPPED
         assert gone.kind is K.PROTECTION_REMOVED
@@ -217,7 +217,7 @@ class TestProtection:
     def test_an_entry_that_refused_everything_and_now_accepts_anything_has_lost_it_all(self) -> None:
         assert kinds(entry(NEVER, Hash("h9:x")), entry(Hash("h9:x")))[0] == (K.PROTECTION_REMOVED, "error")
 
-    def test_a_platform_whose_every_hash_went_is_lost(self) -> None:
+    def test_removing_all_platform_hashes_warns(self) -> None:
         found = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH))
         assert [(change.kind, change.severity) for change in found] == [
             (K.PROTECTION_REMOVED, Severity.WARNING),
@@ -226,11 +226,11 @@ class TestProtection:
         assert "known hash for darwin_arm64" in found[0].message
         assert "lockwarden lock --platform" in found[0].hint
 
-    def test_a_platform_whose_h1_went_and_whose_zh_stays_has_lost_its_h1(self) -> None:
+    def test_removing_platform_h1_warns(self) -> None:
         found = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH, DARWIN_ZH))
         assert "h1 hash for darwin_arm64" in found[0].message
 
-    def test_a_platform_that_the_signed_list_names_is_lost_without_a_download(self) -> None:
+    def test_removed_platform_is_detected_without_download(self) -> None:
         found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), ONLY_LINUX)
         assert "known hash for darwin_arm64" in found[0].message
 
@@ -244,7 +244,7 @@ class TestProtection:
         known = audit(origin_with(LINUX), mirror)
         assert kinds(entry(PLANTED_ZH, LINUX_ZH), entry(LINUX_ZH), known) == [(K.HASHES_REMOVED, "note")]
 
-    def test_a_strange_package_of_the_platform_does_not_cover_it(self) -> None:
+    def test_mismatched_package_does_not_cover_platform(self) -> None:
         mirror = answer(MIRROR, (PLANTED_H1, computed(DARWIN, source=MIRROR, package_zh=PLANTED_ZH)))
         known = audit(origin_with(LINUX, DARWIN), mirror)
         found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH, PLANTED_H1), known)
@@ -280,12 +280,12 @@ class TestProtection:
 
 
 class TestVersions:
-    def test_down_is_a_warning_that_names_both_and_the_base(self) -> None:
+    def test_downgrade_is_a_warning(self) -> None:
         (change,) = changes(entry(LINUX_ZH, version="1.4.0"), entry(LINUX_ZH, DARWIN_ZH))
         assert (change.kind, change.severity) == (K.VERSION_DOWN, Severity.WARNING)
         assert "1.4.0 at origin/main to 1.2.3" in change.message
 
-    def test_up_is_a_note(self) -> None:
+    def test_upgrade_is_a_note(self) -> None:
         (change,) = changes(entry(LINUX_ZH, version="1.2.3-rc.1"), entry(LINUX_ZH))
         assert (change.kind, change.severity) == (K.UPGRADE, Severity.NOTE)
         assert "1.2.3-rc.1 at origin/main to 1.2.3" in change.message
@@ -297,14 +297,14 @@ class TestVersions:
 
 
 class TestSmallChanges:
-    def test_right_hashes_of_platforms_that_came_in(self) -> None:
+    def test_confirmed_hashes_add_platforms(self) -> None:
         (change,) = changes(entry(LINUX_ZH), entry(LINUX_ZH, DARWIN_H1, DARWIN_ZH))
         assert (change.kind, change.severity) == (K.PLATFORMS_ADDED, Severity.NOTE)
         assert "2 hashes" in change.message
         assert "darwin_arm64" in change.message
 
     @pytest.mark.parametrize("known", [BOTH, None])
-    def test_a_hash_that_is_not_known_to_be_right_only_came_in(self, known: Audit | None) -> None:
+    def test_unconfirmed_hash_adds_no_platform(self, known: Audit | None) -> None:
         (change,) = changes(entry(LINUX_ZH), entry(LINUX_ZH, PLANTED_H1), known)
         assert change.kind is K.HASHES_ADDED
         assert "1 hash " in change.message
@@ -341,7 +341,7 @@ class TestNewProviders:
         assert "registry.example.test/acme/widget" in change.message
         assert "origin/main" in change.message
 
-    def test_where_the_lock_file_itself_is_new_that_is_said(self) -> None:
+    def test_new_lock_file_is_reported(self) -> None:
         standards = ReviewContext(sides=(base(None, name="HEAD~1"),))
         done = review((LINUX_ZH,), BOTH, standards=standards)
         (change,) = done.providers[0].changes

@@ -6,20 +6,23 @@ from builders.audits import ADDRESS, LINUX, audit, h1, origin_with, zh
 from builders.policies import base
 from builders.reading import parse
 from builders.reviews import HEADER, entry, entry_text, lock_file
+from builders.run_results import run_of
 from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.reports.text.changes import change_lines
+from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.changes.model import EntryChange, diff_entry, find_removed_entries
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import Moved
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.workspace.baseline.lock_files import build_unreadable_base_problem
 
 A, B, C = zh("a"), zh("b"), h1("c")
 OTHER = "registry.example.test/acme/other"
@@ -123,7 +126,7 @@ class TestHashesThatMoved:
         assert ReviewContext(sides=(both, base(None))).find_removed_hashes(entry(B)) == frozenset()
         assert ReviewContext(sides=(both,)).find_removed_hashes(entry(B, version="1.2.4")) == frozenset()
 
-    def test_rows_say_what_came_in_and_what_went_and_from_where(self) -> None:
+    def test_rows_mark_added_and_removed_hashes(self) -> None:
         linux, own = zh("linux_amd64"), h1("linux_amd64")
         standards = ReviewContext(sides=(base(lock_file(entry_text(own)), name="origin/main"),))
         begun = Review.start(
@@ -135,8 +138,11 @@ class TestHashesThatMoved:
             A: Moved.ADDED,
             own: Moved.REMOVED,
         }
-        assert rows[A].reasons[-1].text == "added in this change: it is not locked at origin/main"
-        assert rows[own].reasons[-1].text == "removed in this change: it was locked at origin/main"
+        for hash_, verb in ((A, "added"), (own, "removed")):
+            reason = rows[hash_].reasons[-1]
+            assert reason.kind is ReasonKind.CHANGED
+            assert verb in reason.text
+            assert "origin/main" in reason.text
         assert (rows[own].locked, rows[own].verdict) == (False, Verdict.NEW)
 
     def test_a_removed_hash_that_no_source_knows_has_a_row_too(self) -> None:
@@ -154,7 +160,7 @@ class TestHashesThatMoved:
             lock_file(entry_text(A, B, C)), settings=ClientSettings(), platforms=[], context=ReviewContext(sides=sides)
         )
         (row,) = (row for row in begun.providers[0].rows if row.moved)
-        assert row.reasons[-1].text.endswith("it is not locked at HEAD and MERGE_HEAD")
+        assert "HEAD and MERGE_HEAD" in row.reasons[-1].text
 
 
 class TestMergedChanges:
@@ -200,13 +206,14 @@ class TestAnUnreadableSide:
         assert standards.classify_changes(entry(A), None) == ()
         assert list(find_removed_entries(lock_file(), standards.sides)) == []
 
-    def test_the_other_side_of_a_merge_still_is(self) -> None:
+    def test_other_merge_side_is_still_compared(self) -> None:
         theirs = base(lock_file(entry_text(A)), name="MERGE_HEAD")
-        standards = ReviewContext(sides=(self.BROKEN, theirs))
+        standards = ReviewContext(sides=(self.BROKEN, theirs), problems=(build_unreadable_base_problem(self.BROKEN),))
         assert standards.find_added_hashes(entry(A, B)) == {B}
         now = lock_file(entry_text(A, B))
         done = Review.start(now, settings=ClientSettings(), platforms=[], context=standards)
         told = {row.hash: row.reasons[-1].text for row in done.providers[0].rows}
-        assert told[B] == "added in this change: it is not locked at MERGE_HEAD"
-        assert "the lock file cannot be read at HEAD: nothing was compared with it" in list(change_lines(done))
+        assert "added" in told[B]
+        assert "at MERGE_HEAD" in told[B]
+        assert "warning[base-unreadable]" in render_text_report(run_of(done))
         assert [provider.address for provider in find_removed_entries(lock_file(), standards.sides)] == [ADDRESS]

@@ -87,7 +87,7 @@ def test_hashes_that_the_new_version_has_too_are_no_alarm() -> None:
     assert {row.verdict for row in done.providers[0].rows if row.locked} == {Verdict.CONFIRMED}
 
 
-def test_rows_say_whose_hashes_they_are_instead_of_advising_to_drop_them() -> None:
+def test_stale_hashes_suggest_regenerating() -> None:
     done = after("1.2.3", OLD_ZH, OLD_H1, before=OLD, known=NEW)
     rows = {row.hash: row for row in done.providers[0].rows}
     assert rows[OLD_ZH].verdict is Verdict.DISOWNED
@@ -99,7 +99,7 @@ def test_rows_say_whose_hashes_they_are_instead_of_advising_to_drop_them() -> No
         assert "lockwarden lock" in hint
 
 
-def test_one_equal_zh_is_only_told() -> None:
+def test_single_shared_zh_is_only_a_note() -> None:
     done = after("1.2.3", OLD_ZH, *OWN, before=OLD, known=NEW)
     (row,) = [hash_row for hash_row in done.providers[0].rows if hash_row.hash == OLD_ZH]
     assert [reason.kind for reason in row.reasons] == [
@@ -134,7 +134,7 @@ class TestOneRun:
         assert bool(standards.find_foreign_hashes(files[0].providers[0])) is (right == wrong)
 
     @pytest.mark.parametrize(("right", "tie"), [(1, True), (2, False)])
-    def test_where_as_many_say_the_one_as_the_other_no_version_is_said_to_be_right(self, right: int, tie: bool) -> None:
+    def test_tie_does_not_pick_a_version(self, right: int, tie: bool) -> None:
         files = [named(f"r{n}", OLD_ZH, OLD_H1, version="1.2.2") for n in range(right)]
         files.append(named("w", OLD_ZH, OLD_H1, version="1.2.3"))
         standards = ReviewContext().with_run(index_locked_versions(files))
@@ -271,7 +271,7 @@ class TestHistory:
             ((OLD_ZH,), None, Severity.ERROR),
         ],
     )
-    def test_a_swap_that_takes_another_versions_hashes_out_is_quieter(
+    def test_swap_removing_stale_hashes_is_a_warning(
         self, gone: tuple[Hash, ...], known: Audit | None, severity: Severity
     ) -> None:
         past = VersionHashes.from_entry(entry(OLD_ZH, OLD_H1, OLD_DARWIN, version="1.2.2"), "in the history of main")

@@ -42,7 +42,7 @@ def told(
     return list(check_removed_entries(gone, after, required, base="origin/main", had_configuration=had))
 
 
-def test_what_is_still_required_is_an_error_that_names_the_provider_and_the_base() -> None:
+def test_removing_required_provider_is_an_error() -> None:
     (problem,) = told(needing(ADDRESS))
     assert (problem.code, problem.severity) == ("entry-removed", Severity.ERROR)
     assert str(ADDRESS) in problem.message
@@ -70,14 +70,14 @@ def test_where_the_requirement_went_with_it_there_is_nothing_to_say() -> None:
         (ConfigurationRequirements(), False, "no configuration"),
     ],
 )
-def test_what_is_not_known_is_open_with_its_reasons(required: ConfigurationRequirements, had: bool, why: str) -> None:
+def test_unknown_requirement_is_a_warning(required: ConfigurationRequirements, had: bool, why: str) -> None:
     (problem,) = told(required, had=had)
     assert (problem.code, problem.severity) == ("requirement-open", Severity.WARNING)
     assert why in problem.message
     assert problem.hint
 
 
-def test_where_nothing_is_left_what_is_alike_is_said_once_with_all_that_went() -> None:
+def test_removals_from_emptied_file_are_grouped() -> None:
     addresses = [ProviderAddress.parse(f"registry.example.test/acme/p{number:02}") for number in range(14)]
     needed, open_ = addresses[:13], addresses[13]
     gone = [entry(zh("a"), address=str(address)) for address in addresses]
@@ -118,7 +118,7 @@ def test_where_nothing_is_left_what_is_alike_is_said_once_with_all_that_went() -
         ((ConfigurationRequirements(has_configuration=True), NOTHING_REQUIRED), False, ""),
     ],
 )
-def test_what_nobody_knows_to_have_been_locked_is_open_unless_nothing_can_need_it(
+def test_unreadable_base_warns_if_providers_may_be_required(
     required: tuple[ConfigurationRequirements, ...], had_configuration: bool, told: str
 ) -> None:
     problem = check_unreadable_removal(required, base="main", had_configuration=had_configuration)
@@ -129,7 +129,7 @@ def test_what_nobody_knows_to_have_been_locked_is_open_unless_nothing_can_need_i
         assert told in problem.message
 
 
-def test_what_only_the_other_client_requires_is_open() -> None:
+def test_requirement_of_other_client_is_a_warning() -> None:
     gone = [entry(zh("a"), address=str(ADDRESS))]
     (problem,) = check_removed_entries(
         gone, EMPTY, needing(OURS), base="main", had_configuration=True, by_other_client=needing(ADDRESS)

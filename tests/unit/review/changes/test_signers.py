@@ -88,7 +88,7 @@ class TestAnotherKey:
         assert told(held(result, both)) == []
         assert told(held(both, result)) == []
 
-    def test_one_document_by_a_stranger_is_told_though_another_is_by_the_old_key(self) -> None:
+    def test_new_signer_of_one_document_is_reported(self) -> None:
         (change,) = told(held(signed_by(FINGERPRINT, listed_too=[LINUX]), two_documents([FINGERPRINT], [STRANGER])))
         assert f"new version is signed by {STRANGER}," in change.message
 
@@ -108,7 +108,7 @@ class TestNoSignatureAnyMore:
         ],
         ids=["keys dropped", "bad", "unknown issuer"],
     )
-    def test_it_is_an_error_that_does_not_claim_more_than_that_none_counts(self, after: SourceResult) -> None:
+    def test_lost_signature_is_an_error(self, after: SourceResult) -> None:
         done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), after)
         (change,) = told(done)
         assert (change.kind, change.severity) == (ChangeKind.PROTECTION_REMOVED, Severity.ERROR)

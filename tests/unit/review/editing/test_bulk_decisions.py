@@ -70,7 +70,7 @@ def test_a_finding_in_a_range_can_be_dropped_but_never_kept() -> None:
     assert "1 skipped: findings" in kept.summary
 
 
-def test_a_round_that_the_aim_refuses_goes_on_for_the_others() -> None:
+def test_decision_cycle_skips_ineligible_hashes() -> None:
     review = audited()
     confirmed = HashKey.from_hash(EDGE.address, EDGE.manifest)
     marked = (SUSPECT, confirmed)
@@ -88,7 +88,7 @@ def test_a_round_that_the_aim_refuses_goes_on_for_the_others() -> None:
     ]
 
 
-def test_accepting_takes_what_is_new_and_names_the_findings_that_it_leaves() -> None:
+def test_accept_adds_new_hashes_and_counts_findings() -> None:
     review = audited()
     act = accept_suggested(review, [edge(review)], review, listed(review))
 
@@ -152,7 +152,7 @@ def alarmed() -> tuple[Review, ProviderReview]:
     return review, review.get_provider(KILN.address)
 
 
-def test_of_a_provider_whose_signing_key_changed_nothing_is_accepted_together() -> None:
+def test_key_change_disables_bulk_accept() -> None:
     review, provider = alarmed()
     keys = build_hash_keys(provider, provider.rows)
     dropped = decide_next(review, provider, keys, keys[0])
@@ -168,7 +168,7 @@ def test_of_a_provider_whose_signing_key_changed_nothing_is_accepted_together() 
     assert "skipped 1 provider" in accept_suggested(review, [provider], review, listed(review)).summary
 
 
-def test_additions_of_an_alarmed_provider_are_passed_over_in_a_range_and_named() -> None:
+def test_range_skips_additions_after_key_change() -> None:
     review = held(keeper(policy=POLICY.replace(b"/acme/*", b"/acme/gauge").replace(b"6A1B", b"0A1B")))
     gauge = review.get_provider(GAUGE.address)
     offered = [HashKey.from_hash(gauge.address, row.hash) for row in gauge.rows if not row.locked]
@@ -179,7 +179,7 @@ def test_additions_of_an_alarmed_provider_are_passed_over_in_a_range_and_named()
     assert "key changed" in act.summary
 
 
-def test_what_nobody_has_seen_is_not_accepted() -> None:
+def test_undisplayed_suggestions_are_not_accepted() -> None:
     review = audited()
     waiting = not_audited()
 
@@ -188,7 +188,7 @@ def test_what_nobody_has_seen_is_not_accepted() -> None:
     assert "skipped 7" in accept_suggested(review, review.providers, waiting, listed(review)).summary
 
 
-def test_what_the_list_hides_is_not_accepted_and_counted() -> None:
+def test_hidden_suggestions_are_skipped() -> None:
     review = audited()
     new = [key for key, _ in accept_suggested(review, review.providers, review, listed(review)).decisions]
 

@@ -57,7 +57,7 @@ def test_dropping_what_nobody_vouches_for_causes_nothing() -> None:
     assert told(deciding((*OWN, PLANTED), drop=(PLANTED,))) == []
 
 
-def test_dropping_every_hash_takes_the_protection_and_needs_a_confirmation() -> None:
+def test_removing_all_hashes_needs_confirmation() -> None:
     decided = deciding(OWN, drop=OWN)
 
     assert [warning.consequence for warning in collect_write_warnings(decided)] == [Consequence.NO_PROTECTION]
@@ -94,7 +94,7 @@ def test_what_nobody_vouched_for_before_strips_nothing() -> None:
     assert list_unprotected_providers(collect_write_warnings(deciding((PLANTED, other), drop=(other,)))) == ()
 
 
-def test_a_platform_that_worked_and_would_not_is_named_and_strips_nothing() -> None:
+def test_newly_failing_platform_is_reported() -> None:
     decided = deciding(OWN, drop=(zh(str(DARWIN)), h1(str(DARWIN))))
 
     assert told(decided) == [(Consequence.INIT_FAILS, "`init` would start to fail on darwin_arm64 from direct")]
@@ -107,7 +107,7 @@ def test_a_platform_that_fails_already_is_not_told() -> None:
     assert told(deciding(locked, drop=(h1(str(LINUX)),))) == []
 
 
-def test_of_a_chain_the_verdict_for_all_of_its_methods_is_told() -> None:
+def test_chain_is_reported_as_a_whole() -> None:
     other = answer(MIRROR, packages=[package(LINUX, zh=zh("again"), h1=h1("again"))], platforms=[LINUX])
     together = audit(origin_with(LINUX, DARWIN), other)
     first = replace(together, chain=(ORIGIN.id, MIRROR.id))
@@ -123,7 +123,7 @@ def test_of_a_chain_the_verdict_for_all_of_its_methods_is_told() -> None:
     ) in told(deciding(locked, drop=dropped, known=together))
 
 
-def test_where_only_a_promise_was_locked_init_may_fail() -> None:
+def test_removing_listed_hash_may_break_init() -> None:
     windows = zh(str(WINDOWS))
     locked = (zh(str(LINUX)), h1(str(LINUX)), windows)
 
@@ -137,7 +137,7 @@ def test_where_only_a_promise_was_locked_init_may_fail() -> None:
     ]
 
 
-def test_a_requirement_that_the_write_breaks_is_told_and_one_that_was_broken_is_not() -> None:
+def test_only_newly_broken_requirements_are_reported() -> None:
     rule = requirement(platforms=frozenset({LINUX, WINDOWS}), schemes=frozenset({"h1"}))
     standards = ReviewContext(policy=policy(rule), today=TODAY)
     decided = deciding(OWN, drop=(h1(str(LINUX)), h1(str(DARWIN))), standards=standards)
@@ -148,7 +148,7 @@ def test_a_requirement_that_the_write_breaks_is_told_and_one_that_was_broken_is_
     assert not any("windows" in text for text in broken)
 
 
-def test_while_the_audit_runs_what_a_write_causes_is_not_known() -> None:
+def test_effect_is_unknown_during_audit() -> None:
     assert [consequence for consequence, _ in told(deciding(OWN, drop=OWN[:1], known=None))] == [
         Consequence.NOT_AUDITED
     ]

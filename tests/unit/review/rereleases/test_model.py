@@ -161,7 +161,7 @@ def journal_line(state: JournalState, finished: str = "2026-05-01T00:00:00Z", **
     return JournalLine(**{**given, **more})  # type: ignore[arg-type]
 
 
-def test_a_journal_tells_since_when_something_else_is_given_out() -> None:
+def test_journal_dates_a_package_change() -> None:
     subject = Subject(f"{ADDRESS.namespace}/{ADDRESS.type}", str(VERSION), "linux_amd64")
     lines = [
         journal_line(JournalState.MISSING, "2026-07-01T00:00:00Z"),

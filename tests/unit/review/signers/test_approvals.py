@@ -99,7 +99,7 @@ class TestWhichRecordHolds:
 
 
 class TestWhatItAccepts:
-    def test_an_unexplained_hash_stays_unexplained_and_no_longer_objects_and_who_said_so_comes_first(self) -> None:
+    def test_approved_hash_stays_unexplained_but_passes(self) -> None:
         done = held(*OWN, STRANGE, records=(approval(STRANGE, until=TOMORROW),))
         row = row_of(done, STRANGE)
         assert (row.verdict, row.is_blocking) == (Verdict.UNEXPLAINED, False)
@@ -112,7 +112,7 @@ class TestWhatItAccepts:
         assert done.exit_code is ExitCode.OK
         assert done.providers[0].approved_count == 1
 
-    def test_without_an_end_the_year_is_told(self) -> None:
+    def test_approval_expires_after_a_year_by_default(self) -> None:
         done = held(STRANGE, records=(approval(STRANGE),))
         assert "until 2027-05-20" in row_of(done, STRANGE).reasons[0].text
 
@@ -131,7 +131,7 @@ class TestWhatItAccepts:
         assert done.exit_code is ExitCode.FINDINGS
         assert done.providers[0].approved_count == 0
 
-    def test_an_expired_record_accepts_nothing_and_is_told(self) -> None:
+    def test_expired_approval_is_ignored(self) -> None:
         done = held(STRANGE, records=(approval(STRANGE, until=YESTERDAY),))
         assert row_of(done, STRANGE).is_blocking
         reason = row_of(done, STRANGE).reasons[-1]
@@ -191,7 +191,7 @@ SIGNATURE = ApprovalSignature(
 
 
 class TestSignedRecords:
-    def test_who_signed_a_record_is_told_beside_who_says_so_and_is_among_the_hashs_signers(self) -> None:
+    def test_approval_signer_is_reported(self) -> None:
         done = held(STRANGE, records=(replace(approval(STRANGE), signature=SIGNATURE),))
         row = row_of(done, STRANGE)
         told = next(reason for reason in row.reasons if reason.kind is ReasonKind.APPROVAL_SIGNED)

@@ -49,7 +49,7 @@ def test_every_step_is_told_and_the_credentials_come_last() -> None:
     ]
 
 
-def test_a_way_is_told_as_far_as_it_was_found() -> None:
+def test_partial_chain_lists_known_steps() -> None:
     whole = chain(WIDGET, LINUX)
     tagged = replace(whole, platform=None, manifest_digest="", layer_digests=(), credentials="anonymous")
     assert [name for name, _ in describe_chain_steps(SAID, tagged)] == ["tag", "resolves to", "credentials"]

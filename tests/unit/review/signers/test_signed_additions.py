@@ -60,7 +60,7 @@ def mirror(*states: EvidenceState) -> Audit:
     return audit(replace(answer(MIRROR, *seen, packages=packages), other_signatures=signatures))
 
 
-def test_the_signer_of_what_is_added_is_told_before_it_is_written() -> None:
+def test_write_warning_names_the_signer() -> None:
     begun = review([], mirror(), standards=HELD)
     (provider,) = begun.providers
     keys = [(HashKey.from_hash(provider.address, hash_), Decision.ADD) for hash_ in (zh("linux"), zh("darwin"))]
@@ -87,7 +87,7 @@ def test_what_was_seen_is_proposed_in_comments_and_trusts_nobody() -> None:
     assert read_policy(written, path="policy.hcl", folder=Path("/")).other_keys == ()
 
 
-def test_a_signer_without_a_name_and_an_identity_are_proposed_as_far_as_they_go() -> None:
+def test_proposal_for_unnamed_key_and_identities() -> None:
     identity = Signer(
         scheme=SignatureScheme.SIGSTORE,
         issuer="https://token.example.test",
@@ -111,7 +111,7 @@ def test_a_signer_without_a_name_and_an_identity_are_proposed_as_far_as_they_go(
     )
 
 
-def test_where_nobody_could_look_is_a_warning_only_where_a_rule_waits_for_a_signature() -> None:
+def test_failed_lookup_warns_only_if_policy_has_a_rule() -> None:
     gap = replace(answer(MIRROR), signature_gaps=("the tag x could not be asked for",))
     (named,), (bare,) = (tuple(report_other_signatures(audit(gap), ruled=ruled)) for ruled in (True, False))
     assert (named.severity, bare.severity) == (Severity.WARNING, Severity.NOTE)

@@ -21,7 +21,7 @@ def signer_of(review: Review, address: object) -> KeyUse:
     )
 
 
-def test_whoever_would_trust_another_key_than_the_one_that_is_named_is_warned() -> None:
+def test_trusting_a_different_key_warns() -> None:
     review = held()
     use, policy = signer_of(review, KILN.address), review.context.policy
 

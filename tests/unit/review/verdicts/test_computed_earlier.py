@@ -14,7 +14,7 @@ TODAY = computed(LINUX, package_zh=zh("a"))
 EARLIER = replace(TODAY, computed_on=datetime(2026, 3, 4, 5, 6, 7, tzinfo=UTC))
 
 
-def test_the_sentence_tells_when_and_that_the_bytes_were_not_fetched_again() -> None:
+def test_cached_hash_reason_includes_the_date() -> None:
     reason = describe_observation(h1("a"), EARLIER, sufficient=True, contradiction="")
     assert "2026-03-04" in reason.text
     assert str(LINUX) in reason.text

@@ -137,16 +137,14 @@ def test_a_situation(
         (Outcome.ANSWERED, "", "operator"),
     ],
 )
-def test_what_settles_it_fits_why_it_is_open(outcome: Outcome, hint: str, expected: str) -> None:
+def test_hint_matches_package_outcome(outcome: Outcome, hint: str, expected: str) -> None:
     known = origin_with(LINUX, listed_too=[DARWIN])
     failed = replace(known, packages=(*known.packages, package(DARWIN, outcome=outcome, detail="why", hint=hint)))
     assert expected in judged(STRANGE, failed).reasons[-1].text
 
 
 @table(("hint", "then"), [("try later", "; try later"), ("", "")])
-def test_a_package_that_was_not_asked_for_settles_it_only_perhaps_where_another_could_not_be_had(
-    hint: str, then: str
-) -> None:
+def test_hint_is_tentative_if_another_download_failed(hint: str, then: str) -> None:
     known = origin_with(listed_too=[LINUX, DARWIN])
     failed = package(LINUX, outcome=Outcome.NO_ANSWER, detail="503", hint=hint)
     unseen = package(DARWIN, outcome=Outcome.NOT_ASKED, detail="")
@@ -232,15 +230,13 @@ FAILED = replace(
         ),
     ],
 )
-def test_what_is_advised_helps_in_the_situation(
-    hash_: Hash, source_answers: list[SourceResult], kind: ReasonKind, advice: str
-) -> None:
+def test_hint_matches_reason(hash_: Hash, source_answers: list[SourceResult], kind: ReasonKind, advice: str) -> None:
     *reasons, last = judged(hash_, *source_answers).reasons
     assert kind in {reason.kind for reason in reasons}
     assert advice in last.text
 
 
-def test_of_several_open_packages_the_one_that_a_hash_is_claimed_for_is_what_settles_it() -> None:
+def test_hint_prefers_the_claimed_platform() -> None:
     claimed = (STRANGE, reported(platform=DARWIN, shape=ListShape.PACKAGES))
     known = origin_with(LINUX, listed_too=[DARWIN, WINDOWS])
     open_ = replace(known, observations=(*known.observations, claimed))

@@ -58,7 +58,7 @@ def test_what_counts_speaks_for_the_hash_and_the_rest_is_a_note() -> None:
     assert told(listed(), counts=False).tone is Tone.NOTE
 
 
-def test_a_contradiction_and_a_refusal_speak_against_it_and_say_why() -> None:
+def test_contradiction_and_rejection_include_the_cause() -> None:
     contradicted = told(computed(LINUX), counts=False, contradiction="the origin has other bytes")
     assert (contradicted.tone, contradicted.text.endswith("but the origin has other bytes")) == (Tone.AGAINST, True)
     refused = told(reported(refused="the list is not signed"), counts=False)

@@ -132,7 +132,7 @@ def test_of_evidence_that_nobody_vouches_for_a_pinned_keys_signatures_alone_coun
     assert judged(hash_, UNSIGNED, origin, policy=policy_with(pinned(STRANGER))).verdict is with_another
 
 
-def test_a_key_of_the_policy_that_signed_the_file_vouches_for_its_providers_in_its_time() -> None:
+def test_bundle_key_must_match_provider_and_be_current() -> None:
     origin = origin_with(LINUX)
     for key, verdict in (
         (ssh_key(), Verdict.CONFIRMED),
@@ -150,7 +150,7 @@ def test_a_key_of_the_policy_that_signed_the_file_vouches_for_its_providers_in_i
     assert "key (.lockwarden.hcl line 7)" in unnamed
 
 
-def test_what_an_answer_says_that_nobody_vouches_for_is_no_answer() -> None:
+def test_untrusted_not_found_becomes_unavailable() -> None:
     gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
     down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", hint="try again", platforms=None)
     (said,) = restrict_untrusted_bundle(mark_as_recorded(audit(gone), UNSIGNED), NO_POLICY, NOW).source_answers

@@ -158,7 +158,7 @@ class TestLockedH1:
             (Outcome.ANSWERED, ReasonKind.PACKAGE_UNUSABLE),
         ],
     )
-    def test_a_platform_that_failed_keeps_the_question_open(self, outcome: Outcome, kind: ReasonKind) -> None:
+    def test_failed_platform_leaves_h1_unchecked(self, outcome: Outcome, kind: ReasonKind) -> None:
         known = origin_with(LINUX, listed_too=[DARWIN])
         failed = answer(
             ORIGIN,
@@ -172,12 +172,12 @@ class TestLockedH1:
         assert has_reason(judgement, kind, "darwin_arm64")
         assert has_reason(judgement, kind, "503") is (outcome is not Outcome.NOT_ASKED)
 
-    def test_unknown_platforms_of_the_release_keep_the_question_open(self) -> None:
+    def test_unknown_platforms_leave_h1_unchecked(self) -> None:
         judgement = judged(STRANGE_H1, answer(ORIGIN, platforms=None))
         assert judgement.verdict is Verdict.UNCHECKED
         assert has_reason(judgement, ReasonKind.PLATFORMS_UNKNOWN)
 
-    def test_an_unsigned_report_of_the_registry_is_a_promise_to_be_checked(self) -> None:
+    def test_unsigned_registry_h1_is_unchecked(self) -> None:
         origin = answer(ORIGIN, (h1("d"), reported(DARWIN, shape=ListShape.PACKAGES)), platforms=[LINUX, DARWIN])
         judgement = judged(h1("d"), origin)
         assert judgement.verdict is Verdict.UNCHECKED
@@ -214,7 +214,7 @@ class TestLockedH1:
         assert judgement.verdict is Verdict.UNCHECKED
         assert has_reason(judgement, ReasonKind.HINT, "check again")
 
-    def test_the_advice_on_a_registrys_own_lie_names_no_mirror(self) -> None:
+    def test_hint_for_wrong_registry_hash_names_no_mirror(self) -> None:
         known = origin_with(LINUX)
         lie = (STRANGE_H1, reported(LINUX, shape=ListShape.PACKAGES))
         lying = answer(ORIGIN, *known.observations, lie, platforms=[LINUX], lists=known.lists)
@@ -222,7 +222,7 @@ class TestLockedH1:
 
 
 class TestMirrorBesideTheOrigin:
-    def test_a_mirrors_other_bytes_do_not_confirm_their_h1(self) -> None:
+    def test_mismatched_mirror_package_does_not_confirm_h1(self) -> None:
         mirror = answer(
             MIRROR,
             (STRANGE_ZH, computed(LINUX, source=MIRROR, package_zh=STRANGE_ZH)),
@@ -240,7 +240,7 @@ class TestMirrorBesideTheOrigin:
         )
         assert judged(h1("linux_amd64"), origin_with(listed_too=[LINUX]), mirror).verdict is Verdict.CONFIRMED
 
-    def test_an_unpacked_folder_alone_leaves_the_h1_open_while_the_origin_could_tell(self) -> None:
+    def test_unpacked_mirror_does_not_override_origin(self) -> None:
         folder = answer(FOLDER, (STRANGE_H1, computed(LINUX, source=FOLDER, basis=Basis.DIRECTORY)), platforms=[LINUX])
         assert judged(STRANGE_H1, origin_with(listed_too=[LINUX]), folder).verdict is Verdict.UNCHECKED
         judgement = judged(STRANGE_H1, origin_with(LINUX), folder)
@@ -259,14 +259,14 @@ class TestMirrorBesideTheOrigin:
         mirror = answer(MIRROR, (STRANGE_ZH, computed(LINUX, source=MIRROR, package_zh=STRANGE_ZH)), platforms=[LINUX])
         assert judged(STRANGE_ZH, GONE, mirror).verdict is Verdict.CONFIRMED
 
-    def test_a_hash_that_no_package_of_a_release_that_the_origin_does_not_know_has_is_unexplained(self) -> None:
+    def test_unmatched_hash_of_mirror_only_release_is_unexplained(self) -> None:
         judgement = judged(
             STRANGE_ZH, GONE, answer(MIRROR, (h1("m"), computed(LINUX, source=MIRROR)), platforms=[LINUX])
         )
         assert judgement.verdict is Verdict.UNEXPLAINED
         assert has_reason(judgement, ReasonKind.NO_EVIDENCE, "does not have acme/widget 1.2.3")
 
-    def test_a_silent_mirror_keeps_the_question_open_when_the_origin_does_not_know_the_release(self) -> None:
+    def test_unavailable_mirror_leaves_unknown_release_unchecked(self) -> None:
         silent = answer(MIRROR, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None)
         judgement = judged(STRANGE_H1, GONE, silent)
         assert judgement.verdict is Verdict.UNCHECKED
@@ -284,16 +284,14 @@ class TestMirrorBesideTheOrigin:
 class TestHashesThatCanNeverMatch:
     @table("answers", [(origin_with(LINUX),), ()])
     @table("text", ["zh:" + "A" * 64, "zh:abc", "h1:short", "h1:" + "_" * 43 + "="])
-    def test_one_of_a_scheme_that_the_clients_know_is_unexplained_whoever_was_asked(
-        self, text: str, answers: tuple[SourceResult, ...]
-    ) -> None:
+    def test_malformed_hash_is_unexplained(self, text: str, answers: tuple[SourceResult, ...]) -> None:
         judgement = judged(Hash(text), *answers)
         assert judgement.verdict is Verdict.UNEXPLAINED
         assert judgement.reasons[0].kind is ReasonKind.MALFORMED_HASH
         assert has_reason(judgement, ReasonKind.HINT, "remove")
         assert not has_reason(judgement, ReasonKind.HINT, "newer")
 
-    def test_one_of_another_scheme_is_unchecked_since_a_newer_client_may_know_it(self) -> None:
+    def test_unknown_scheme_is_unchecked(self) -> None:
         judgement = judged(Hash("h9:abc"), origin_with(LINUX))
         assert judgement.verdict is Verdict.UNCHECKED
         assert judgement.reasons[0].kind is ReasonKind.MALFORMED_HASH
@@ -305,18 +303,18 @@ class TestHashesThatCanNeverMatch:
 
 
 class TestUnlocked:
-    def test_what_the_client_would_record_and_the_origin_confirms_is_new(self) -> None:
+    def test_selected_and_confirmed_hash_is_new(self) -> None:
         judgement = offered(zh("linux_amd64"), audit(origin_with(LINUX)), recorded="signed by a key")
         assert judgement.verdict is Verdict.NEW
         assert has_reason(judgement, ReasonKind.CLIENT_WOULD_RECORD, "signed by a key")
 
-    def test_what_the_client_would_not_record_is_offered_with_the_reason(self) -> None:
+    def test_unselected_hash_is_offered(self) -> None:
         known = audit(answer(ORIGIN, (h1("d"), reported(DARWIN, shape=ListShape.HASHES)), platforms=[DARWIN]))
         judgement = offered(h1("d"), known)
         assert judgement.verdict is Verdict.OFFERED
         assert has_reason(judgement, ReasonKind.NOT_SELECTED)
 
-    def test_a_mirrors_other_bytes_are_offered_whatever_the_client_would_do(self) -> None:
+    def test_mismatched_mirror_hash_is_only_offered(self) -> None:
         mirror = answer(MIRROR, (STRANGE_H1, computed(LINUX, source=MIRROR, package_zh=STRANGE_ZH)))
         judgement = offered(STRANGE_H1, audit(origin_with(LINUX), mirror), recorded="computed from the package")
         assert judgement.verdict is Verdict.OFFERED
@@ -335,7 +333,7 @@ class TestUnlocked:
         assert offered(STRANGE_H1, audit(DOWN, mirror), recorded="computed").verdict is Verdict.OFFERED
         assert offered(STRANGE_H1, audit(mirror), recorded="computed").verdict is Verdict.NEW
 
-    def test_a_registry_report_is_new_only_while_those_that_could_be_checked_hold(self) -> None:
+    def test_reported_h1_is_new_only_if_checked_reports_match(self) -> None:
         report = (h1("darwin_arm64"), reported(DARWIN, shape=ListShape.PACKAGES))
         own = (h1("linux_amd64"), reported(LINUX, shape=ListShape.PACKAGES))
         lie = (STRANGE_H1, reported(LINUX, shape=ListShape.PACKAGES))

@@ -69,7 +69,7 @@ class TestUnsignedClaims:
     ) -> None:
         assert judged(STRANGE_ZH, self.known(complete=complete, authenticated=authenticated)).verdict is verdict
 
-    def test_a_zh_that_no_list_has_is_never_new_either(self) -> None:
+    def test_unlisted_zh_is_only_offered(self) -> None:
         judgement = offered(STRANGE_ZH, audit(self.known(complete=False)), recorded="reported by the registry")
         assert judgement.verdict is Verdict.OFFERED
         assert "not in any checksum list" in texts(judgement)
