@@ -77,7 +77,8 @@ def test_summary_lists_worst_outcome_first() -> None:
     assert table.summary == (
         "`init` would fail on darwin_arm64 from mirror and folder; "
         "`init` would accept any package on linux_amd64 from folder; "
-        "`init` would need to add an h1 hash on linux_amd64 from direct and mirror; unknown for darwin_arm64 from direct"
+        "`init` would need to add an h1 hash on linux_amd64 from direct and mirror; "
+        "unknown for darwin_arm64 from direct"
     )
 
 
