@@ -1,7 +1,5 @@
 """Build the demo's in-memory servers, filesystem mirrors and lock file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime

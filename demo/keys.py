@@ -1,7 +1,5 @@
 """Generate signing keys with gpg in a temporary home directory."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Demo scenarios with locked hashes that the origin registry does not publish."""
 
-from __future__ import annotations
-
 from lockwarden.demo.lockfile import LockEntry
 from lockwarden.demo.scenario import (
     BUILT_AGAIN,

@@ -1,7 +1,5 @@
 """Render the demo's lock file in the format that `init` writes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final

@@ -1,7 +1,5 @@
 """Simulated network mirrors and filesystem mirrors."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

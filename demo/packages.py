@@ -3,8 +3,6 @@
 Their hashes are computed here, independently of the code being demonstrated.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import io

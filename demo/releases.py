@@ -3,8 +3,6 @@
 Tests can override any single document to simulate a faulty registry.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
@@ -67,7 +65,6 @@ class Release:
 
     @property
     def files_host(self) -> str:
-        """The host that serves the release's files."""
         return self.download_host or self.host
 
     @property

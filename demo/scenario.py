@@ -1,7 +1,5 @@
 """The demo scenario model and functions for building scenarios."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime

@@ -40,7 +40,6 @@ class Notary(Protocol):
 
     def sign(self, role: Role, document: bytes, *, days_ago: int) -> bytes:
         """Return a detached signature, backdated by `days_ago`."""
-        ...
 
 
 @dataclass(frozen=True, slots=True)

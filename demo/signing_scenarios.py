@@ -1,7 +1,5 @@
 """Demo scenarios about signing keys."""
 
-from __future__ import annotations
-
 from lockwarden.demo.lockfile import LockEntry
 from lockwarden.demo.mirrors import MirroredRelease
 from lockwarden.demo.releases import HashesShape
@@ -51,13 +49,7 @@ def build_rotated_key(notary: Notary) -> DemoScenario:
     address, version = f"{OPENTOFU}/acme/relay", "1.8.0"
     packages = build_demo_packages(address, version, FOUR_PLATFORMS, size=60_000)
     release = publish_release(
-        notary,
-        address,
-        version,
-        packages,
-        signer=Role.RELEASES,
-        offered=(Role.RETIRED, Role.RELEASES),
-        days_ago=12,
+        notary, address, version, packages, signer=Role.RELEASES, offered=(Role.RETIRED, Role.RELEASES), days_ago=12
     )
     locked = (*signed(release), *get_h1_hashes(packages, "linux_amd64", "darwin_arm64"))
     mirrored = MirroredRelease(address=address, version=version, packages=packages)

@@ -1,7 +1,5 @@
 """Demo scenarios with incorrect, inconsistent or unavailable sources."""
 
-from __future__ import annotations
-
 from lockwarden.demo.lockfile import LockEntry
 from lockwarden.demo.mirrors import MirroredRelease
 from lockwarden.demo.packages import zip_package

@@ -1,7 +1,5 @@
 """An in-process httpx transport for the simulated servers. It uses no sockets or DNS."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from typing import Final

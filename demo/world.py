@@ -3,8 +3,6 @@
 `lockwarden.demo.transport` serves them in process, and the tests also serve them over HTTPS.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

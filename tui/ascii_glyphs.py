@@ -1,7 +1,5 @@
 """ASCII replacements for glyphs and borders, for terminals without Unicode."""
 
-from __future__ import annotations
-
 import unicodedata
 from functools import lru_cache
 from typing import Final

@@ -1,7 +1,5 @@
 """Read lock files and audit them in a single run."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Detect changes to lock files on disk during a review."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Validate user-defined key bindings."""
 
-from __future__ import annotations
-
 import string
 import unicodedata
 from collections import defaultdict

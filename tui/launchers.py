@@ -1,7 +1,5 @@
 """Launch the user's editor or browser, and export reports."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Iterable
 from functools import partial

@@ -1,7 +1,5 @@
 """Change the policy, approvals or base revision. File edits are previewed before they are written."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable
 from functools import partial
@@ -213,10 +211,7 @@ class PolicyController:
                     build_content=build_content,
                     before=approvals.data,
                     path=lambda: self._store.get_approvals_path(review.lock_file),
-                    notes=(
-                        "Adds one approval",
-                        "The approval applies only to these hashes and this provider version",
-                    ),
+                    notes=("Adds one approval", "The approval applies only to these hashes and this provider version"),
                     save=save,
                     follow_up="; sign it again with the `approve-sign` command" if approvals.serial else "",
                 )

@@ -1,7 +1,5 @@
 """The app's style sheet."""
 
-from __future__ import annotations
-
 from textual.css.stylesheet import Stylesheet
 
 

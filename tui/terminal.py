@@ -4,8 +4,6 @@ Textual decodes input strictly and its threads stop at the first error. Invalid 
 and a disconnected terminal would hang it.
 """
 
-from __future__ import annotations
-
 import codecs
 import os
 import re

@@ -4,8 +4,6 @@ The two ANSI themes use the terminal's own 16 colours, which can be anything. In
 focus, cursor and enabled keys with borders and reverse video instead.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual.theme import BUILTIN_THEMES, Theme

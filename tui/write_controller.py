@@ -1,7 +1,5 @@
 """Write lock files, unless they have changed on disk since they were read."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from functools import partial

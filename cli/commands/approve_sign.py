@@ -1,7 +1,5 @@
 """`lockwarden approve-sign`: display the approvals file and sign it after confirmation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import date
 

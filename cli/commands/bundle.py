@@ -1,7 +1,5 @@
 """`lockwarden bundle`: run an audit and save its evidence to a file."""
 
-from __future__ import annotations
-
 import hashlib
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`lockwarden cache`: show or clear the package cache."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final

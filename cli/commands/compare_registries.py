@@ -1,7 +1,5 @@
 """`lockwarden compare-registries`: compare locked releases between two origin registries."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from lockwarden.cli.shared.output import print_load_errors, print_skipped_paths, write_stdout

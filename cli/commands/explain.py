@@ -1,7 +1,5 @@
 """`lockwarden explain`: describe a problem code."""
 
-from __future__ import annotations
-
 import difflib
 import textwrap
 

@@ -1,7 +1,5 @@
 """`lockwarden hash`: print package hashes and archive anomalies without extracting anything."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path

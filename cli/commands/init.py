@@ -1,7 +1,5 @@
 """`lockwarden init`: generate a starter policy from the current lock files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`lockwarden keys`: show the signing keys of locked providers and their validity."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial

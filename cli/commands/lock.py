@@ -1,7 +1,5 @@
 """`lockwarden lock`: add verified hashes without prompting. Never removes a hash."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 

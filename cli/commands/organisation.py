@@ -1,7 +1,5 @@
 """`lockwarden organisation`: audit many repositories and produce one report."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from importlib import resources

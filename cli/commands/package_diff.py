@@ -1,7 +1,5 @@
 """`lockwarden package-diff`: compare two provider packages offline, without extracting them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -41,8 +41,6 @@ if TYPE_CHECKING:
 
 
 class _File(Struct, kw_only=True):
-    """The progress of resolving one lock file."""
-
     path: str
     conflict: ConflictedLockFile | None = None
     resolution: ResolvedFile | None = None

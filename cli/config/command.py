@@ -1,7 +1,5 @@
 """`lockwarden config`: show the effective CLI configuration and each provider's installation methods."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """The `lockwarden.config/1` JSON report. It contains no secrets."""
 
-from __future__ import annotations
-
 from typing import Literal, Self
 
 from msgspec import Struct

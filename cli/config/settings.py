@@ -1,7 +1,5 @@
 """`lockwarden settings`: print a settings template or the path of the settings file."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from lockwarden.cli.shared.output import write_stdout

@@ -1,7 +1,5 @@
 """The text report of `lockwarden config`. It contains no secrets."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import groupby
 from typing import Final
@@ -17,8 +15,6 @@ _MAX_REPOSITORIES: Final = 50
 
 
 class ServedProvider(Struct, frozen=True, kw_only=True):
-    """A provider and the installation methods that match it."""
-
     address: ProviderAddress
     methods: tuple[MethodMatch, ...]
     override: Setting[str] | None

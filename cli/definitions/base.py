@@ -1,7 +1,5 @@
 """Click base classes that add grouped options, examples and suggestions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

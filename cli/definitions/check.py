@@ -1,7 +1,5 @@
 """Declaration of `check`, in its own module so that it can start without loading the other commands."""
 
-from __future__ import annotations
-
 import os
 
 import click
@@ -52,10 +50,7 @@ class _Check(Command):
 @click.option("-v", "--verbose", is_flag=True, help="Also show the evidence and a table of every hash.")
 @click.option("--explain", metavar="ADDRESS", help="Show the evidence for one provider, or for module.NAME.")
 @click.option(
-    "--modules",
-    "with_modules",
-    is_flag=True,
-    help="Also resolve module sources and compare them with the module lock.",
+    "--modules", "with_modules", is_flag=True, help="Also resolve module sources and compare them with the module lock."
 )
 @click.option(
     "--journal",

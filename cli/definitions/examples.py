@@ -1,7 +1,5 @@
 """Usage examples for `--help`, the man page and the reference."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _EXAMPLES: Final = {

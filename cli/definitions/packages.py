@@ -1,7 +1,5 @@
 """Declarations of the commands that work on local provider packages."""
 
-from __future__ import annotations
-
 import click
 
 from lockwarden.cli.definitions.base import Command

@@ -1,7 +1,5 @@
 """Declarations of the commands for registry operators."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Final, TypeVar
 
@@ -65,12 +63,7 @@ _BACKFILL: Final = (
         help="Maximum new requests per second per host, across all workers.",
     ),
     click.option(
-        "--jobs",
-        type=int,
-        default=16,
-        show_default=True,
-        metavar="N",
-        help="Maximum concurrent packages per process.",
+        "--jobs", type=int, default=16, show_default=True, metavar="N", help="Maximum concurrent packages per process."
     ),
     click.option("--max-package-size", metavar="SIZE", help="Mark larger packages as too large. Default: 4 GiB."),
     click.option(

@@ -1,7 +1,5 @@
 """Aliases, and corrections for typos and habits from other tools."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Collection
 from typing import Final

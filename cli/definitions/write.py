@@ -1,7 +1,5 @@
 """Declarations of the commands that write lock files, policies and signatures."""
 
-from __future__ import annotations
-
 import click
 
 from lockwarden.cli.definitions.base import Command

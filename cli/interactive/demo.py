@@ -1,7 +1,5 @@
 """`lockwarden demo`: review generated sample providers offline."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Iterator

@@ -9,11 +9,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hints import Action, Hint
-from lockwarden.tui.state.ports import (
-    ConflictReader,
-    ContextReader,
-    ModuleReader,
-)
+from lockwarden.tui.state.ports import ConflictReader, ContextReader, ModuleReader
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.source_specs import SourceSpec

@@ -1,7 +1,5 @@
 """Connect the TUI's ports to the file system, Git and the audit engine."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial

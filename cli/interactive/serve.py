@@ -1,7 +1,5 @@
 """`lockwarden serve`: serve the TUI to a local browser through a single-use link."""
 
-from __future__ import annotations
-
 import importlib.util
 import shlex
 import socket

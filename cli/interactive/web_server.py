@@ -4,8 +4,6 @@ Other local processes and web pages are untrusted. A single-use token grants acc
 TUI session. Cookies are not used, because browsers send them to every port of a host.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hmac
 import html
@@ -131,13 +129,7 @@ def build_application(gate: Gate, command: str, *, announce: Callable[[str], Non
             gate.end(page)
 
     app = web.Application(middlewares=[check_origin])
-    app.add_routes(
-        [
-            web.get("/", index),
-            web.get("/{page}/static/{name:.+}", static),
-            web.get("/{page}/ws", websocket),
-        ]
-    )
+    app.add_routes([web.get("/", index), web.get("/{page}/static/{name:.+}", static), web.get("/{page}/ws", websocket)])
     return app
 
 

@@ -1,7 +1,5 @@
 """`lockwarden modules`: list module calls and optionally resolve, lock or compare their sources."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from functools import partial
 from pathlib import Path

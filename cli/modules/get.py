@@ -1,7 +1,5 @@
 """`lockwarden get`: download, verify and unpack an OCI module package."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from functools import partial

@@ -1,7 +1,5 @@
 """`lockwarden modules --pin`: replace mutable module sources with immutable ones."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

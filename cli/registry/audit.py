@@ -1,7 +1,5 @@
 """`lockwarden registry audit`: validate registry metadata and verify a sample of packages."""
 
-from __future__ import annotations
-
 import os
 import secrets
 from contextlib import AsyncExitStack

@@ -1,7 +1,5 @@
 """`lockwarden registry backfill`: add missing hashes and sizes to registry metadata."""
 
-from __future__ import annotations
-
 import os
 import secrets
 import time
@@ -144,10 +142,7 @@ def _plan(
     files: Iterable[MetadataPath], journal: Mapping[str, JournalLine], options: BackfillOptions
 ) -> tuple[Plan, int]:
     planner = Planner(
-        journal,
-        reopened=_parse_states(options.reopen),
-        allowed_hosts=options.hosts,
-        shard=parse_shard(options.shard),
+        journal, reopened=_parse_states(options.reopen), allowed_hosts=options.hosts, shard=parse_shard(options.shard)
     )
     unreadable = 0
     for file in files:

@@ -1,7 +1,5 @@
 """Backfill progress on stderr: a live bar on a terminal, periodic lines in a log."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable, Iterator

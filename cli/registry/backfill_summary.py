@@ -1,7 +1,5 @@
 """Text summaries of the backfill steps."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Choose the TUI's appearance from options, settings and the terminal."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from lockwarden.cli.shared.output import get_stderr_glyphs

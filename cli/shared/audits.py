@@ -1,7 +1,5 @@
 """Run audits with progress output and signal handling."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine, Sequence
 from typing import Any, TypeVar
 

@@ -1,7 +1,5 @@
 """Tasks that run on Dask workers, using each worker's own environment."""
 
-from __future__ import annotations
-
 import platform
 from pathlib import Path
 from typing import Any, Final

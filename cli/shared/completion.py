@@ -4,8 +4,6 @@ Click completes only the value. Unpatched, bash splits the argument into three w
 with the value, and fish offers nothing.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import click

@@ -1,7 +1,5 @@
 """Turn exceptions into error messages and exit codes, without tracebacks."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Callable, Iterator
 

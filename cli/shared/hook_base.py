@@ -1,7 +1,5 @@
 """Select the revision that the pre-commit hook compares with."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from lockwarden.cli.shared.output import print_diagnostic

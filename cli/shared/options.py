@@ -1,7 +1,5 @@
 """Decorators for options that several commands share. Imports are minimal to keep `--help` fast."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Final, TypeVar
 
@@ -109,10 +107,7 @@ def organisation_policy_option(command: _Command) -> _Command:
 
 CLUSTER: Final = (
     click.option(
-        "--workers",
-        type=click.IntRange(1, 64),
-        metavar="N",
-        help="Download and hash packages on N local Dask workers.",
+        "--workers", type=click.IntRange(1, 64), metavar="N", help="Download and hash packages on N local Dask workers."
     ),
     click.option(
         "--scheduler",
@@ -198,12 +193,7 @@ def _add_options(command: _Command, options: Sequence[Callable[[_Command], _Comm
 
 def format_option(command: _Command) -> _Command:
     option = click.option(
-        "--format",
-        "form",
-        type=click.Choice(FORMATS),
-        default=FORMATS[0],
-        show_default=True,
-        help="Output format.",
+        "--format", "form", type=click.Choice(FORMATS), default=FORMATS[0], show_default=True, help="Output format."
     )
     return option(command)
 
@@ -219,12 +209,7 @@ def organisation_report_options(command: _Command) -> _Command:
 def _build_report_options(formats: Sequence[str], example: str) -> tuple[Callable[[_Command], _Command], ...]:
     return (
         click.option(
-            "--format",
-            "form",
-            type=click.Choice(formats),
-            default=formats[0],
-            show_default=True,
-            help="Output format.",
+            "--format", "form", type=click.Choice(formats), default=formats[0], show_default=True, help="Output format."
         ),
         click.option(
             "--report",
@@ -239,10 +224,7 @@ def _build_report_options(formats: Sequence[str], example: str) -> tuple[Callabl
 
 def recursive_option(command: _Command) -> _Command:
     option = click.option(
-        "-r",
-        "--recursive",
-        is_flag=True,
-        help="Include lock files in subdirectories, except those ignored by Git.",
+        "-r", "--recursive", is_flag=True, help="Include lock files in subdirectories, except those ignored by Git."
     )
     return option(command)
 

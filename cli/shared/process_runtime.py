@@ -1,7 +1,5 @@
 """Build the runtime of a command and print its configuration warnings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from lockwarden.cli.shared.output import print_diagnostic

@@ -3,8 +3,6 @@
 A full collection scans every object, which slows commands and delays key presses in the TUI.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 from importlib.util import find_spec

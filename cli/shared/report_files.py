@@ -1,7 +1,5 @@
 """The `--report FORMAT:FILE` option."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from pathlib import Path
 

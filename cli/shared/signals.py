@@ -3,8 +3,6 @@
 A signal cancels running coroutines and waits for their cleanup. Outside the event loop it raises SystemExit.
 """
 
-from __future__ import annotations
-
 import signal
 import threading
 from collections.abc import Coroutine, Iterator

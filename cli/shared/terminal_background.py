@@ -3,8 +3,6 @@
 `tui/terminal.py` filters a late response out of the keyboard input.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -1,7 +1,5 @@
 """Select the TUI theme and remember the user's last choice."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Load the user's settings, unless the change under review could have modified them."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from pathlib import Path
@@ -65,12 +63,7 @@ def merge_options(settings: UserSettings, raw_options: RawOptions) -> AuditOptio
         sources=bool(sources),
         platforms=platforms is not None,
     )
-    return replace(
-        options,
-        sources=sources or options.sources,
-        platforms=platforms or options.platforms,
-        settings=used,
-    )
+    return replace(options, sources=sources or options.sources, platforms=platforms or options.platforms, settings=used)
 
 
 def load_options(raw_options: RawOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> AuditOptions:

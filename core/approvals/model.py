@@ -1,7 +1,5 @@
 """Data model of the approvals file."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from datetime import date, datetime, timedelta
@@ -47,8 +45,6 @@ class ApprovalSignature(Struct, frozen=True, kw_only=True):
 
 
 class Approval(Struct, frozen=True, kw_only=True):
-    """An approval of specific hashes of one provider version."""
-
     path: str
     """Display path of the approvals file."""
     line: int

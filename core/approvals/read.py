@@ -21,8 +21,6 @@ errors. Signing metadata goes in a single `document` block::
     }
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping
 from datetime import UTC, date, datetime

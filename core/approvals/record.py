@@ -3,8 +3,6 @@
 The result is parsed again to verify that the new record is the only change.
 """
 
-from __future__ import annotations
-
 from datetime import UTC
 from typing import Final
 

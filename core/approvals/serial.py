@@ -1,7 +1,5 @@
 """Set the serial number of the approvals file before signing, preserving its records byte for byte."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Problems reported for the signature on the approvals file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 
@@ -56,12 +54,7 @@ def _describe_rejection(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity
             return ProblemCode.APPROVALS_SIGNATURE_BAD, Severity.ERROR, "bad signature on", hint
         case EvidenceState.UNSUPPORTED:
             code = ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED
-            return (
-                code,
-                Severity.WARNING,
-                "cannot verify the signature on",
-                "sign the file with a different key type",
-            )
+            return (code, Severity.WARNING, "cannot verify the signature on", "sign the file with a different key type")
         case EvidenceState.NO_KNOWN_KEY:
             code = ProblemCode.APPROVALS_SIGNER_UNKNOWN
             hint = "if you trust this key, add it to the policy in a separate change"

@@ -1,7 +1,5 @@
 """Result type for the signature check in `signed_approvals`."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme

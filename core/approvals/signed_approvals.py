@@ -4,8 +4,6 @@ The signed content is self-describing: each record has an address, version and h
 an older signed file from being replayed.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from msgspec import Struct

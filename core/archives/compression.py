@@ -1,7 +1,5 @@
 """Incremental decompression of concatenated gzip, bzip2 and xz streams, within a resource budget."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import StrEnum
 from typing import Final

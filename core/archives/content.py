@@ -3,8 +3,6 @@
 A member that Go's archive/zip rejects is rejected here too, because Terraform cannot compute an `h1` for it either.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Parser for the central directory of a zip archive. Member names remain raw bytes."""
 
-from __future__ import annotations
-
 import os
 import stat
 import struct

@@ -4,8 +4,6 @@ Like Go's archive/zip, which Terraform and OpenTofu use, it selects the last sig
 Go silently repairs are reported as anomalies or rejected.
 """
 
-from __future__ import annotations
-
 import os
 import struct
 from typing import Final
@@ -104,11 +102,7 @@ def _resolve_zip64_record(
 def _locate_shifted_directory(file: int, start: int, offset: int, log: AnomalyLog) -> int:
     """Locate the directory as Go does when its declared range stops short of the end record."""
     if os.pread(file, 4, offset) == _CENTRAL:
-        log.add(
-            OddityCode.UNLISTED_BYTES,
-            f"{start - offset} unexpected bytes before the zip end record",
-            fatal=True,
-        )
+        log.add(OddityCode.UNLISTED_BYTES, f"{start - offset} unexpected bytes before the zip end record", fatal=True)
         return offset
     log.add(OddityCode.JUNK_PREFIX, f"{start - offset} unexpected bytes before the start of the archive", fatal=True)
     return start

@@ -4,8 +4,6 @@ Directory entries do not affect the hash, names are normalised, a symlink become
 last duplicate wins. Permissions are assumed to be sufficient.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable
 from typing import Final

@@ -1,7 +1,5 @@
 """Results and resource limits of archive inspection."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.archives.oddities import Oddity

@@ -4,8 +4,6 @@ Like Terraform and OpenTofu, it reads the central directory and treats names as 
 entries, `./` names or duplicates, its `h1` differs from that of the extracted directory, which `init` records.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Callable

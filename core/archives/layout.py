@@ -4,8 +4,6 @@ Terraform and OpenTofu rely on the central directory, while some tools rely on l
 content is ambiguous and no `h1` is computed.
 """
 
-from __future__ import annotations
-
 import os
 import struct
 from collections.abc import Iterable
@@ -79,10 +77,7 @@ def _locate_member(file: int, member: ArchiveMember, directory_start: int, log: 
     )
     _compare_headers(member, local, log)
     return LocatedMember(
-        member=member,
-        start=member.header_offset,
-        data_start=data_start,
-        data_end=data_start + member.compressed_size,
+        member=member, start=member.header_offset, data_start=data_start, data_end=data_start + member.compressed_size
     )
 
 
@@ -93,10 +88,7 @@ def _compare_headers(member: ArchiveMember, local: ArchiveMember, log: AnomalyLo
             f"“{format_member_name(member.name)}” is named “{format_member_name(local.name)}” in its local header",
             fatal=True,
         )
-    pairs = [
-        ("compression method", member.method, local.method),
-        ("encryption", member.encrypted, local.encrypted),
-    ]
+    pairs = [("compression method", member.method, local.method), ("encryption", member.encrypted, local.encrypted)]
     deferred = member.has_descriptor or local.has_descriptor
     for field, central_value, local_value in (
         ("checksum", member.crc, local.crc),

@@ -1,7 +1,5 @@
 """Checks the names and modes in a zip central directory for anomalies."""
 
-from __future__ import annotations
-
 import re
 import stat
 from collections.abc import Iterable

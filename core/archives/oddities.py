@@ -4,8 +4,6 @@ After a fatal anomaly no `h1` is computed, because Terraform could not compute o
 disagree about the content.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 
@@ -54,8 +52,6 @@ class OddityCode(StrEnum):
 
 
 class Oddity(Struct, frozen=True, kw_only=True):
-    """An anomaly in an archive."""
-
     code: OddityCode
     message: str
     """Untrusted text, because it quotes member names verbatim."""

@@ -1,7 +1,5 @@
 """Reads and validates the structure of a zip archive without decompressing it."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.archives.directory import ArchiveMember, read_directory

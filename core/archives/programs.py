@@ -1,7 +1,5 @@
 """Identifies executable formats from their headers, only as far as needed to distinguish platforms."""
 
-from __future__ import annotations
-
 import struct
 from typing import Final
 

@@ -4,8 +4,6 @@ Supports POSIX ustar, pax and GNU long names, as written by container build tool
 interpret differently is an error.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -54,7 +52,6 @@ class TarEntry(Struct, frozen=True, kw_only=True):
 class TarSource(Protocol):
     def read(self, size: int) -> bytes:
         """Read exactly `size` bytes, or fewer at the end of the stream."""
-        ...
 
 
 @dataclass(slots=True, kw_only=True)

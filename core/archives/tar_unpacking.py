@@ -4,8 +4,6 @@ Their tar extractor (go-getter 1.8.6, `decompress_tar.go`) turns links, devices 
 does the same for links, but rejects devices, pipes and ambiguous archives.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Callable, Iterator, Mapping
@@ -33,11 +31,7 @@ _COMPRESSIONS: Final[Mapping[str, Compression]] = {
     "txz": Compression.XZ,
 }
 """Keyed by Terraform's archive type names. Terraform and OpenTofu do not accept uncompressed tar."""
-_MAGIC_NUMBERS: Final = (
-    (b"\x1f\x8b", Compression.GZIP),
-    (b"BZh", Compression.BZIP2),
-    (b"\xfd7zXZ\0", Compression.XZ),
-)
+_MAGIC_NUMBERS: Final = ((b"\x1f\x8b", Compression.GZIP), (b"BZh", Compression.BZIP2), (b"\xfd7zXZ\0", Compression.XZ))
 _KINDS: Final = {
     MemberKind.FILE: stat.S_IFREG,
     MemberKind.HARD_LINK: stat.S_IFREG,
@@ -48,12 +42,7 @@ _OVER_BUDGET: Final = {OddityCode.RATIO: ArchiveFault.RATIO, OddityCode.TOO_LARG
 
 
 def unpack_archive(
-    file: int,
-    folder: Path,
-    kind: str,
-    *,
-    limits: ArchiveLimits | None = None,
-    stop: Callable[[], bool] = lambda: False,
+    file: int, folder: Path, kind: str, *, limits: ArchiveLimits | None = None, stop: Callable[[], bool] = lambda: False
 ) -> int:
     """Extract an open archive and return the file count. If `kind` is empty, detect it from the first bytes.
 

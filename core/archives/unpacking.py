@@ -3,8 +3,6 @@
 A symlink becomes a file containing its target, so no path can escape the destination. Ambiguous archives are rejected.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

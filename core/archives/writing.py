@@ -3,8 +3,6 @@
 As in go-getter 1.8.6, links are never created, so no path can resolve outside the destination.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Iterable

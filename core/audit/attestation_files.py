@@ -1,7 +1,5 @@
 """Read `--attestations` files. An attestation proves nothing until a policy rule verifies it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Final

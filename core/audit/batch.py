@@ -1,7 +1,5 @@
 """Audit a batch of lock files, querying each provider version only once."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 

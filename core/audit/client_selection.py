@@ -1,7 +1,5 @@
 """Determine which clients' CLI configurations a run needs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

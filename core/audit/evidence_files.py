@@ -1,7 +1,5 @@
 """Open and authenticate an evidence bundle for an offline audit."""
 
-from __future__ import annotations
-
 import os
 import stat
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Record an audit as an evidence bundle."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
@@ -65,7 +63,6 @@ class RecordedPlan:
         specs: Mapping[str, SourceSpec],
         client: Client,
     ) -> None:
-        """Record which sources serve each release."""
         for release in releases:
             served = [ref for ref in refs if release.sources is None or ref.id in release.sources]
             for ref in served:

@@ -82,8 +82,6 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
 
 
 class RecordedNames(Struct, frozen=True):
-    """The provider-to-repository mapping recorded for an OCI mirror."""
-
     text: str
     repositories: Mapping[ProviderAddress, OciRepository]
 

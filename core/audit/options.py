@@ -29,8 +29,6 @@ MAX_TIMEOUT_SECONDS: Final = 24 * 3600
 
 
 class AuditOptions(Struct, frozen=True, kw_only=True):
-    """Validated audit options."""
-
     sources: tuple[SourceSpec, ...]
     """Distinct sources in command-line order. Empty to use the CLI configuration."""
     platforms: PlatformChoice
@@ -156,8 +154,7 @@ def _parse_host(option: str, text: str, *, example: str) -> str:
         return normalise_host(text)
     except InvalidAddressError as error:
         raise InputError(
-            f"{option}: {error.message}",
-            hint=f"use a hostname, such as {example}, {example}:8443 or [::1]:8443",
+            f"{option}: {error.message}", hint=f"use a hostname, such as {example}, {example}:8443 or [::1]:8443"
         ) from error
 
 

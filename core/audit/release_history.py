@@ -1,7 +1,5 @@
 """Look up locked hashes in the origin registry releases cached by earlier runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Self

@@ -1,7 +1,5 @@
 """Resolve the requested platforms and find those with no locked hash. Performs no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 

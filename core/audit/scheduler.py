@@ -55,8 +55,6 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
 
 
 class PlatformChoice(Struct, frozen=True, kw_only=True):
-    """The platforms to audit."""
-
     requested: frozenset[Platform]
     """Platforms that are always audited and that the lock file should cover."""
     explain: bool = False
@@ -238,10 +236,7 @@ class _ReleaseAudit(Struct, dict=True):
             severity=Severity.WARNING,
             message=f"the audit of {self.release.address} {self.release.version} timed out after "
             f"{self.plan.limits.seconds:g} seconds and is incomplete{unresponsive}",
-            hint=Hint(
-                "increase `--timeout`, or investigate the slow source",
-                Action.RAISE_TIMEOUT_OR_INVESTIGATE,
-            ),
+            hint=Hint("increase `--timeout`, or investigate the slow source", Action.RAISE_TIMEOUT_OR_INVESTIGATE),
         )
 
     def _build_source_result(self, source: Source) -> SourceResult:

@@ -1,7 +1,5 @@
 """Parse `--source` values and assign each source a short ID."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePath
 from typing import Final, assert_never
@@ -13,12 +11,7 @@ from lockwarden.core.cli_config.parser.settings import Method
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind, SourceRef
 from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.mirror_locations import (
-    MAX_LENGTH,
-    SCHEME,
-    network_mirror_location,
-    oci_mirror_location,
-)
+from lockwarden.core.values.mirror_locations import MAX_LENGTH, SCHEME, network_mirror_location, oci_mirror_location
 
 LOCAL_PREFIXES: Final = {"plugin-cache:": SourceKind.PLUGIN_CACHE, "installed:": SourceKind.INSTALLED}
 _INSTALLED: Final = (".terraform", "providers")
@@ -29,8 +22,6 @@ _SYNTAX_HINT: Final = (
 
 
 class SourceSpec(Struct, frozen=True, kw_only=True):
-    """The kind and location of a selected source."""
-
     kind: SourceKind
     location: str
     """A URL with a trailing slash, an absolute path, an `oci://` repository template, or `direct`."""

@@ -4,8 +4,6 @@ Settings control appearance and the default sources and platforms. They are neve
 (see `cli/shared/user_settings.py`). Reports cite the file when it determined the sources.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 import unicodedata

@@ -1,7 +1,5 @@
 """Apply a backfill journal to registry metadata files. Idempotent and offline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final

@@ -1,7 +1,5 @@
 """Audit a registry's metadata files, version blacklist and signing keys, and re-verify a sample of packages."""
 
-from __future__ import annotations
-
 import os
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence

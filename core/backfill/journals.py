@@ -1,7 +1,5 @@
 """Append-only backfill journals. Each has a single writer and survives a killed process."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Find, read and atomically replace registry metadata files."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import fcntl

@@ -3,8 +3,6 @@
 The only output is a journal line, so the task can be repeated on any machine.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from typing import Final

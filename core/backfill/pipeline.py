@@ -4,8 +4,6 @@ Packages start in plan order, skipping busy or paused hosts so that one host can
 disk, so memory use does not depend on package size.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter, deque
 from collections.abc import AsyncIterator, Callable, Iterable

@@ -1,7 +1,5 @@
 """Download registry metadata, either as a single file or as a repository archive."""
 
-from __future__ import annotations
-
 import asyncio
 import tempfile
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Run a backfill within a budget, journalling each result as it arrives."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
@@ -21,7 +19,6 @@ class BackfillEngine(Protocol):
 
     async def run(self, packages: Iterable[PlannedPackage], on_line: OnLine, may_begin: MayBegin) -> None:
         """Process packages, emitting one journal line for each package started."""
-        ...
 
 
 class RunBudget(Struct, frozen=True, kw_only=True):

@@ -4,8 +4,6 @@ The encoding is canonical, and a bundle is accepted only if re-encoding it gives
 content and differences between parsers.
 """
 
-from __future__ import annotations
-
 import hashlib
 import io
 import re

@@ -3,8 +3,6 @@
 SSH signatures have no timestamp, so validity periods are checked against the current time.
 """
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 from typing import Final
 

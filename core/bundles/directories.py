@@ -1,7 +1,5 @@
 """Record and replay local package directories without revealing their absolute paths."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, TypeVar

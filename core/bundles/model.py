@@ -4,8 +4,6 @@ The contents are claims by the bundle's creator. Only document digests and the s
 verified independently.
 """
 
-from __future__ import annotations
-
 import hashlib
 from typing import Final, Literal, Self
 
@@ -165,8 +163,6 @@ class SourceRecord(_Record, frozen=True, kw_only=True):
 
 
 class ReleaseRecord(_Record, frozen=True, kw_only=True):
-    """An audited release and its sources."""
-
     address: str
     version: str
     sources: list[str]

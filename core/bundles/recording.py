@@ -3,8 +3,6 @@
 Secrets stay in memory. URLs are redacted, and responses that contain a secret are omitted.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field
@@ -243,7 +241,6 @@ class Recorder:
 
 
 def _get_outcome_key(outcome: DocumentOutcome) -> tuple[Hashable, ...]:
-    """Return the key by which outcomes are deduplicated."""
     if isinstance(outcome, SourceError):
         return type(outcome).__name__, outcome.message, str(outcome.code)
     headers = tuple((name, outcome.headers[name]) for name in _RECORDED_HEADERS if name in outcome.headers)

@@ -4,8 +4,6 @@ URLs that become identical are numbered. Numbers follow the order of the respons
 query.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import defaultdict

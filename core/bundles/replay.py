@@ -3,8 +3,6 @@
 Responses are claims by the bundle's creator. Verifying them is up to the audit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from datetime import UTC, datetime
 from types import MappingProxyType

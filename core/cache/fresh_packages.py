@@ -1,7 +1,5 @@
 """A package store that ignores earlier runs, so that every hash is recomputed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

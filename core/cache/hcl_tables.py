@@ -4,8 +4,6 @@ python-hcl2 stores them next to its own code, which fails on a read-only install
 execute code. This cache stores plain data authenticated with the user's key, so planted tables are ignored.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import io

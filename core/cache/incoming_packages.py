@@ -1,7 +1,5 @@
 """Write and hash a package while it downloads."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Generic, Self, TypeVar
 
@@ -118,8 +116,7 @@ def make_storage_error(error: OSError) -> SourceError:
         stage=Stage.PACKAGE,
         code=ProblemCode.STORE_FAILED,
         hint=Hint(
-            "free up space in the cache directory (`XDG_CACHE_HOME`), or use `--no-cache`",
-            Action.FREE_CACHE_SPACE,
+            "free up space in the cache directory (`XDG_CACHE_HOME`), or use `--no-cache`", Action.FREE_CACHE_SPACE
         ),
     )
 

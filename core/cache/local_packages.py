@@ -4,8 +4,6 @@ These functions block and run in threads. Another process could modify a file wh
 private copy made during hashing.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from pathlib import Path
@@ -44,8 +42,6 @@ class StoredPackage(InspectedPackage, frozen=True, kw_only=True):
 
 
 class LocalPackageReader(Struct, frozen=True, kw_only=True):
-    """Reads packages from the store or from an arbitrary path."""
-
     directory: Path
     """The store's directory, which also holds the temporary copies."""
     limits: StoreLimits

@@ -1,7 +1,5 @@
 """Measure and clear the cache. These functions block."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable, Iterator
 from pathlib import Path

@@ -146,8 +146,6 @@ class _ArchiveRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class ArchiveErrorRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A serialised ArchiveError."""
-
     code: ArchiveFault
     message: str
     hint: str

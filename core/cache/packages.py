@@ -4,8 +4,6 @@ The store does not trust its own files: packages are rehashed before use, and me
 key. An entry does not prove that a package is signed or that a source still serves it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil
@@ -121,10 +119,7 @@ class PackageStore:
         except OSError as error:
             raise InputError(
                 f"cannot use the package cache in “{self._directory}”: {error.strerror}",
-                hint=Hint(
-                    "set `XDG_CACHE_HOME` to a writable directory, or use `--no-cache`",
-                    Action.MOVE_CACHE,
-                ),
+                hint=Hint("set `XDG_CACHE_HOME` to a writable directory, or use `--no-cache`", Action.MOVE_CACHE),
             ) from error
         self._packages = packages
 

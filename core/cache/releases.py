@@ -4,8 +4,6 @@ Entries are authenticated with the user's key, and corrupt, forged or foreign on
 registry published in the past, so they can discredit a hash but never confirm one.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os

@@ -4,8 +4,6 @@ As in Go's dirhash, paths are relative, directories are not listed, and a symlin
 with the target's content. A directory has an `h1` but no `zh`.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import stat

@@ -4,8 +4,6 @@ The key is stored outside the cache, so a copied or world-writable cache is not 
 and foreign files, but not against code running as this user.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import hmac

@@ -1,7 +1,5 @@
 """Describe each CLI configuration value and its origin, with secrets redacted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import assert_never
 from urllib.parse import urlsplit
@@ -51,8 +49,6 @@ class Section(LabelledEnum):
 
 
 class DescribedLine(Struct, frozen=True, kw_only=True):
-    """One line of the configuration description."""
-
     section: Section
     name: str
     value: str

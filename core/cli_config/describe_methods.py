@@ -1,7 +1,5 @@
 """Describe installation methods, with secrets redacted."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from typing import Final, assert_never

@@ -1,7 +1,5 @@
 """Read CLI configuration files inside the working tree from the base revision."""
 
-from __future__ import annotations
-
 import errno
 import os
 from collections.abc import Mapping
@@ -40,7 +38,6 @@ class BaseRevisionFiles(Struct, frozen=True, kw_only=True):
     _repositories: dict[Path, tuple[Repository, Commit]] = msgspec.field(default_factory=dict)
 
     def exists(self, path: PurePath) -> bool:
-        """Return whether the path exists."""
         location = self.untrusted.locate(path, self.directory)
         if location is None:
             return ON_DISK.exists(path)

@@ -1,7 +1,5 @@
 """Find and load the CLI configuration."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 from collections.abc import Iterator
@@ -173,7 +171,6 @@ def _get_readers(main: MainFile) -> tuple[Client, ...]:
 
 
 def _check_directories(config: CliConfig, client_env: ClientEnvironment) -> Iterator[Diagnostic]:
-    """Yield a diagnostic for each configured directory that is missing."""
     if config.plugin_cache_dir is not None and (problem := _check_plugin_cache(config.plugin_cache_dir)) is not None:
         yield problem
     for method in () if config.provider_installation is None else config.provider_installation.methods:

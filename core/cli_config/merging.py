@@ -10,8 +10,6 @@
 | `oci_credentials` | the first block for each label; a duplicate is an error |
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final, Protocol, TypeVar
 

@@ -1,7 +1,5 @@
 """Determine which installation methods apply to a provider."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from pathlib import Path, PurePath
 

@@ -1,7 +1,5 @@
 """The steps of a check. `lockwarden check` and `lockwarden.api.check` both start here."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine
 from functools import partial

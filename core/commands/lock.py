@@ -1,7 +1,5 @@
 """The steps of `lock`: audit the lock files, choose the hashes to add, and write them."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -58,8 +56,6 @@ class LockUpdate(Struct, frozen=True, kw_only=True):
 
 
 class LockedFile(Struct, frozen=True, kw_only=True):
-    """The outcome for one lock file."""
-
     result: FileResult
     """The audit result after the update."""
     update: LockUpdate | None = None

@@ -1,7 +1,5 @@
 """JSON output of `compare-registries` (`lockwarden.registries/1`)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Literal, Self
 

@@ -1,15 +1,8 @@
 """Markdown output of `compare-registries`: a table followed by the differences."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
-from lockwarden.core.compare.registry_comparison import (
-    ComparedFile,
-    Likeness,
-    PackageComparison,
-    RegistryComparison,
-)
+from lockwarden.core.compare.registry_comparison import ComparedFile, Likeness, PackageComparison, RegistryComparison
 from lockwarden.core.compare.text_report import (
     COMPARISON_LABELS,
     MARKS,

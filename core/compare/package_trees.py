@@ -1,7 +1,5 @@
 """List the files in a provider package for comparison, without extracting it."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import tempfile

@@ -3,8 +3,6 @@
 Agreement does not prove that either registry is correct.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from functools import cached_property
@@ -117,8 +115,6 @@ class RegistryRelease(Struct, frozen=True, kw_only=True, dict=True):
 
 
 class ComparedPackage(Struct, frozen=True, kw_only=True):
-    """Comparison of one platform's package at both registries."""
-
     platform: Platform
     result: PackageComparison
     first: frozenset[Hash]
@@ -127,8 +123,6 @@ class ComparedPackage(Struct, frozen=True, kw_only=True):
 
 
 class ComparedHash(Struct, frozen=True, kw_only=True):
-    """A locked hash and its verdict at each registry."""
-
     locked: LockedHash
     first: Verdict
     second: Verdict
@@ -259,8 +253,6 @@ def _find_source_archives(row: HashRow) -> frozenset[Hash]:
 
 
 class ComparedFile(Struct, frozen=True, kw_only=True):
-    """Registry comparisons for the providers in one lock file."""
-
     path: str
     comparisons: tuple[RegistryComparison, ...]
     skipped: tuple[ProviderAddress, ...]

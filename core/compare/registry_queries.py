@@ -1,7 +1,5 @@
 """Query two origin registries for the same provider versions and compare the results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 
@@ -70,9 +68,7 @@ async def compare_files(
             entries = tuple(_replace_address(entry, pair[side]) for entry, pair in pairs if pair is not None)
             sides.append(
                 LoadedLockFile(
-                    path=f"{number} {side}",
-                    lock_file=replace(lock_file, providers=entries, moved=()),
-                    problems=(),
+                    path=f"{number} {side}", lock_file=replace(lock_file, providers=entries, moved=()), problems=()
                 )
             )
     origin_options = replace(options, sources=(ORIGINS,), base="")

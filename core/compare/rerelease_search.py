@@ -1,7 +1,5 @@
 """Search the cache for packages that a lock file references but no source serves any more."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

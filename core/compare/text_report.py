@@ -1,7 +1,5 @@
 """Text output of `compare-registries`. The caller must escape control characters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """JSON output of `resolve` (`lockwarden.resolution/1`)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Final, Literal, Self
 
@@ -239,11 +237,7 @@ class ResolutionJson(Struct, frozen=True, kw_only=True):
 
 
 def render_resolution_json(
-    result: RunResult,
-    files: Mapping[str, ResolvedFileJson],
-    exit_code: ExitCode,
-    *,
-    version: str,
+    result: RunResult, files: Mapping[str, ResolvedFileJson], exit_code: ExitCode, *, version: str
 ) -> str:
     """Render the report. `result` is the audit of all conflict sides."""
     document = ResolutionJson(

@@ -1,7 +1,5 @@
 """Load conflicted lock files from disk or the Git index, and save their resolutions."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping, Sequence
 from functools import cache

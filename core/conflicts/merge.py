@@ -45,8 +45,6 @@ _TAKE_HINT: Final = (
 
 
 class MergeChoices(Struct, frozen=True, kw_only=True):
-    """The user's version choices."""
-
     default: VersionChoice = VersionPreference.HIGHER
     by_provider: Mapping[str, VersionChoice] = msgspec.field(default_factory=lambda: MappingProxyType({}))
     """Keyed by provider address or address suffix, as typed."""
@@ -111,8 +109,6 @@ class OmittedHash(Struct, frozen=True, kw_only=True):
 
 
 class ResolvedProvider(Struct, frozen=True, kw_only=True):
-    """The resolution of one conflicting provider."""
-
     candidates: tuple[Candidate, ...]
     version: Version
     reason: str

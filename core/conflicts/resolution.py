@@ -1,7 +1,5 @@
 """Resolve every provider in a conflicted lock file."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 
@@ -43,7 +41,6 @@ class Resolution(Struct, frozen=True, kw_only=True):
 
     @property
     def entries(self) -> tuple[LockedProvider, ...]:
-        """The entries of the resolved file."""
         return (*self.unchanged, *(provider.entry for provider in self.providers if provider.entry is not None))
 
     def render_lock_file(self, second_reader: SecondReader) -> bytes:

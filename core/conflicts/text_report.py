@@ -1,7 +1,5 @@
 """Text output of `resolve`. The caller must escape control characters."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final

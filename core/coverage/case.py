@@ -1,7 +1,5 @@
 """Input to the coverage rules."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import Final
 

@@ -4,8 +4,6 @@ Each source is evaluated in isolation; `chain` combines them. The rules follow O
 and later). Terraform behaves the same for the source kinds it supports.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

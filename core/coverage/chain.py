@@ -8,8 +8,6 @@ the version's archive list or tag aborts `init`, as does any error. If the selec
 tried.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import Enum, auto
 from typing import Final
@@ -167,9 +165,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
                 return None  # the failure only affects other platforms
             stage = result.ended_at.label if result.ended_at else "request"
             return _build_error_verdict(
-                platform,
-                result,
-                f"`init` will fail on the {stage} from {source}: {_describe_failure(result)}",
+                platform, result, f"`init` will fail on the {stage} from {source}: {_describe_failure(result)}"
             )
         cell = self.cells[platform, source]
         if cell.outcome is CoverageOutcome.NOT_THERE:

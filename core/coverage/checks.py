@@ -4,8 +4,6 @@ Follows OpenTofu's `internal/providercache`. Clients check a hash's scheme but n
 malformed `zh` therefore rejects every archive, while one with only unknown schemes accepts all of them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import Enum, auto
 from typing import Final, Self, assert_never

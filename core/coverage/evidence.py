@@ -3,8 +3,6 @@
 The policy is not applied, because Terraform and OpenTofu do not read it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The coverage table: one row per platform, one column per source, and a summary."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cached_property

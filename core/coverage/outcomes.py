@@ -1,7 +1,5 @@
 """Result types for predicting whether a locked package installs and runs."""
 
-from __future__ import annotations
-
 from typing import assert_never
 
 from msgspec import Struct

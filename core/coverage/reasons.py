@@ -1,7 +1,5 @@
 """Reasons and hints for coverage cells. They are always shown next to the platform and source."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 
@@ -35,8 +33,7 @@ class CoverageReason(Struct, frozen=True):
 
 def explain_unsupported_source(case: InstallCase) -> CoverageReason:
     return CoverageReason(
-        f"{case.client.command} does not support OCI mirrors",
-        "use a network mirror or a filesystem mirror",
+        f"{case.client.command} does not support OCI mirrors", "use a network mirror or a filesystem mirror"
     )
 
 

@@ -1,7 +1,5 @@
 """Identify why a source gave no result, independently of the message that describes it."""
 
-from __future__ import annotations
-
 from typing import Final, Self
 
 from msgspec import Struct

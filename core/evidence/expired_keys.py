@@ -1,7 +1,5 @@
 """The warning for an accepted signature whose key, or the signature itself, has expired."""
 
-from __future__ import annotations
-
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.values.problem_codes import ProblemCode

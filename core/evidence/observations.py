@@ -4,8 +4,6 @@ A mirror's claim is never recorded as reported by the registry, and hashes of a 
 authentication are marked `refused`. `vouches` is True for accepted observations. Rejected ones are still reported.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Suggestions for misspelled platform names."""
 
-from __future__ import annotations
-
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.values.platforms import POPULARITY, Platform
 

@@ -1,7 +1,5 @@
 """Track and format audit progress for the TUI and stderr. The caller supplies the clock."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from operator import itemgetter

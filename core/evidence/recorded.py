@@ -1,7 +1,5 @@
 """Provenance of audit results replayed from an evidence bundle."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from msgspec import Struct

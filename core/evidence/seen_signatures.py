@@ -4,8 +4,6 @@ Sources only parse signatures, because the keys come from the policy. Until the 
 signature has the state NO_KNOWN_KEY and carries the data to verify.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 from enum import StrEnum
 from typing import Final

@@ -8,8 +8,6 @@ One extension follows from per-hash dispositions: for OpenTofu, the `zh` of an a
 as verified locally.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Per-source results for a provider version, and the audit that collects them."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Open bare and non-bare clones to read their commits."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Convert Git failures into errors with hints."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 from typing import Final
@@ -57,7 +55,6 @@ def build_git_error(result: GitOutput, *, operation: str, directory: Path) -> Gi
 
 
 def is_open_failure(result: GitOutput) -> bool:
-    """Return whether Git failed to open the repository."""
     return any(marker in result.stderr for marker in (*_UNTRUSTED, _NO_REPOSITORY))
 
 

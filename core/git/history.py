@@ -1,7 +1,5 @@
 """Find revisions to compare with: a file's history and related branches."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Read the user's identity and SSH signing key from the Git configuration."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """List files in the index or a commit, with one Git command per listing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Final

@@ -4,8 +4,6 @@ Versions that existed only on a side branch were never part of the base. Files w
 so the number of Git processes does not grow with the number of files.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Collection, Iterator

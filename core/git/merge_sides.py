@@ -1,7 +1,5 @@
 """Identify the sides of an unfinished merge, rebase or cherry-pick."""
 
-from __future__ import annotations
-
 import os
 import stat
 from pathlib import Path

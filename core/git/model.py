@@ -1,7 +1,5 @@
 """Immutable Git data types. Their strings are untrusted, so escape them before display."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from enum import StrEnum
 

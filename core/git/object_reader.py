@@ -1,7 +1,5 @@
 """Read objects through persistent `git cat-file` processes instead of one process per object."""
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 import threading
@@ -44,11 +42,9 @@ class BatchRunner(Protocol):
 
     def start(self, *arguments: str, operation: str) -> PersistentProcess:
         """Start a persistent batch command. Raises ToolError if Git cannot start."""
-        ...
 
     def get_process_limits(self) -> ProcessLimits:
         """Return the limits for one command or batch request."""
-        ...
 
 
 class ObjectReader:

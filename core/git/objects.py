@@ -4,8 +4,6 @@ No paths are passed to Git, and repository settings cannot alter the contents. A
 matches that commit or raises an error.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterator, Sequence

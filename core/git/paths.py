@@ -1,7 +1,5 @@
 """Map filesystem paths to repository paths."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path, PurePath
 from typing import Final

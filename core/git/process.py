@@ -1,7 +1,5 @@
 """Run Git with resource limits and translate process errors."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final

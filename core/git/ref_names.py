@@ -4,8 +4,6 @@ Git prefers tags to branches, and local branches to remote ones. Anyone who can 
 base of their own change. A name is accepted only if all of its interpretations resolve to the same commit.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

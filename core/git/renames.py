@@ -4,8 +4,6 @@ A rename source is a deleted file with identical contents, or with the same file
 own detection would read the working tree and run its filters.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
 from itertools import takewhile

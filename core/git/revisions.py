@@ -1,7 +1,5 @@
 """Resolve revisions and list the commits that changed a file."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ A symlink's target path is never returned as file contents. Either the target is
 fails.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct
@@ -24,8 +22,6 @@ _LFS_POINTER: Final = b"version https://git-lfs.github.com/spec/"
 
 
 class TreeFile(Struct, frozen=True, kw_only=True):
-    """A file in a tree."""
-
     path: bytes
     """The path after resolving symlinks."""
     id: str
@@ -180,8 +176,7 @@ class _PathResolver:
                     self._follow(entry)
                 case ObjectKind.SUBMODULE:
                     raise self._build_error(
-                        f"{format_git_path(b'/'.join([*self._names, name]))} is a submodule",
-                        code="submodule",
+                        f"{format_git_path(b'/'.join([*self._names, name]))} is a submodule", code="submodule"
                     )
                 case ObjectKind.FILE:
                     if self._remaining:

@@ -4,8 +4,6 @@ Terraform ignores unknown names in its CLI configuration. These files decide wha
 silently disable a rule.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from typing import Final, assert_never

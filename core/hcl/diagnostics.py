@@ -1,7 +1,5 @@
 """Collects the errors in a policy or approvals file so that they can be reported together."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

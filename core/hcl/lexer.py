@@ -4,8 +4,6 @@ Unlike in the HCL 2 of lock files, names may be quoted, blocks may share a line 
 content of `${…}` is preserved verbatim.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left
 from enum import StrEnum

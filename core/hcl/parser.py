@@ -1,7 +1,5 @@
 """Recursive-descent parser for HCL 1."""
 
-from __future__ import annotations
-
 from typing import Final, assert_never
 
 from lockwarden.core.hcl.lexer import HclScanner, HclToken, HclTokenKind

@@ -1,7 +1,5 @@
 """Formats blocks in `terraform fmt` style and appends them to files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final, TypeAlias
 

@@ -1,7 +1,5 @@
 """Hints for registry responses that deny access or may hide a private provider."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from lockwarden.core.http.documents import HttpDocument

@@ -1,7 +1,5 @@
 """Retry handling for server errors and rate limits."""
 
-from __future__ import annotations
-
 import contextlib
 from http import HTTPStatus
 from typing import Final
@@ -16,8 +14,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host
 
 _RATE_LIMIT_HINT: Final = Hint(
-    "the server is rate limiting requests. Try again later, or lower `--jobs`",
-    Action.REDUCE_JOBS,
+    "the server is rate limiting requests. Try again later, or lower `--jobs`", Action.REDUCE_JOBS
 )
 
 

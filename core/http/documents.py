@@ -1,7 +1,5 @@
 """Read size-limited HTTP responses. Callers interpret the status, since its meaning depends on the endpoint."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Send one HTTP request and follow the permitted redirects."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncGenerator, AsyncIterator, Mapping
@@ -100,11 +98,9 @@ class HostSlots(Protocol):
 
     def acquire(self, url: httpx.URL) -> AbstractAsyncContextManager[object]:
         """Return a context manager that waits for a slot on the URL's host. May raise NoAnswerError."""
-        ...
 
     def record_response(self, url: httpx.URL, response: httpx.Response) -> None:
         """Update the host's state from a response's status and headers."""
-        ...
 
 
 class ConcurrencyLimiter(Struct, frozen=True):

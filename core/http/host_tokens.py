@@ -1,7 +1,5 @@
 """Cache host tokens and track which hosts received them."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Protocol
 
@@ -14,7 +12,6 @@ class CredentialsLookup(Protocol):
 
     def __call__(self, host: str, /) -> str | None:
         """Return the token, if any. A SourceError aborts the request."""
-        ...
 
 
 def find_no_credentials(_: str) -> str | None:

@@ -3,8 +3,6 @@
 It sits above retries, redirects and authentication, so it sees only the final response or error.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, Protocol, Self
 
@@ -66,21 +64,17 @@ class RequestInterceptor(Protocol):
     @property
     def replays(self) -> bool:
         """Whether all responses come from a recording."""
-        ...
 
     async def get_document(self, request: DocumentRequest, send: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:
         """Return the response, calling `send` unless replaying. Raises SourceError."""
-        ...
 
     async def get_package(
         self, url: str, stage: Stage, fetch: Callable[[], Awaitable[InspectedPackage]]
     ) -> InspectedPackage:
         """Return the inspected package, calling `fetch` unless replaying. Raises SourceError."""
-        ...
 
     def register_secret(self, secret: str) -> None:
         """Register a credential that must not appear in a recording."""
-        ...
 
 
 class _PassThrough:

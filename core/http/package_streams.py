@@ -1,7 +1,5 @@
 """Stream a package download, converting mid-transfer failures to typed errors."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import aclosing

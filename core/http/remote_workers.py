@@ -1,7 +1,5 @@
 """The interface to workers that download and hash packages."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from msgspec import Struct
@@ -11,8 +9,6 @@ from lockwarden.core.values.hashes import Hash
 
 
 class RemotePackageRequest(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A package for a worker to download and hash."""
-
     url: str
     zh: Hash | None = None
     """The expected hash, if known."""
@@ -28,8 +24,6 @@ class RemotePackageFetcher(Protocol):
     @property
     def lasting(self) -> bool:
         """Whether results may be cached for later runs, because Lockwarden computed them on this machine."""
-        ...
 
     async def fetch_package(self, request: RemotePackageRequest) -> InspectedPackage:
         """Inspect a package. Raises SourceError like `download`, or ToolError if no worker is available."""
-        ...

@@ -1,7 +1,5 @@
 """Progress events for active requests, so that stalled servers are visible."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import count

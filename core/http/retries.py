@@ -1,7 +1,5 @@
 """Retry rules and backoff, with the same values as Terraform and OpenTofu."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from email.utils import parsedate_to_datetime
 from typing import Final

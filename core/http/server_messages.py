@@ -1,7 +1,5 @@
 """Extract, redact and quote the untrusted error messages that servers send."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 from collections.abc import Collection, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Validates lock file blocks, with the same error summaries and line numbers as Terraform and OpenTofu."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Final
 

@@ -5,8 +5,6 @@ length. The base section may contain longer markers from earlier merges. Section
 label.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

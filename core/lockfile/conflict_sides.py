@@ -3,8 +3,6 @@
 Sides come from conflict markers, the Git index or duplicate provider blocks. The merge base is never a side.
 """
 
-from __future__ import annotations
-
 import shlex
 from bisect import bisect_right
 from collections import Counter
@@ -111,13 +109,7 @@ def parse_conflict(
 
 
 def parse_index_stages(
-    data: bytes,
-    ours: bytes,
-    theirs: bytes,
-    *,
-    path: str,
-    second_reader: SecondReader,
-    client: Client | None = None,
+    data: bytes, ours: bytes, theirs: bytes, *, path: str, second_reader: SecondReader, client: Client | None = None
 ) -> ConflictedLockFile:
     """Build a conflict from the Git index stages, without parsing the working tree content in `data`.
 
@@ -154,12 +146,7 @@ def apply_index_stages(
     """
     try:
         stages = parse_index_stages(
-            conflict.data,
-            ours,
-            theirs,
-            path=conflict.path,
-            second_reader=second_reader,
-            client=conflict.client,
+            conflict.data, ours, theirs, path=conflict.path, second_reader=second_reader, client=conflict.client
         )
     except LockFileInvalidError:
         return conflict

@@ -1,7 +1,5 @@
 """Adds and removes hashes in a lock file, preserving every other byte."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from collections.abc import Set as AbstractSet

@@ -1,7 +1,5 @@
 """Reads the values of one provider block: version, constraints and hashes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from lockwarden.core.lockfile.model import LockedHash

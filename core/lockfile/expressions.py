@@ -1,7 +1,5 @@
 """Parses constants and lists in a lock file. Other expressions are delimited but not evaluated."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Parses a lock file into blocks and attributes, resuming at the next block after a syntax error."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 
@@ -171,9 +169,7 @@ def _build_expected_item_error(cursor: Cursor) -> LockFileSyntaxProblem:
             cursor.token.start, LockFileSummary.INVALID_ARGUMENT_NAME, "argument names must not be quoted"
         )
     return LockFileSyntaxProblem(
-        cursor.token.start,
-        LockFileSummary.ARGUMENT_OR_BLOCK_DEFINITION_REQUIRED,
-        "expected an argument or a block",
+        cursor.token.start, LockFileSummary.ARGUMENT_OR_BLOCK_DEFINITION_REQUIRED, "expected an argument or a block"
     )
 
 

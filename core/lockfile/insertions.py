@@ -1,7 +1,5 @@
 """Inserts hashes into a provider block, matching its existing formatting."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable
 

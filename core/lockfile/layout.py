@@ -1,7 +1,5 @@
 """Line, whitespace and comment lookups for format-preserving edits."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left
 from typing import Final, NamedTuple, Self

@@ -1,7 +1,5 @@
 """Decodes and quotes HCL string literals as Terraform and OpenTofu do."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Final

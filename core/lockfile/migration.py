@@ -3,8 +3,6 @@
 Follows `internal/depsfile/locks.go` and `internal/command/meta_dependencies.go` in OpenTofu 1.10 and later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 
 from msgspec.structs import replace

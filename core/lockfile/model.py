@@ -1,7 +1,5 @@
 """Immutable model of a dependency lock file."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cached_property
 from typing import Final

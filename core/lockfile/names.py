@@ -4,8 +4,6 @@ On macOS and Windows, `.terraform.lock.hcl` and `.Terraform.lock.hcl` are the sa
 wins. Every such variant is therefore treated as a lock file on all platforms.
 """
 
-from __future__ import annotations
-
 import unicodedata
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads a dependency lock file from its bytes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Renders a lock file exactly as Terraform and OpenTofu do."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from lockwarden.core.lockfile.literals import quote_literal

@@ -1,7 +1,5 @@
 """Renders the resolution of a conflicted lock file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The lazily loaded python-hcl2 parser that cross-checks lock files."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cached_property
 from typing import Any

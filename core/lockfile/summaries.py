@@ -1,7 +1,5 @@
 """Lock file diagnostics. Summaries match those of Terraform and OpenTofu where they exist."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

@@ -48,8 +48,6 @@ class ListNode(Struct, frozen=True):
 
 
 class Group(Struct, frozen=True):
-    """An expression in parentheses."""
-
     start: int
     end: int
     inner: Expression

@@ -3,8 +3,6 @@
 It accepts the same tokens as Terraform and OpenTofu, except for heredocs, which lock files do not need.
 """
 
-from __future__ import annotations
-
 import re
 from enum import StrEnum
 from typing import Final, NamedTuple
@@ -138,9 +136,7 @@ class LockScanner:
     def _check_length(self, start: int, end: int) -> None:
         if end - start > MAX_STRING + 2:
             raise LockFileSyntaxProblem(
-                start,
-                LockFileSummary.STRING_TOO_LONG,
-                f"string is longer than {MAX_STRING} characters",
+                start, LockFileSummary.STRING_TOO_LONG, f"string is longer than {MAX_STRING} characters"
             )
 
     def _find_comment_end(self, start: int) -> int:

@@ -1,7 +1,5 @@
 """Prepare module lock entries for review, then save them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Check module sources and installed copies against the module lock."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """Compare installed modules and new module lock entries with their upstream packages."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -1,7 +1,5 @@
 """Download, verify and extract an OCI module package."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.audit.network import open_network

@@ -1,7 +1,5 @@
 """List the module calls of the configurations named on the command line."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
 from pathlib import Path

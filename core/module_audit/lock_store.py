@@ -1,7 +1,5 @@
 """Load and update the module lock, and compare installed modules with it."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping, Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Prepare and save the configuration edits that pin module sources."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 

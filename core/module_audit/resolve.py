@@ -1,7 +1,5 @@
 """Resolve the distinct sources of module calls concurrently."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, assert_never

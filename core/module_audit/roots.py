@@ -1,7 +1,5 @@
 """Find the root modules of a run, including those without a lock file."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path

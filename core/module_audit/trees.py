@@ -1,7 +1,5 @@
 """Fetch module packages by revision and read them as file trees."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -4,8 +4,6 @@ As in OpenTofu, requests are anonymous until a 401 challenge triggers the creden
 repository and is reused until it expires. Credentials go only to the registry and to permitted token servers.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field

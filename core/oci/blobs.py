@@ -3,8 +3,6 @@
 A registry may redirect a blob request to any host. Credentials are not forwarded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

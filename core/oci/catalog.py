@@ -1,7 +1,5 @@
 """List a registry's repositories through Docker's `_catalog` extension."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

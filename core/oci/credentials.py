@@ -1,7 +1,5 @@
 """The credential lookup interface for OCI registries."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Protocol
 
@@ -26,7 +24,6 @@ class OciCredentialsLookup(Protocol):
 
         Called in a thread after a challenge, at most once per repository. A SourceError aborts the request.
         """
-        ...
 
 
 class NoCredentials:

@@ -1,7 +1,5 @@
 """Parse OCI index manifests, image manifests and image configs."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 import msgspec

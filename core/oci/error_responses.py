@@ -1,7 +1,5 @@
 """Interpret error responses from OCI registries."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

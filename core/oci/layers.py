@@ -4,8 +4,6 @@ Each layer's digest is verified again while reading, because other processes can
 content is verified against the image config.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Media and artifact types of OpenTofu packages and container images."""
 
-from __future__ import annotations
-
 from typing import Final
 
 OCI_INDEX: Final = "application/vnd.oci.image.index.v1+json"

@@ -1,7 +1,5 @@
 """Follow `Link` header pagination (RFC 8288)."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Awaitable, Callable, Mapping

@@ -3,8 +3,6 @@
 The registry chooses its token server, so an attacker who controls its responses could specify any URL.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from types import MappingProxyType
@@ -23,10 +21,7 @@ from lockwarden.core.values.urls import (
 )
 
 KNOWN_TOKEN_HOSTS: Final[Mapping[str, frozenset[str]]] = MappingProxyType(
-    {
-        "registry-1.docker.io": frozenset({"auth.docker.io"}),
-        "registry.gitlab.com": frozenset({"gitlab.com"}),
-    }
+    {"registry-1.docker.io": frozenset({"auth.docker.io"}), "registry.gitlab.com": frozenset({"gitlab.com"})}
 )
 """Public registries with a documented token server on a different host."""
 

@@ -4,8 +4,6 @@ This queries the referrers API and the referrers tag (OCI Distribution Specifica
 tag, because each may be incomplete. An empty result proves nothing: a registry can hide referrers.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final

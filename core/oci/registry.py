@@ -1,7 +1,5 @@
 """Send requests to OCI registries, retrying once after a 401 challenge."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from typing import Final

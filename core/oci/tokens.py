@@ -1,7 +1,5 @@
 """Fetch bearer tokens with Docker's token authentication protocol."""
 
-from __future__ import annotations
-
 import base64
 from dataclasses import dataclass, field
 from typing import Any, Final

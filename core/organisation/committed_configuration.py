@@ -1,7 +1,5 @@
 """Read a configuration's required providers from a commit, without a working tree."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Final

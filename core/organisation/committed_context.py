@@ -4,8 +4,6 @@ They are read from one revision that the operator chooses (default: HEAD), so an
 organisation and repository policies are evaluated separately, and the stricter outcome applies.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 from datetime import datetime
@@ -37,8 +35,6 @@ _INVALID_FILE_CODES: Final = frozenset({"not-a-file", "too-large"})
 
 
 class CommittedContext(Struct, frozen=True, kw_only=True):
-    """The policy and approvals for one lock file."""
-
     policy: Policy
     approvals: Approvals
     policy_files: tuple[ContextFile, ...]

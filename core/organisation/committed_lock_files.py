@@ -49,8 +49,6 @@ class CommittedFile(Struct, frozen=True, kw_only=True):
 
 
 class CommittedState(Struct, frozen=True, kw_only=True):
-    """The lock files and problems of one repository at one revision."""
-
     ref: RepositoryRef
     commit: str = ""
     files: tuple[CommittedFile, ...] = ()

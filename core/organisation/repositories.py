@@ -4,8 +4,6 @@ A directory of clones is untrusted: symlinks are reported but not followed, and 
 repositories.
 """
 
-from __future__ import annotations
-
 import glob
 import os
 import re
@@ -37,8 +35,6 @@ _SYNTAX_HINT: Final = (
 
 
 class ListedRepository(Struct, frozen=True, kw_only=True):
-    """One line of a list."""
-
     name: str
     revision: str
     line: int
@@ -130,8 +126,7 @@ def find_repositories(
             refs.setdefault((ref.directory or ref.raw_path, ref.revision), ref)
             if len(refs) > MAX_REPOSITORIES:
                 raise InputError(
-                    f"too many repositories (the limit is {MAX_REPOSITORIES})",
-                    hint="audit fewer repositories per run",
+                    f"too many repositories (the limit is {MAX_REPOSITORIES})", hint="audit fewer repositories per run"
                 )
     return _disambiguate(tuple(refs.values()))
 

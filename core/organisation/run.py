@@ -1,7 +1,5 @@
 """Read many repositories, prepare their lock files for one audit and assemble the result."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from datetime import date

@@ -4,8 +4,6 @@ Evidence not backed by a pinned key is marked as refused. A trusted mirror's lis
 packages matches an advertised hash. No evidence is added, and the original audit remains available.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from types import MappingProxyType
@@ -30,8 +28,6 @@ NO_TIME: Final = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 class AppliedPolicy(Struct, frozen=True, kw_only=True):
-    """An audit with a policy applied."""
-
     before_policy: Audit
     audit: Audit
     """The audit with the policy's rejections and trust marked."""

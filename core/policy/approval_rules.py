@@ -1,7 +1,5 @@
 """Parse the policy's `approvals` block."""
 
-from __future__ import annotations
-
 import posixpath
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Warn about policy rules that miss a provider only because their pattern omits the host."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 The result is parsed again to verify that the new rule is the only change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Apply a policy's own copies of GPG keys, and its `unexpired_keys` requirement, to an audit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 

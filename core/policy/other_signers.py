@@ -1,7 +1,5 @@
 """Parse the policy's non-GPG keys and signing identities."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, TypeVar
 

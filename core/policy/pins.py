@@ -3,8 +3,6 @@
 Pinning only restricts: evidence that no pinned key covers is marked as refused.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from typing import Self

@@ -4,8 +4,6 @@ The policy decides what is trusted, so parsing is strict. Unknown settings, key 
 patterns that can never match are errors.
 """
 
-from __future__ import annotations
-
 import codecs
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
@@ -204,10 +202,7 @@ class _PolicyParser:
         if self._has_no_new_errors(error_count):
             self.mirrors.append(
                 TrustedMirror(
-                    rule=Rule(self._path, block.line),
-                    location=locations[0],
-                    trusted=bool(trusted),
-                    providers=providers,
+                    rule=Rule(self._path, block.line), location=locations[0], trusted=bool(trusted), providers=providers
                 )
             )
 

@@ -1,7 +1,5 @@
 """Detect duplicate and contradictory policy rules, which are usually mistakes."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator
 from itertools import chain
 

@@ -4,8 +4,6 @@ Anyone with push access can attach a signature. An invalid one is therefore only
 the document, or if the policy lists no signer for the provider.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Match keyless signatures against the policy's signing identities."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace

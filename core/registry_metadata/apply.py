@@ -4,8 +4,6 @@ A journal line applies to every target with the same URL and checksum, whatever 
 target whose URL or checksum has changed no longer matches.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """The registry's canonical JSON format: Go's encoding/json, two-space indent, no final newline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
@@ -10,14 +8,7 @@ import msgspec
 _ESCAPED: Final = {"<": "\\u003c", ">": "\\u003e", "&": "\\u0026", "\u2028": "\\u2028", "\u2029": "\\u2029"}
 """These characters occur only inside strings, so a global replacement is safe."""
 FILE_KEYS: Final = ("repository", "versions", "versions_errors", "warnings")
-VERSION_KEYS: Final = (
-    "version",
-    "protocols",
-    "shasums_url",
-    "shasums_signature_url",
-    "targets",
-    "discovered",
-)
+VERSION_KEYS: Final = ("version", "protocols", "shasums_url", "shasums_signature_url", "targets", "discovered")
 TARGET_KEYS: Final = ("os", "arch", "filename", "download_url", "shasum", "h1", "size")
 ERROR_KEYS: Final = ("version", "message", "utc_time")
 

@@ -1,7 +1,5 @@
 """Offline checks on a single registry metadata file."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -10,13 +8,7 @@ from itertools import pairwise
 from typing import Final
 
 from lockwarden.core.registry_metadata.findings import MetadataFinding
-from lockwarden.core.registry_metadata.model import (
-    EMPTY_DIGEST,
-    EMPTY_H1,
-    MetadataVersion,
-    ProviderMetadata,
-    Target,
-)
+from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, MetadataVersion, ProviderMetadata, Target
 from lockwarden.core.registry_metadata.plan import classify_version_coverage, urlsplit_or_none
 from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.problem_codes import ProblemCode

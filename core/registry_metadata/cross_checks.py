@@ -3,8 +3,6 @@
 This lets namespaces that share packages, such as `hashicorp/X` and `opentofu/X`, validate each other.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Insert hashes and sizes into a metadata file, preserving existing values and all other bytes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A finding from a registry metadata audit."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -3,8 +3,6 @@
 The journal is a backfill's only state, so the original files plus the journal reproduce the updated files.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import StrEnum
 from typing import Final

@@ -4,8 +4,6 @@ An absent, empty or zero hash or size counts as unfilled. Edits are made to the 
 this model.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from typing import Annotated, Final
@@ -64,8 +62,6 @@ class Target(Struct, frozen=True, kw_only=True):
 
 
 class MetadataVersion(Struct, frozen=True, kw_only=True):
-    """One version with its packages."""
-
     version: str = ""
     protocols: tuple[str, ...] | None = None
     shasums_url: str = ""

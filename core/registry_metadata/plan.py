@@ -31,7 +31,6 @@ class PlannedPackage(Struct, frozen=True, kw_only=True):
 
     @property
     def size_known(self) -> bool:
-        """Whether the metadata lists the size."""
         return any(size for _, size in self.claims)
 
     @property
@@ -41,8 +40,6 @@ class PlannedPackage(Struct, frozen=True, kw_only=True):
 
 
 class FillCounts(Struct, kw_only=True):
-    """Counts of filled and unfilled versions and targets."""
-
     files: int = 0
     versions: int = 0
     filled_versions: int = 0

@@ -1,7 +1,5 @@
 """Draw a reproducible stratified sample of filled targets, and estimate the error rate."""
 
-from __future__ import annotations
-
 import hashlib
 import math
 from collections import Counter, defaultdict

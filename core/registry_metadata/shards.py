@@ -1,7 +1,5 @@
 """Split a backfill across machines by package key."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.values.errors import InputError

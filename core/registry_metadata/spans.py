@@ -3,8 +3,6 @@
 The input must be valid JSON. Files that parsers could interpret differently are rejected.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from typing import Final

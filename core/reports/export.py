@@ -1,7 +1,5 @@
 """Export a review, including unsaved decisions."""
 
-from __future__ import annotations
-
 from pathlib import PurePath
 from typing import Final
 

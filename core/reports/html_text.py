@@ -1,7 +1,5 @@
 """Build HTML in which all untrusted text is escaped."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import html

@@ -4,8 +4,6 @@ A case fails on errors and is skipped if verification was only incomplete. Many 
 a case, so one failure lists all errors, most severe first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 from xml.etree import ElementTree as ET
@@ -174,7 +172,6 @@ def _build_cases(file: FileResult, grouped: GroupedFindings) -> Iterator[_Case]:
 
 
 def _split_findings(file: FileResult, grouped: GroupedFindings) -> tuple[list[Finding], _ByProvider]:
-    """Return the file-level findings and the findings of each provider."""
     file_findings: list[Finding] = []
     by_provider: _ByProvider = {}
     for located in (candidate for candidate in grouped.findings if candidate.file.path == file.path):

@@ -4,8 +4,6 @@ All text is escaped and no URL becomes a link. As a second defence, the Content 
 frames, forms and external resources.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from html import escape
@@ -45,7 +43,6 @@ _DISCLAIMER: Final = (
 
 
 def render_review_page(result: RunResult, *, version: str) -> str:
-    """Render the verbose report of a run."""
     report = build_report(result, verbose=True)
     conclusion = report.conclusion
     lines = [

@@ -4,8 +4,6 @@ Most viewers hide notifications, so incomplete checks are also reported as warni
 suppressed and lowered to a note, for viewers that ignore suppressions.
 """
 
-from __future__ import annotations
-
 import hashlib
 import posixpath
 import re

@@ -4,8 +4,6 @@ A hash is restricted if locking it would violate the policy, or if it may belong
 has swapped. Commands read the result from `HashRow.restriction`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Evaluate many lock files, reusing the review of identical entries."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 One keypress can approve a provider, file or range, so it must not include hashes that need individual review.
 """
 
-from __future__ import annotations
-
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict

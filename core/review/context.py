@@ -114,7 +114,6 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def per_policy(self) -> tuple[ReviewContext, ...]:
-        """One context for each applicable policy."""
         return tuple(replace(self, policy=policy) for policy in self.policy.layers) if self.policy.also else (self,)
 
     @property

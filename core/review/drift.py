@@ -1,7 +1,5 @@
 """Detect drift: lock files that lock the same provider differently."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum

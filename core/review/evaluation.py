@@ -1,7 +1,5 @@
 """Evaluate one lock file entry against its audit and every applicable policy."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
@@ -158,8 +156,5 @@ def _check_entry(entry: LockedProvider) -> Iterator[Problem]:
             code=ProblemCode.REFUSES_EVERY_ARCHIVE,
             severity=Severity.ERROR,
             message=f"{entry.address} has no valid hash, so `init` will reject every archive",
-            hint=Hint(
-                "remove the invalid hashes and run `lockwarden lock`",
-                Action.REPLACE_HASHES,
-            ),
+            hint=Hint("remove the invalid hashes and run `lockwarden lock`", Action.REPLACE_HASHES),
         )

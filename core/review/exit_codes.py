@@ -1,7 +1,5 @@
 """Process exit codes and their precedence."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import IntEnum
 from typing import Final, assert_never

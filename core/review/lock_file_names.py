@@ -1,7 +1,5 @@
 """Check the name of a lock file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from lockwarden.core.evidence.source_answers import Problem

@@ -1,7 +1,5 @@
 """Replace hints that recommend `lock` where `lock` would refuse to add the hashes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final, TypeVar
 

@@ -4,8 +4,6 @@ Verdicts do not change. Being locked does not prove ownership, so the other prov
 Only packages are considered, because many providers can share a manifest.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from typing import Final

@@ -35,8 +35,6 @@ class _DiffBudget:
 
 
 class PackageFile(Struct, frozen=True, kw_only=True):
-    """One file of a package."""
-
     digest: str
     """SHA-256, in hexadecimal digits."""
     size: int | None = None

@@ -1,7 +1,5 @@
 """Identify added hashes that `init` would not have recorded from its first installation method."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec import Struct

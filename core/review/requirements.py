@@ -1,7 +1,5 @@
 """Check an entry against the policy's `require` blocks. Every violation cites its rule."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from lockwarden.core.approvals.model import Approval
@@ -49,11 +47,7 @@ def check_allowed_address(address: ProviderAddress, requirements: Sequence[Polic
 
 
 def check_entry_requirements(
-    entry: LockedProvider,
-    evidence: Evidence,
-    requirements: Sequence[PolicyRequirement],
-    *,
-    approved: ApprovalLookup,
+    entry: LockedProvider, evidence: Evidence, requirements: Sequence[PolicyRequirement], *, approved: ApprovalLookup
 ) -> Iterator[Problem]:
     """Check the required signatures, schemes and platforms.
 

@@ -1,7 +1,5 @@
 """Why a hash must not be added to a lock file automatically."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from msgspec import Struct

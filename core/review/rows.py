@@ -3,8 +3,6 @@
 Findings come first, then each platform's `h1` and `zh`, then files that are not packages, such as the manifest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from enum import StrEnum
 from types import MappingProxyType
@@ -40,8 +38,6 @@ class Moved(StrEnum):
 
 
 class HashRow(Struct, frozen=True, kw_only=True):
-    """A hash with its verdict and evidence."""
-
     hash: Hash
     locked: bool
     line: int | None
@@ -93,10 +89,7 @@ def index_hash_lines(entry: LockedProvider) -> dict[Hash, int]:
 
 
 def build_hash_rows(
-    locked: Mapping[Hash, int],
-    evidence: Evidence,
-    recorded: Mapping[Hash, str],
-    removed: Iterable[Hash] = (),
+    locked: Mapping[Hash, int], evidence: Evidence, recorded: Mapping[Hash, str], removed: Iterable[Hash] = ()
 ) -> tuple[HashRow, ...]:
     """Build a provider's rows in display order.
 

@@ -1,7 +1,5 @@
 """The overall status shown in reports and the TUI."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from lockwarden.core.review.exit_codes import ExitCode

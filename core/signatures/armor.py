@@ -4,8 +4,6 @@ gpg is more lenient: it reads every block and repairs some errors. It is therefo
 which is all that `init` sees.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 from typing import Final
@@ -31,8 +29,6 @@ class ArmorError(Exception):
 
 
 class ArmorBlock(Struct, frozen=True, kw_only=True):
-    """A decoded armour block."""
-
     kind: str
     """The block type, such as `PGP PUBLIC KEY BLOCK`."""
     data: bytes

@@ -1,7 +1,5 @@
 """Imports and validates public key blocks with gpg, caching the results by content."""
 
-from __future__ import annotations
-
 import hashlib
 import tempfile
 import threading

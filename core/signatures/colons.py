@@ -1,7 +1,5 @@
 """Parser for `gpg --with-colons` key listings, as specified in GnuPG's doc/DETAILS."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import UTC, datetime

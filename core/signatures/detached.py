@@ -1,7 +1,5 @@
 """Parses a detached signature file packet by packet, as Terraform and OpenTofu do."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

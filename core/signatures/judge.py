@@ -3,8 +3,6 @@
 Checks run in the same order as in `init`: cryptographic validity, revocation, key expiry, signature expiry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 from typing import Final

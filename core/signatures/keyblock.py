@@ -4,8 +4,6 @@ Terraform and OpenTofu reject a whole key for structural errors that gpg repairs
 self-signatures. Cryptographic verification is left to gpg.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
@@ -66,8 +64,6 @@ class KeyShape(Struct, frozen=True, kw_only=True):
 
 
 class BlockShape(Struct, frozen=True, kw_only=True):
-    """The unverified structure of a key block."""
-
     holds_secret_keys: bool
     keys: Mapping[str, KeyShape]
     """Version 4 primary keys and subkeys, by fingerprint."""

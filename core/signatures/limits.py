@@ -1,7 +1,5 @@
 """Resource limits for signature verification."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 

@@ -3,8 +3,6 @@
 It does not verify signatures and raises only `MalformedPacketError`. See `signature_packets` for signature contents.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import IntEnum
 from typing import Final

@@ -1,7 +1,5 @@
 """Summarises a signing key for display and reports."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 

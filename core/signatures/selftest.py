@@ -4,8 +4,6 @@ Newer versions do this both for some malformed input and when the installation i
 signature distinguishes the two.
 """
 
-from __future__ import annotations
-
 import base64
 from pathlib import Path
 from typing import Final

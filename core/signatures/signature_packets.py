@@ -4,8 +4,6 @@ It does not verify signatures and raises only `MalformedPacketError`. Unusual pa
 that Terraform and OpenTofu use. See `signature_subpackets` for subpackets.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from typing import Final
 

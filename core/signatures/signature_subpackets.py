@@ -3,8 +3,6 @@
 Validation follows the Go libraries of Terraform and OpenTofu, and raises only `MalformedPacketError`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from enum import IntEnum
 from typing import Final

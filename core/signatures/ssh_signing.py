@@ -4,8 +4,6 @@ Only absolute PATH entries are searched. The process inherits only the variables
 prompt for a passphrase.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

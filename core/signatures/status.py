@@ -1,7 +1,5 @@
 """Collects gpg's machine-readable status lines, as specified in GnuPG's doc/DETAILS."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

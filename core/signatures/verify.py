@@ -1,7 +1,5 @@
 """Verifies detached signatures with gpg against one key block at a time, as `init` does."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -115,12 +113,7 @@ class SignatureVerifier:
         )
 
     def _verify(
-        self,
-        document: bytes,
-        signature: bytes,
-        offered: tuple[str, ...],
-        cancellation: Cancellation,
-        budget: Budget,
+        self, document: bytes, signature: bytes, offered: tuple[str, ...], cancellation: Cancellation, budget: Budget
     ) -> SignatureReport:
         job = _Job(
             document=document,

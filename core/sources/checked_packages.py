@@ -22,7 +22,6 @@ class PackageCheck(Protocol):
     @property
     def package(self) -> PackageFacts:
         """The package's hashes and outcome."""
-        ...
 
 
 _Checked = TypeVar("_Checked", bound=PackageCheck)

@@ -4,8 +4,6 @@ Sources return network and filesystem failures as results, so that other sources
 bugs raise exceptions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Protocol
 
@@ -24,20 +22,16 @@ class OpenRelease(Protocol):
     @property
     def platforms(self) -> frozenset[Platform] | None:
         """The platforms that the source lists, or None if unknown."""
-        ...
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
         """The hashes listed for each platform, used to choose which download might explain a locked hash."""
-        ...
 
     async def check(self, platform: Platform) -> None:
         """Fetch and hash a platform's package at most once. Failures are recorded in the result."""
-        ...
 
     def build_result(self) -> SourceResult:
         """Return a snapshot of the results. Its packages include only the checked platforms."""
-        ...
 
 
 class Source(Protocol):
@@ -46,7 +40,6 @@ class Source(Protocol):
     @property
     def ref(self) -> SourceRef:
         """The source's identity."""
-        ...
 
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
@@ -55,7 +48,6 @@ class Source(Protocol):
 
         On failure, the returned release reports the error and its `check` does nothing.
         """
-        ...
 
 
 class SignatureVerifierPort(Protocol):
@@ -63,8 +55,6 @@ class SignatureVerifierPort(Protocol):
 
     async def prepare(self, *, offered: Sequence[str]) -> None:
         """Preload the offered keys. Any errors are reported by `verify`."""
-        ...
 
     async def verify(self, *, document: bytes, signature: bytes, offered: Sequence[str]) -> SignatureReport:
         """Verify a detached signature against each offered key separately. Raises ToolError if gpg is missing."""
-        ...

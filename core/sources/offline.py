@@ -1,7 +1,5 @@
 """A placeholder for a source that is skipped, for example with `--offline`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

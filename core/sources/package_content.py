@@ -3,8 +3,6 @@
 Valid content does not prove who published the package.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 from typing import Final

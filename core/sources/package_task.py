@@ -24,8 +24,6 @@ if TYPE_CHECKING:
 
 
 class PackageTask(Struct, frozen=True, kw_only=True):
-    """A package to download and hash."""
-
     url: str
     zh: Hash | None = None
     """The expected hash, if known."""

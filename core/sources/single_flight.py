@@ -1,7 +1,5 @@
 """Deduplicate concurrent async calls and cache their results."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Generic, TypeVar

@@ -1,7 +1,5 @@
 """Add the hosts that received a token to a source's results."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 
 from msgspec.structs import replace

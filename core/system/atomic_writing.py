@@ -1,7 +1,5 @@
 """Replace files atomically by renaming a temporary file in the same directory."""
 
-from __future__ import annotations
-
 import os
 import secrets
 import stat

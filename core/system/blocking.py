@@ -1,7 +1,5 @@
 """Run blocking functions in threads, waiting on cancellation until they release their files."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

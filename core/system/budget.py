@@ -5,8 +5,6 @@ response, so it can only weaken a verdict. Child tasks inherit the release's bud
 to the first one that requests it.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Sequence
 from contextvars import ContextVar

@@ -3,8 +3,6 @@
 Symlinks are followed if they stay inside the root, as is common for a shared `versions.tf`.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 from pathlib import Path

@@ -3,8 +3,6 @@
 Lower layers receive these values as arguments.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from datetime import UTC, datetime

@@ -3,8 +3,6 @@
 Programs must have an absolute path or be in an absolute PATH entry, so that they cannot come from the checkout.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """Search a directory tree for lock files."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections import deque

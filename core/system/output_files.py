@@ -4,8 +4,6 @@ A change under review can plant a symlink, hard link or pipe in its working tree
 than opened. Other paths are trusted and may be devices or pipes.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Final

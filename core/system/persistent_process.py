@@ -1,7 +1,5 @@
 """A long-running subprocess that handles many requests, avoiding repeated startup costs."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import selectors

@@ -1,7 +1,5 @@
 """Run subprocesses without a shell and with time and output limits."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import selectors

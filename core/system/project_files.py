@@ -3,8 +3,6 @@
 A pull request can replace them with a symlink, a pipe or a directory.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import stat
@@ -21,12 +19,7 @@ _RELOAD_HINT = "reload the file and make your changes again"
 
 
 def read_project_file(
-    path: Path,
-    *,
-    name: str,
-    limit: int,
-    error: type[OwnFileError],
-    follow_links: bool = False,
+    path: Path, *, name: str, limit: int, error: type[OwnFileError], follow_links: bool = False
 ) -> bytes | None:
     """Read up to `limit + 1` bytes of a regular file, or return None if it is missing. Never blocks on a pipe.
 

@@ -16,8 +16,6 @@ from typing import Final
 
 
 class ReleaseTimeouts:
-    """The timeouts of all releases in one audit."""
-
     def __init__(self) -> None:
         self._clocks: set[_Clock] = set()
 

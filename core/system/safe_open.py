@@ -1,7 +1,5 @@
 """Open untrusted paths read-only without blocking."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Final

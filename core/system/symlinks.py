@@ -4,8 +4,6 @@ A pull request can make `reports` or `reports/x.sarif` point anywhere. The user'
 may also lead to such a link.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from pathlib import Path

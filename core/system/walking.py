@@ -1,7 +1,5 @@
 """Walk untrusted directory trees of any depth."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator
 from pathlib import Path

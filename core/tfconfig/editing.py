@@ -1,7 +1,5 @@
 """Replace string literals in a configuration file, preserving all other bytes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 

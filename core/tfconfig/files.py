@@ -1,7 +1,5 @@
 """A storage-independent interface for reading configuration files, with size limits."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Protocol
 

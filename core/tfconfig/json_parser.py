@@ -4,8 +4,6 @@ In JSON, only the context distinguishes a block from an attribute. Unlike most J
 and so does this module.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping

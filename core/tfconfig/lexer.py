@@ -4,8 +4,6 @@ It follows HCL's own scanner, including strings nested in interpolations. Unknow
 the end of a string could hide a provider requirement.
 """
 
-from __future__ import annotations
-
 import re
 from enum import StrEnum
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Classify configuration files by name."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -4,8 +4,6 @@ Other expressions are skipped by matching brackets and are not validated. A clie
 parses here, but it never finds different blocks or attributes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -4,8 +4,6 @@ A file that is missing, unreadable, over a limit or outside the repository marks
 silently omitted.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from pathlib import Path

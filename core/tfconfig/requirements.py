@@ -1,7 +1,5 @@
 """Determine the providers that a module requires and the modules that it calls."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 
@@ -34,8 +32,6 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
 
 
 class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
-    """The provider requirements of a whole configuration."""
-
     requirements: frozenset[ProviderRequirement] = frozenset()
     gaps: tuple[str, ...] = ()
     """Reasons why the requirements may be incomplete."""
@@ -88,8 +84,6 @@ class SourceFile(Struct, frozen=True, kw_only=True):
 
 
 class Module(Struct, frozen=True, kw_only=True):
-    """A module's direct requirements."""
-
     requirements: frozenset[ProviderRequirement]
     calls: tuple[str, ...]
     """Relative paths of the local modules it calls."""

@@ -65,7 +65,6 @@ class Body(Struct, frozen=True):
     blocks: tuple[Block, ...] = ()
 
     def get_values(self, name: str) -> tuple[Value, ...]:
-        """Return the value of every attribute with this name."""
         return tuple(attribute.value for attribute in self.attributes if attribute.name == name)
 
     def get_blocks(self, *types: str) -> tuple[Block, ...]:

@@ -4,8 +4,6 @@ Each part is mapped like a DNS name (UTS #46, non-transitional, STD3 rules), so 
 compare equal. Homoglyphs remain distinct and are visible in the ASCII form.
 """
 
-from __future__ import annotations
-
 from typing import Final, Self
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """Formats counts and sizes for display."""
 
-from __future__ import annotations
-
 
 def format_count(number: int, one: str, many: str = "") -> str:
     """Format a number with a singular or plural noun: `1 hash`, `2 hashes`."""

@@ -1,7 +1,5 @@
 """The reasons a package cannot be hashed, and their problem codes."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -1,7 +1,5 @@
 """Version constraints as lock files record them: comma-separated terms such as `~> 1.2` or `>= 1.0.0`."""
 
-from __future__ import annotations
-
 import re
 from enum import StrEnum
 from typing import Final, Self, assert_never

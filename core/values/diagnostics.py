@@ -1,7 +1,5 @@
 """Diagnostics for files and settings."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.values.origins import BY_DEFAULT, Origin

@@ -4,8 +4,6 @@ The `idna` library provides the mapping table and the joiner and bidi rules. Its
 ban on symbols, are skipped because Terraform and OpenTofu do not apply them.
 """
 
-from __future__ import annotations
-
 import unicodedata
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Parses the OpenPGP key fingerprints in a policy."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -4,8 +4,6 @@ Unlike in some URL parsers, `#` always starts the fragment, malformed query para
 of a repeated parameter wins.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from typing import Final

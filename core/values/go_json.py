@@ -6,8 +6,6 @@ data after the first JSON value is ignored. Invalid UTF-8 is replaced. A type mi
 path.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Hashable
 from functools import cache

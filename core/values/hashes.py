@@ -4,8 +4,6 @@
 SHA-256 of the zip file itself.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import hashlib

@@ -1,7 +1,5 @@
 """Reconcile copies of one OpenPGP key. The newest self-signature sets the expiry, and any revocation applies."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """Base class for enums that are both serialised and displayed."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Self
 

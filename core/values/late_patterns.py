@@ -1,7 +1,5 @@
 """Lazily compiled regular expressions. Most commands use only a few, so this shortens startup."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Normalises line endings, so that Git's CRLF conversion is not mistaken for a change."""
 
-from __future__ import annotations
-
 
 def convert_crlf_to_lf(data: bytes) -> bytes:
     """Convert line endings as Git does on commit. A lone CR is preserved."""

@@ -1,7 +1,5 @@
 """Parses and normalises mirror locations, so that policy rules can be matched to sources."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

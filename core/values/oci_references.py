@@ -4,8 +4,6 @@ The grammar follows "Pulling manifests" in the OCI Distribution Specification 1.
 "Provider mirrors in OCI registries".
 """
 
-from __future__ import annotations
-
 import hashlib
 import ipaddress
 from typing import Final, Self

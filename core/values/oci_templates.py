@@ -4,8 +4,6 @@
 OpenTofu's `-oci-mirror`. Other syntaxes implement the `RepositoryNames` protocol.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final, Protocol, Self
@@ -25,11 +23,7 @@ _PROBE: Final = ProviderAddress(
     Hostname("0probe0hostname0.test", "0probe0hostname0.test"), "0probe0namespace0", "0probe0type0"
 )
 """A sentinel address whose parts can be recognised in an expanded template."""
-_PROBES: Final = {
-    _PROBE.hostname.ascii: "hostname",
-    _PROBE.namespace: "namespace",
-    _PROBE.type: "type",
-}
+_PROBES: Final = {_PROBE.hostname.ascii: "hostname", _PROBE.namespace: "namespace", _PROBE.type: "type"}
 _ANY_PROBE: Final = re.compile("|".join(map(re.escape, _PROBES)))
 _PROBE_SPLITTER: Final = re.compile(f"({_ANY_PROBE.pattern})")
 _VALUE: Final = re.compile(r"[a-z0-9._-]+")

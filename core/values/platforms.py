@@ -1,7 +1,5 @@
 """Target platforms in `OS_ARCH` format, such as `linux_amd64`."""
 
-from __future__ import annotations
-
 import platform as _platform
 from typing import Final, Self
 
@@ -50,10 +48,7 @@ class Platform(Struct, frozen=True, order=True):
         """
         os_name, separator, arch = text.partition("_")
         if not separator or "_" in arch or any(char in " \t\r\n" for char in text):
-            raise InvalidPlatformError(
-                f"invalid platform “{text}”",
-                hint="use OS_ARCH, for example linux_amd64",
-            )
+            raise InvalidPlatformError(f"invalid platform “{text}”", hint="use OS_ARCH, for example linux_amd64")
         return cls(os_name, arch)
 
     def __str__(self) -> str:

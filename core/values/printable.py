@@ -5,8 +5,6 @@ the window or reverse a key ID, and invisible characters can make different valu
 execute commands in log output, which can set variables, disable secret masking or fake an error.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable

@@ -7,8 +7,6 @@ Some codes are derived from other enums: `archive-*` from archive anomalies, `ch
 many `package-*` from `ArchiveFault`, and lock file codes from `LockFileSummary`.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

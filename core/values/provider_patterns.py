@@ -1,7 +1,5 @@
 """Provider address patterns, as used by `include` and `exclude` in the CLI configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final, Self
 

@@ -1,7 +1,5 @@
 """Parses the fingerprints, PEM files and timestamps of non-GPG keys in a policy."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import hashlib

@@ -1,7 +1,5 @@
 """A wrapper that keeps tokens and passwords out of output."""
 
-from __future__ import annotations
-
 import hmac
 from typing import Any, Final, NoReturn, Self, final
 

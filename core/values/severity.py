@@ -1,7 +1,5 @@
 """Severity levels for diagnostics and findings."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

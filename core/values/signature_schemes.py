@@ -1,7 +1,5 @@
 """Value types for signature schemes. See `lockwarden.core.values.signing_keys` for GPG results."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

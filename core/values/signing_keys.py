@@ -3,8 +3,6 @@
 `lockwarden.core.signatures` produces them, and `predict_client_result` determines what `init` would do.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 from enum import Enum, StrEnum, auto
 from typing import Final, assert_never

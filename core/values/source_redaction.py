@@ -3,8 +3,6 @@
 Any text is accepted. Ambiguous input is redacted more aggressively.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Detects colour, Unicode and background support from a supplied environment."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """Decodes text files that users write in an editor or with shell redirection."""
 
-from __future__ import annotations
-
 import codecs
 
 

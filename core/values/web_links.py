@@ -1,7 +1,5 @@
 """Decides which URLs are safe to display as clickable links."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

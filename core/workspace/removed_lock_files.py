@@ -3,8 +3,6 @@
 Each is compared with whatever `init` would now read at its path. A missing file is treated as empty.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from enum import StrEnum
@@ -313,7 +311,6 @@ def make_empty_copy(lock_file: LockFile) -> LockFile:
 
 
 def collect_moved_paths(contexts: Iterable[ReviewContext]) -> frozenset[bytes]:
-    """Return the base paths of the lock files that moved."""
     return frozenset(
         os.fsencode(side.renamed_from) for context in contexts for side in context.sides if side.renamed_from
     )

@@ -3,8 +3,6 @@
 The functions block and print nothing. From asynchronous code, call them with `asyncio.to_thread`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import tempfile

@@ -1,7 +1,5 @@
 """The result types of the public API, and their conversion from the internal model."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 from msgspec.structs import asdict, replace
 

@@ -1,7 +1,5 @@
 """Read a conflicted lock file, audit its sides and write the resolution."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine
 from functools import partial
@@ -90,7 +88,6 @@ class ConflictController:
             self._worker.cancel()
 
     def select_next_version(self, provider: ResolvedProvider) -> None:
-        """Select the provider's next candidate version."""
 
         async def take() -> None:
             current = next(

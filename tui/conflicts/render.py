@@ -1,7 +1,5 @@
 """Render the provider list and detail pane of the merge conflict screen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from textual.content import Content

@@ -1,7 +1,5 @@
 """The screen for comparing the sides of a conflicted lock file and resolving it."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Final
 
 from textual import on

@@ -1,7 +1,5 @@
 """Truncate long names while keeping them distinguishable."""
 
-from __future__ import annotations
-
 import os
 from collections import defaultdict
 from collections.abc import Collection, Sequence

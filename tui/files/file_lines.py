@@ -1,7 +1,5 @@
 """Cache the rows of the lock file list."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from pathlib import Path
 

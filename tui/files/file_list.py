@@ -1,7 +1,5 @@
 """The lock file list widget."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from textual.content import Content

@@ -1,7 +1,5 @@
 """The screen that lists all lock files with their status and drift."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Render non-GPG signatures on the signing keys screen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Render the key list and detail pane of the signing keys screen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from typing import Final

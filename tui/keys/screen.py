@@ -1,7 +1,5 @@
 """The screen for inspecting, trusting and exporting signing keys."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import ClassVar, Final
 
@@ -177,7 +175,6 @@ class SigningKeysScreen(BaseScreen):
         return "select a signing key first" if needs_key else ""
 
     def action_copy(self) -> None:
-        """Copy the fingerprint."""
         if self._key is not None:
             self.app.copy_to_clipboard(self._key.key.fingerprint)
             self.show_message(f"copied {self._key.key.fingerprint}")

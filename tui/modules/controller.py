@@ -1,7 +1,5 @@
 """Read, resolve, accept and pin module calls."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Iterable, Sequence
 from datetime import datetime

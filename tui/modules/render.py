@@ -1,7 +1,5 @@
 """Render the module list, detail pane and package diffs."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """The screen for reviewing, accepting and pinning module calls."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Render a running audit's elapsed time, stalled hosts, retries and downloads."""
 
-from __future__ import annotations
-
 from textual.content import Content
 
 from lockwarden.core.evidence.pulse import (

@@ -1,7 +1,5 @@
 """Choose hash table columns that fit without scrolling or truncating a verdict."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Compute the problem and verdict counts for the status line."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from enum import Enum, auto

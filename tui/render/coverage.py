@@ -1,7 +1,5 @@
 """Render whether `init` would succeed for each platform and source."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Report why the app exited unexpectedly and which decisions were lost."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Describe the effect of a decision in one line."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Final
 

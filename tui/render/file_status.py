@@ -1,7 +1,5 @@
 """Compute the status and counts shown in the lock file list."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Render the rows, summary and detail pane of the lock file list."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final

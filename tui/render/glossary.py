@@ -3,8 +3,6 @@
 Tables are keyed by enum member so that a test can detect missing definitions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """Render hints for the TUI, naming the keys that the user has configured."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from contextvars import ContextVar

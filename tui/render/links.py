@@ -1,7 +1,5 @@
 """Collect the URLs related to a hash or provider and render terminal hyperlinks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from textual.content import Content

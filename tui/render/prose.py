@@ -1,7 +1,5 @@
 """Wrap messages, labelled fields and headings to a given width."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

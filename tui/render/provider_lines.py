@@ -1,7 +1,5 @@
 """Summarize a provider's findings for the provider list, most severe first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from lockwarden.core.evidence.source_answers import Outcome

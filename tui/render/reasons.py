@@ -116,7 +116,6 @@ def render_oci_chains(audit: Audit, row: HashRow, width: int) -> Iterator[Conten
 
 
 def render_reasons(row: HashRow, width: int, *, wrap: bool) -> Iterator[Content]:
-    """Render each of the row's reasons with its evidence."""
     for reason in row.reasons:
         yield from render_message(TONES[reason.tone], reason.text, width)
         yield from render_evidence(reason.evidence, width, wrap=wrap)

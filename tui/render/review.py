@@ -1,7 +1,5 @@
 """Render the review screen's banner, subtitle, base label and placeholders."""
 
-from __future__ import annotations
-
 import re
 from types import MappingProxyType
 from typing import Final

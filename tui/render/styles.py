@@ -3,8 +3,6 @@
 Styles use theme variables rather than literal colours. For accessibility, a glyph is always paired with a label.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from types import MappingProxyType
 from typing import Final, assert_never
@@ -51,8 +49,6 @@ STYLES: Final = MappingProxyType(
 
 
 class Indicator(Struct, frozen=True):
-    """A glyph and its colour."""
-
     glyph: str
     color: ColorRole
 

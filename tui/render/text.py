@@ -5,8 +5,6 @@ bidirectional overrides or invisible characters. `escape_controls` makes these v
 from parsing markup. Escaped values are for display only and are never compared or written.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import accumulate
 from typing import Final

@@ -1,7 +1,5 @@
 """Render the warnings shown with a diff before a lock file is written."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

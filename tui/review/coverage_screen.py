@@ -1,7 +1,5 @@
 """The screen that shows whether `init` would succeed for each platform and source."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Apply the review screen's decision actions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual.screen import Screen

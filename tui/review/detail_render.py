@@ -1,7 +1,5 @@
 """Render the full details of a hash or provider."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from typing import Final, assert_never

@@ -1,7 +1,5 @@
 """The full-screen details of the selected hash or provider."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Final
 
 from textual import work
@@ -116,10 +114,7 @@ class DetailScreen(BaseScreen):
         if row is None or self._shows_provider:
             progress = screen.session.progress.get_provider(provider.address)
             setup = self.lockwarden.setup
-            notes = (
-                *collect_file_notes(screen.review),
-                *collect_configuration_notes(setup.configuration, setup.notes),
-            )
+            notes = (*collect_file_notes(screen.review), *collect_configuration_notes(setup.configuration, setup.notes))
             return render_provider_detail(provider, progress, notes, width, review_context=screen.review.context)
         decision = screen.review.get_decision(provider, row)
         _, rereleases = self._rereleases.get(HashKey.from_hash(provider.address, row.hash), (None, ()))

@@ -1,7 +1,5 @@
 """Update the review screen's widgets from the session and view state."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual.containers import Vertical

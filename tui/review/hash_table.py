@@ -1,7 +1,5 @@
 """The table of one provider's hashes, with as many columns as fit without horizontal scrolling."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Final
 

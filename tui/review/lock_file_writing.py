@@ -1,7 +1,5 @@
 """Preview and confirm writes to a single lock file."""
 
-from __future__ import annotations
-
 from textual.screen import Screen
 
 from lockwarden.core.lockfile.second_reader import SecondReader

@@ -3,8 +3,6 @@
 Screens are imported on first use to keep startup fast.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final

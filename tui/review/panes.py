@@ -1,7 +1,5 @@
 """The container for the provider, hash and reason panes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual.app import ComposeResult

@@ -26,8 +26,6 @@ _SINGLE_LINE_WIDTH = 48
 
 
 class ProviderListing(Struct, frozen=True, kw_only=True):
-    """The contents of the provider list."""
-
     providers: tuple[ProviderReview, ...] = ()
     removed: tuple[LockedProvider, ...] = ()
     """Providers removed since the base revision. They are listed but cannot be selected."""

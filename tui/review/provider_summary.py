@@ -1,7 +1,5 @@
 """The summary above the hash table: authentication result, signing key and source results."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual.content import Content

@@ -1,7 +1,5 @@
 """The pane that explains the selected hash or provider."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual import events

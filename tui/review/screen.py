@@ -1,7 +1,5 @@
 """The main review screen: status, providers, hashes and reasons."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Final
 
 from msgspec.structs import replace

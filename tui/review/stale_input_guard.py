@@ -1,7 +1,5 @@
 """Prevent a key press from acting on results that arrived too recently for the user to see."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The review's status line, with clickable counts that apply a filter or open details."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec import Struct
@@ -23,8 +21,6 @@ _GAP = 2
 
 
 class StatusText(Struct, frozen=True):
-    """The contents of the status line."""
-
     label: str = "Reading the lock file"
     color: ColorRole = ColorRole.MUTED
     counts: Counts = ()

@@ -1,7 +1,5 @@
 """The dialog that collects the reason and expiry date of an approval."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator
 from datetime import date

@@ -1,7 +1,5 @@
 """The dialog for choosing a base revision from branches, recent commits or free text."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """The base class for screens with status messages and actions that can be disabled."""
 
-from __future__ import annotations
-
 from textual import events
 from textual.reactive import Reactive
 from textual.screen import Screen

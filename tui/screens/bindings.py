@@ -3,8 +3,6 @@
 Binding IDs are public: users' keymaps refer to them.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 
@@ -149,11 +147,7 @@ RESOLVING_BINDINGS: Final = [
     _bind_conflict("w", "write", "Write", "Preview and write the resolved lock file"),
     _bind_conflict("d", "diff", "Diff", "Show the diff of the resolution"),
     _bind_conflict(
-        "o",
-        "take_all('ours')",
-        "All ours",
-        "Use our version of every provider that our side locks",
-        name="take_ours",
+        "o", "take_all('ours')", "All ours", "Use our version of every provider that our side locks", name="take_ours"
     ),
     _bind_conflict("t", "take_all('theirs')", "All theirs", "Use their version of every provider", name="take_theirs"),
     _bind_conflict(

@@ -1,7 +1,5 @@
 """Cancel background work, prompting first if it has been running for a while."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import datetime, timedelta
 from typing import Final

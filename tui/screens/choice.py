@@ -1,7 +1,5 @@
 """A multiple-choice dialog with shortcut keys. The safe choice comes first and has the focus."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Final
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """A dialog with a focused safe button and an optional risky one."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """Ask for a second confirmation before a write disables package verification."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from textual.screen import Screen

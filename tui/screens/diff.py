@@ -1,7 +1,5 @@
 """Preview the changes to a lock file and the findings that would remain."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

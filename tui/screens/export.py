@@ -1,7 +1,5 @@
 """The dialog that prompts for an export file name. Its extension selects the format."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Preview a file's diff and optionally confirm the write."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar, Final
 
@@ -53,12 +51,7 @@ class FileDiffScreen(Screen[bool]):
     ]
 
     def __init__(
-        self,
-        difference: tuple[DiffLine, ...],
-        *,
-        title: str,
-        notes: tuple[str, ...] = (),
-        writing: bool = True,
+        self, difference: tuple[DiffLine, ...], *, title: str, notes: tuple[str, ...] = (), writing: bool = True
     ) -> None:
         """`notes` are shown above the diff."""
         super().__init__()

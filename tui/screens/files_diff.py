@@ -1,7 +1,5 @@
 """Preview the changes to several lock files in one diff."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from textual.content import Content

@@ -3,8 +3,6 @@
 Shortcuts are read from the bindings, so they cannot go out of date.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Any, ClassVar, Final

@@ -1,7 +1,5 @@
 """The dialog for choosing which URL to open in the browser."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual import on

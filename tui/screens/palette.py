@@ -1,7 +1,5 @@
 """The command palette: screen actions, filters and navigation targets."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
 from functools import partial
@@ -43,13 +41,10 @@ class SupportsPerform(Protocol):
 
     async def perform(self, action: str) -> None:
         """Run an action, or show why it is disabled."""
-        ...
 
 
 @runtime_checkable
 class SupportsFilter(Protocol):
-    """A screen that can be filtered."""
-
     def apply_filter(self, row_filter: Filter) -> None: ...
 
 
@@ -100,11 +95,9 @@ class SupportsGoTo(Protocol):
     @property
     def destinations(self) -> tuple[tuple[str, ProviderAddress], ...]:
         """The display name and address of each provider."""
-        ...
 
     def go_to(self, address: ProviderAddress) -> None:
         """Select a provider, even if it is currently hidden."""
-        ...
 
 
 @runtime_checkable
@@ -113,7 +106,6 @@ class FileListScreen(Protocol):
 
     def go_to_file(self, path: Path) -> None:
         """Open the review of this file."""
-        ...
 
 
 class Destinations(Provider):
@@ -145,8 +137,6 @@ class Destinations(Provider):
 
 
 class ReviewCommands(_Commands):
-    """Commands that filter the review."""
-
     def _iter_commands(self) -> Iterator[_Command]:
         screen: object = self.screen
         if isinstance(screen, SupportsFilter):

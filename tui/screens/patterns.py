@@ -1,7 +1,5 @@
 """The dialog for choosing the providers or namespaces that a policy rule applies to."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual import on

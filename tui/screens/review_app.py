@@ -1,7 +1,5 @@
 """The protocols through which screens access the app and its controllers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from datetime import datetime
 from pathlib import Path
@@ -37,23 +35,18 @@ class AuditActions(Protocol):
 
     def get_progress(self) -> ProgressSnapshot | None:
         """Return the running audit's progress, or None if no audit is running."""
-        ...
 
     def open_selected(self) -> None:
         """Reload the selected lock file and restart the audit, keeping decisions that still apply."""
-        ...
 
     def open(self, paths: Sequence[Path]) -> None:
         """Reload the given lock files and restart the audit."""
-        ...
 
     def start(self, sources: tuple[SourceSpec, ...] | None = None, platforms: PlatformChoice | None = None) -> None:
         """Cancel any running audit and audit all files, optionally with new sources or platforms."""
-        ...
 
     def cancel(self) -> None:
         """Cancel the running audit, keeping results so far."""
-        ...
 
 
 class WriteActions(Protocol):
@@ -61,15 +54,12 @@ class WriteActions(Protocol):
 
     def write(self, before: LockFile, data: bytes) -> None:
         """Write `data` if the file on disk still matches `before`."""
-        ...
 
     def write_all(self, changed: Sequence[PendingChange]) -> None:
         """Write each file independently, continuing after failures."""
-        ...
 
     def revert(self, before: LockFile, last: LastWrite) -> None:
         """Revert the last write, unless the file has changed on disk since."""
-        ...
 
 
 class PolicyActions(Protocol):
@@ -77,21 +67,17 @@ class PolicyActions(Protocol):
 
     def compare_with(self, base: str) -> None:
         """Set the base revision and re-run the audit. An empty `base` disables the comparison."""
-        ...
 
     def trust_key(self, use: KeyUse) -> None:
         """Pin a key in the policy."""
-        ...
 
     def trust_mirror(self, spec: SourceSpec) -> None:
         """Add a policy rule that trusts a mirror in place of the origin registry."""
-        ...
 
     def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None: ...
 
     def save_armor(self, key: KeySeen, path: Path) -> None:
         """Save the ASCII-armored key exactly as it was published."""
-        ...
 
 
 class ModuleActions(Protocol):
@@ -102,35 +88,27 @@ class ModuleActions(Protocol):
 
     def open(self) -> None:
         """Read the module calls in the selected lock file's directory."""
-        ...
 
     def get_progress(self) -> ProgressSnapshot | None:
         """Return the progress of the running query or download, or None if idle."""
-        ...
 
     def reload(self) -> None:
         """Reload the module calls, keeping the results of unchanged calls."""
-        ...
 
     def resolve_sources(self) -> None:
         """Resolve every module source to its current revision."""
-        ...
 
     def cancel(self) -> None:
         """Cancel the running operation, keeping results so far."""
-        ...
 
     def diff(self, listed: ListedCall) -> None:
         """Show how a module's package has changed since it was accepted."""
-        ...
 
     def accept(self, calls: Sequence[ListedCall]) -> None:
         """Record the calls in the module lock file."""
-        ...
 
     def pin(self, calls: Sequence[ListedCall]) -> None:
         """Pin the calls to their current revisions in the configuration."""
-        ...
 
 
 class ConflictActions(Protocol):
@@ -138,21 +116,17 @@ class ConflictActions(Protocol):
 
     def open(self) -> None:
         """Read the selected lock file, and audit its sides."""
-        ...
 
     def cancel(self) -> None: ...
 
     def select_next_version(self, provider: ResolvedProvider) -> None:
         """Select the provider's next candidate version."""
-        ...
 
     def select_all(self, which: str) -> None:
         """Select one side's version, or the higher version, for every provider."""
-        ...
 
     def preview(self, *, writing: bool) -> None:
         """Show the diff. If `writing` is true, write the file once the user confirms."""
-        ...
 
 
 class LauncherActions(Protocol):
@@ -160,20 +134,15 @@ class LauncherActions(Protocol):
 
     def edit(self, path: Path, line: int) -> None:
         """Open a lock file in the user's editor and reload it afterwards."""
-        ...
 
     def browse(self, address: str) -> None:
         """Open a URL in the user's browser."""
-        ...
 
     def export(self, path: Path, files: Iterable[Path]) -> None:
         """Export the reviews and their decisions to a new file."""
-        ...
 
 
 class ReviewApp(Protocol):
-    """The app's interface for screens."""
-
     files: Files
     session: Session
     """The selected file's session."""
@@ -207,15 +176,12 @@ class ReviewApp(Protocol):
 
     def show(self, files: Files) -> None:
         """Replace the file state, which updates every screen."""
-        ...
 
     def decide(self, decisions: Decisions) -> int:
         """Apply decisions and return how many other files with the same entry they affected."""
-        ...
 
     def show_message(self, message: str) -> None:
         """Show a short message on the topmost screen that supports it."""
-        ...
 
     def show_internal_error(self, error: BaseException) -> None: ...
 

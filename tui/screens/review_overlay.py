@@ -1,7 +1,5 @@
 """The protocol through which an overlay accesses the review screen."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from lockwarden.core.review.review import Review
@@ -10,8 +8,6 @@ from lockwarden.tui.state.session import Session
 
 
 class UnderlyingReview(Protocol):
-    """The state and actions of a review screen."""
-
     state: ReviewState
 
     @property
@@ -20,11 +16,9 @@ class UnderlyingReview(Protocol):
     @property
     def review(self) -> Review:
         """The current review. Only valid once the lock file has loaded."""
-        ...
 
     def explain_disabled(self, action: str) -> str:
         """Return why an action is disabled, or an empty string."""
-        ...
 
     def clear_marks(self) -> None: ...
 

@@ -1,7 +1,5 @@
 """Start and await the controllers' background workers."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Coroutine
 from typing import Any

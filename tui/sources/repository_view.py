@@ -1,7 +1,5 @@
 """List an OCI mirror's repositories when the user selects the mirror."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import Final
 

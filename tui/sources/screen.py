@@ -1,7 +1,5 @@
 """The screen for choosing sources and platforms and re-running the audit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar, Final
 

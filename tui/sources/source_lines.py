@@ -1,7 +1,5 @@
 """Build and render the rows of the source list."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 
@@ -93,10 +91,7 @@ def _summarize_results(results: list[SourceResult]) -> tuple[Indicator, str]:
     if worst is Outcome.ANSWERED:
         return OUTCOMES[worst], f"responded for {format_count(len(results), 'provider')}"
     parts = [f"{outcomes[outcome]} {outcome.label}" for outcome in Outcome if outcomes[outcome]]
-    detail = next(
-        (result.detail for result in results if result.outcome is worst and result.detail),
-        "",
-    )
+    detail = next((result.detail for result in results if result.outcome is worst and result.detail), "")
     return OUTCOMES[worst], ", ".join(parts) + (f": {render_hint_text(detail)}" if detail else "")
 
 

@@ -1,7 +1,5 @@
 """Let users start typing a source while the source list, which has letter shortcuts, is focused."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Determine which review actions are disabled, and why."""
 
-from __future__ import annotations
-
 from lockwarden.core.review.decisions import list_allowed_decisions
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import find_hash_row

@@ -1,7 +1,5 @@
 """Compute the pending lock file changes for preview."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

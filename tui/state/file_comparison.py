@@ -1,7 +1,5 @@
 """Sort the lock files of a run and detect drift between them."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from types import MappingProxyType
 

@@ -1,7 +1,5 @@
 """The state of all lock files in a run, and its pure transitions."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
@@ -97,7 +95,6 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
         return any(session.may_be_changed for session in self.sessions.values())
 
     def get_progress(self, session: Session) -> Progress:
-        """Return the audit progress of one file."""
         review, run = session.review, self.progress
         if review is None:
             return Progress(phase=run.phase)

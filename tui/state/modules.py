@@ -50,7 +50,6 @@ class ModulesState(Struct, frozen=True, kw_only=True):
 
     @property
     def entry(self) -> ReadingProblem | ListedCall | None:
-        """The selected entry."""
         entries = self.entries
         return entries[self.selected] if self.selected < len(entries) else None
 

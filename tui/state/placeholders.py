@@ -1,7 +1,5 @@
 """The loading, empty and error states shown instead of a review."""
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import Final
 

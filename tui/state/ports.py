@@ -67,7 +67,6 @@ class RunAudit(Protocol):
         report: GroupReport,
     ) -> None:
         """Run one audit and send its events to `report`."""
-        ...
 
 
 class ListRepositories(Protocol):
@@ -78,7 +77,6 @@ class ListRepositories(Protocol):
 
         Raises NotThereError if the registry has no catalog, and SourceError if the request fails.
         """
-        ...
 
 
 class Save(Protocol):
@@ -86,7 +84,6 @@ class Save(Protocol):
 
     def __call__(self, path: Path, data: bytes, *, expected: bytes) -> None:
         """Write `data`. Raises LockFileChangedError if the file no longer contains `expected`."""
-        ...
 
 
 class ContextReader(Protocol):
@@ -94,31 +91,24 @@ class ContextReader(Protocol):
 
     def load_context(self, lock_file: LockFile, *, base: str) -> ReviewContext:
         """Load the policy, approvals and, if `base` is set, the lock file at that revision."""
-        ...
 
     def apply_client_rules(self, lock_file: LockFile, *, base: str) -> LockFile:
         """Return the lock file as the applicable client parses it. If `base` is set, it determines the client."""
-        ...
 
     def clear_base_cache(self) -> None:
         """Resolve base revisions again on their next use."""
-        ...
 
     def get_policy_path(self, lock_file: LockFile) -> Path:
         """Return the policy's path, which may not exist yet."""
-        ...
 
     def get_approvals_path(self, lock_file: LockFile) -> Path:
         """Return the approvals file's path, which may not exist yet."""
-        ...
 
     def get_identity(self, lock_file: LockFile) -> str:
         """Return the user's Git identity, or an empty string if it is not configured."""
-        ...
 
     def list_revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
         """Return suggested base branches and the commits that changed the lock file, newest first."""
-        ...
 
 
 class ContextWriter(Protocol):
@@ -126,15 +116,12 @@ class ContextWriter(Protocol):
 
     def save_policy(self, lock_file: LockFile, data: bytes, *, before: Policy) -> None:
         """Write the policy, unless it has changed on disk since it was read."""
-        ...
 
     def save_approvals(self, lock_file: LockFile, data: bytes, *, before: Approvals) -> None:
         """Write the approvals, unless they have changed on disk since they were read."""
-        ...
 
     def save_new(self, path: Path, data: bytes) -> None:
         """Create a file, failing if it already exists."""
-        ...
 
 
 class ContextStore(ContextReader, ContextWriter, Protocol):
@@ -149,7 +136,6 @@ class RereleaseLookup(Protocol):
 
         Raises LockwardenError if a cached package is unusable.
         """
-        ...
 
 
 class ModuleReader(Protocol):
@@ -160,23 +146,18 @@ class ModuleReader(Protocol):
 
     def read(self, directory: Path, *, base: str) -> RootModuleState:
         """Read a root module's calls and compare them with the module lock file that applies for `base`."""
-        ...
 
     async def resolve(self, listing: ModuleListing, on_progress: ResolveProgress) -> ModuleListing:
         """Return the calls with their current revisions, or the reasons they could not be resolved."""
-        ...
 
     async def diff(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
         """Compare a call's accepted package with its current one, or report why that failed."""
-        ...
 
     def accept(self, listing: ModuleListing, calls: Sequence[ListedCall]) -> Acceptance:
         """Return the module lock file with these calls accepted."""
-        ...
 
     def pin(self, calls: Sequence[ListedCall]) -> PinPlan:
         """Return the configuration files with these calls pinned."""
-        ...
 
 
 class ModuleWriter(Protocol):
@@ -184,11 +165,9 @@ class ModuleWriter(Protocol):
 
     def save_acceptance(self, acceptance: Acceptance) -> None:
         """Write the file, unless it has changed on disk since it was read."""
-        ...
 
     def save_pins(self, pinned: PinnedFile) -> None:
         """Write the file, unless it has changed on disk since it was read."""
-        ...
 
 
 class ModuleAccess(ModuleReader, ModuleWriter, Protocol):
@@ -203,17 +182,14 @@ class ConflictReader(Protocol):
 
     def find(self, path: Path) -> ConflictedLockFile | None:
         """Return the sides of a conflicted lock file, or None if it has no conflict."""
-        ...
 
     async def audit(
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
         """Return a review of each side, in order."""
-        ...
 
     def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:
         """Merge the sides according to `choices`."""
-        ...
 
 
 class ConflictWriter(Protocol):
@@ -221,7 +197,6 @@ class ConflictWriter(Protocol):
 
     def save(self, resolved_file: ResolvedFile) -> None:
         """Write the file, unless it has changed on disk since it was read."""
-        ...
 
 
 class ConflictFiles(ConflictReader, ConflictWriter, Protocol):
@@ -236,15 +211,12 @@ class ExternalPrograms(Protocol):
 
     def build_editor_command(self, path: Path, line: int) -> Sequence[str]:
         """Return the command that opens a file at a line."""
-        ...
 
     def run(self, command: Sequence[str]) -> int:
         """Run a program in the terminal and return its exit code."""
-        ...
 
     def browse(self, address: str) -> None:
         """Open a URL in the browser."""
-        ...
 
 
 class SetupFactory(Protocol):
@@ -255,7 +227,6 @@ class SetupFactory(Protocol):
 
         Raises LockwardenError if untrusted configuration cannot be read from the base revision.
         """
-        ...
 
 
 class Appearance(Struct, frozen=True, kw_only=True):

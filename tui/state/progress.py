@@ -1,7 +1,5 @@
 """Reduce audit events to an immutable progress value."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Mapping
 from enum import StrEnum
 from types import MappingProxyType
@@ -41,8 +39,6 @@ class Phase(StrEnum):
 
 
 class ProviderProgress(Struct, frozen=True, kw_only=True):
-    """The audit progress of one provider."""
-
     activity: str = "waiting"
     received: int = 0
     total: int | None = None
@@ -101,7 +97,6 @@ def get_event_release(event: ReleaseEvent) -> tuple[ProviderAddress, Version]:
 
 
 def advance_provider(before: ProviderProgress, event: ReleaseEvent) -> ProviderProgress:
-    """Apply one event to a provider's progress."""
     match event:
         case LookupStarted():
             return replace(before, activity=f"querying {event.source}")

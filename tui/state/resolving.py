@@ -1,7 +1,5 @@
 """The state of the merge conflict screen and its pure transitions."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec
@@ -20,8 +18,6 @@ _KEYS = (("⟨read conflict again⟩", "reload"), ("⟨resolving back⟩", "go b
 
 
 class ConflictState(Struct, frozen=True, kw_only=True):
-    """A conflicted lock file and the user's choices."""
-
     path: Path = Path()
     conflict: ConflictedLockFile | None = None
     reviews: tuple[Review, ...] = ()
@@ -35,12 +31,10 @@ class ConflictState(Struct, frozen=True, kw_only=True):
 
     @property
     def providers(self) -> tuple[ResolvedProvider, ...]:
-        """The conflicting providers."""
         return () if self.resolved_file is None else self.resolved_file.resolution.providers
 
     @property
     def provider(self) -> ResolvedProvider | None:
-        """The selected provider."""
         return self.providers[self.selected] if self.selected < len(self.providers) else None
 
 

@@ -4,8 +4,6 @@ Rows are identified by provider address and `HashKey`, never by index, so a deci
 if the lists are reordered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from enum import StrEnum
 
@@ -30,8 +28,6 @@ class Pane(StrEnum):
 
 
 class ReviewState(Struct, frozen=True, kw_only=True):
-    """The view state of a review."""
-
     order: tuple[ProviderAddress, ...] = ()
     """The provider order, which changes only when an audit starts or ends."""
     provider: ProviderAddress | None = None

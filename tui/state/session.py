@@ -1,7 +1,5 @@
 """The state of one lock file and its pure transitions."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec import Struct
 from msgspec.structs import replace

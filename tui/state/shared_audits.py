@@ -1,7 +1,5 @@
 """Apply a release's audit to every lock file that locks it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

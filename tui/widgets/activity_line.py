@@ -1,7 +1,5 @@
 """The activity line, shown once an audit has been running for a second."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The header: lock file, base revision, sources and audit progress."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual.app import RenderResult

@@ -1,7 +1,5 @@
 """A fast path for converting pre-wrapped lines to Textual strips."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import pairwise
 

@@ -3,8 +3,6 @@
 Errors get a separate line so that suggestions remain readable on narrow screens.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual.app import ComposeResult

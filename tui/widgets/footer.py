@@ -3,8 +3,6 @@
 Short messages temporarily replace the shortcuts, so the layout does not shift.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 
@@ -22,8 +20,6 @@ _KEY: Final = "key"
 
 
 class _Hint(Struct, frozen=True):
-    """One shortcut in the footer."""
-
     key: str
     key_display: str
     label: str

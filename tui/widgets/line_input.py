@@ -1,7 +1,5 @@
 """A single-line input that handles keys strictly in order."""
 
-from __future__ import annotations
-
 from textual import events
 from textual.message import Message
 from textual.widgets import Input

@@ -1,7 +1,5 @@
 """A short status message, shown until the next key press."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from textual.content import Content

@@ -1,7 +1,5 @@
 """Option lists whose selection marks do not rely on colour: `(•)` for single and `[x]` for multiple choice."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import ClassVar
 

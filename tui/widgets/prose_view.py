@@ -1,7 +1,5 @@
 """A text block that rewraps for its width and draws only visible lines, so long texts open quickly."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from rich.segment import Segment

@@ -1,7 +1,5 @@
 """Update a pane's border titles."""
 
-from __future__ import annotations
-
 from textual.content import Content
 from textual.widget import Widget
 

@@ -1,7 +1,5 @@
 """Start or connect to a Dask cluster, and check that its versions match this process."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import tempfile

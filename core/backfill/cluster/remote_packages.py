@@ -1,7 +1,5 @@
 """Submit an audit's package downloads to cluster workers on demand."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import secrets

@@ -4,8 +4,6 @@ Workers only return results; the coordinator writes the journal. Per-host limits
 A slot is reassigned only after its worker leaves, so the cluster never exceeds the limits of a single process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 from collections import deque

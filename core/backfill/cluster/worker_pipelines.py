@@ -3,8 +3,6 @@
 Batches have no side effects, so any worker can safely repeat one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final
 

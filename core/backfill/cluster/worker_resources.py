@@ -1,7 +1,5 @@
 """Resources that a worker reuses between tasks, each with its own event loop."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time

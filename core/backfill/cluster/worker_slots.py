@@ -1,7 +1,5 @@
 """Assign cluster workers to a fixed number of slots that share the per-host limits."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from typing import Any, Final

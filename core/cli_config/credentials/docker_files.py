@@ -1,7 +1,5 @@
 """Parse Docker-style registry credential files."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import json

@@ -1,7 +1,5 @@
 """Find and query `docker-credential-NAME` helpers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final

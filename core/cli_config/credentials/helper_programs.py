@@ -3,8 +3,6 @@
 Helper output may contain secrets and never appears in messages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path

@@ -4,8 +4,6 @@ The standard library's parser is not used because it differs from the clients. T
 passwords, and use the first entry for a host.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Look up OCI credentials in configuration files and helpers. Provider registry tokens are not used."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path, PurePath
@@ -19,12 +17,7 @@ from lockwarden.core.cli_config.credentials.oci_selection import (
     select_candidate,
 )
 from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
-from lockwarden.core.cli_config.parser.settings import (
-    BasicCredential,
-    CliConfig,
-    HelperCredential,
-    TokenCredential,
-)
+from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfig, HelperCredential, TokenCredential
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 

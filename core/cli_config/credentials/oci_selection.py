@@ -5,8 +5,6 @@ blocks, then the `oci_default_credentials` helper, then the files in order. With
 `credHelpers`, `credsStore`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
 from typing import Final

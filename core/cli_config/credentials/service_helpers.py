@@ -1,7 +1,5 @@
 """Find and query `terraform-credentials-NAME` helpers."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePath

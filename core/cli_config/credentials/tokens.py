@@ -4,8 +4,6 @@ The first source with an entry for the host wins, even if the entry has no token
 port unless it is 443.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from enum import StrEnum
 from functools import cached_property

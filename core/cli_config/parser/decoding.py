@@ -4,8 +4,6 @@ Integers and numeric strings are interchangeable, names are case-insensitive, an
 other type mismatch raises DecodeProblem.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
 from typing import Final, assert_never

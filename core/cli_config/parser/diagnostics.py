@@ -1,7 +1,5 @@
 """Collect the diagnostics and ignored settings of a configuration file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

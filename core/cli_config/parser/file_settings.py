@@ -1,7 +1,5 @@
 """Decode the settings of one CLI configuration file."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """File access for the CLI configuration. See `files_at_base` for reading from a base revision."""
 
-from __future__ import annotations
-
 from pathlib import Path, PurePath
 from typing import Final, Protocol
 
@@ -13,26 +11,19 @@ class ConfigFiles(Protocol):
 
     def exists(self, path: PurePath) -> bool:
         """Return whether the path exists."""
-        ...
 
     def read(self, path: Path) -> bytes:
         """Return the file's contents. Raises OSError, ValueError or SyntaxProblem."""
-        ...
 
     def list_names(self, directory: Path) -> list[str]:
         """List a directory. Raises OSError."""
-        ...
 
     def get_revision(self, path: Path) -> str:
         """Return the full ID of the commit that the file is read from, or an empty string if it is read from disk."""
-        ...
 
 
 class FilesOnDisk:
-    """Reads configuration files from the filesystem."""
-
     def exists(self, path: PurePath) -> bool:
-        """Return whether the path exists."""
         try:
             return Path(path).exists()
         except (OSError, ValueError):

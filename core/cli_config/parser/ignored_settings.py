@@ -1,7 +1,5 @@
 """CLI configuration settings that have no effect."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

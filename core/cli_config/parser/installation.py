@@ -1,7 +1,5 @@
 """Parse `provider_installation` blocks."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from types import MappingProxyType
 from typing import Final
@@ -55,8 +53,6 @@ def _read_block(
 
 
 class _MethodReader:
-    """Reads the methods of one block."""
-
     def __init__(self, json: bool, diagnostics: ConfigurationDiagnostics) -> None:
         self.methods: list[Method] = []
         self.dev_overrides: dict[ProviderAddress, Setting[str]] = {}

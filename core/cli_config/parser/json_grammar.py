@@ -4,8 +4,6 @@ JSON does not distinguish block labels from argument names. As in the clients, a
 and a list of objects as repeated blocks.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

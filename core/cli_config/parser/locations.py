@@ -4,8 +4,6 @@ Paths depend only on a `ClientEnvironment` and an `exists` callback, so the rule
 No files are read.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Iterator, Mapping
@@ -91,8 +89,6 @@ def _get_account_home(environ: Mapping[str, str]) -> str:
 
 
 class MainFile(Struct, frozen=True, kw_only=True):
-    """The main configuration file."""
-
     path: PurePath
     variable: str = ""
     """The variable that selected the file, which must then exist. Empty for the default location."""

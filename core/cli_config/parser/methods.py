@@ -1,7 +1,5 @@
 """Parse the methods in a `provider_installation` block."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, TypeAlias
 from urllib.parse import urlsplit, urlunsplit

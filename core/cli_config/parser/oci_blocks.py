@@ -1,7 +1,5 @@
 """Parse `oci_credentials` and `oci_default_credentials` blocks."""
 
-from __future__ import annotations
-
 import ntpath
 import posixpath
 from collections.abc import Sequence

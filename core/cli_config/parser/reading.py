@@ -62,8 +62,6 @@ def _is_null_device(descriptor: int) -> bool:
 
 
 class ConfigurationDocument(Struct, frozen=True):
-    """A parsed configuration file."""
-
     path: str
     items: tuple[HclItem, ...]
     json: bool

@@ -1,7 +1,5 @@
 """Parse and match OCI repository addresses and prefixes."""
 
-from __future__ import annotations
-
 from typing import Final, Self
 
 from msgspec import Struct

@@ -42,8 +42,6 @@ def get_effective_base_url(url: str) -> str:
 
 
 class InstallationMethod(Struct, frozen=True, kw_only=True):
-    """Base class for provider installation methods."""
-
     origin: Origin
     include: tuple[ProviderPattern, ...] = ()
     """Empty to include all providers."""
@@ -96,8 +94,6 @@ class NetworkMirror(InstallationMethod, frozen=True, kw_only=True):
 
 
 class OciMirror(InstallationMethod, frozen=True, kw_only=True):
-    """Installs providers from OCI repositories."""
-
     template: RepositoryTemplate
 
 
@@ -209,8 +205,6 @@ class OciDefaults(Struct, frozen=True, kw_only=True):
 
 
 class FileSettings(Struct, frozen=True, kw_only=True):
-    """The settings in one configuration file."""
-
     path: str
     plugin_cache_dir: Setting[str] | None = None
     plugin_cache_may_break_dependency_lock_file: Setting[bool] | None = None

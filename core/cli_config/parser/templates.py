@@ -4,8 +4,6 @@ OpenTofu treats it as an HCL 2 template. Lockwarden supports literal text and th
 such as conditionals, are reported as unsupported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

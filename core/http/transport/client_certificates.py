@@ -1,7 +1,5 @@
 """Load the client certificate for mutual TLS."""
 
-from __future__ import annotations
-
 import ssl
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Connection pools, with TLS and proxy configuration."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import AsyncIterator, Iterator, Mapping
 from contextlib import contextmanager

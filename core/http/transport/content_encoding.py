@@ -4,8 +4,6 @@ Go's net/http decodes only gzip, so other encodings pass through unchanged. Lock
 as Terraform.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, AsyncIterator
 from typing import Final
 

@@ -4,8 +4,6 @@ A lookup cannot be cancelled and can take 30 seconds if the name server is unres
 few such lookups would block other hosts and delay exit.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

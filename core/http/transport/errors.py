@@ -1,7 +1,5 @@
 """Convert transport exceptions to errors with a problem code, a message and a hint."""
 
-from __future__ import annotations
-
 import errno
 import socket
 import ssl
@@ -139,8 +137,6 @@ _RESET_HINT: Final = f"try again. If the server requires a client certificate, s
 
 
 class TransportFailure(Struct, frozen=True, kw_only=True):
-    """A classified transport error."""
-
     code: ProblemCode
     message: str
     hint: str = ""

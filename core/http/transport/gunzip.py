@@ -1,7 +1,5 @@
 """Multi-member gzip decoding. Imported only when a server sends gzip."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from lockwarden.core.archives.streams import DamagedStreamError, GzipStream

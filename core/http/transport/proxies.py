@@ -1,7 +1,5 @@
 """Select the proxy for a URL by the rules of Go's `httpproxy` package, which Terraform and OpenTofu use."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network

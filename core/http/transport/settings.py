@@ -1,7 +1,5 @@
 """HTTP settings, from Terraform's environment variables and Lockwarden's own limits."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, Self
 

@@ -4,8 +4,6 @@ The default backend passes each 16 KiB record through every layer separately. Th
 `ssl` module for TLS. The SSL context still decides which certificates are trusted.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Iterable
@@ -50,10 +48,7 @@ class BufferedTlsBackend(httpcore.AsyncNetworkBackend):
         return _PlainStream(stream)
 
     async def connect_unix_socket(
-        self,
-        path: str,
-        timeout: float | None = None,
-        socket_options: Iterable[httpcore.SOCKET_OPTION] | None = None,
+        self, path: str, timeout: float | None = None, socket_options: Iterable[httpcore.SOCKET_OPTION] | None = None
     ) -> httpcore.AsyncNetworkStream:
         return await self._network.connect_unix_socket(path, timeout, socket_options)
 

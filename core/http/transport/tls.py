@@ -1,7 +1,5 @@
 """Load trusted CA certificates, and identify the issuer of an untrusted certificate."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import ssl

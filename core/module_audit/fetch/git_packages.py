@@ -4,8 +4,6 @@ Fetching uses the user's Git configuration, as in `git_remotes`. The checkout do
 and fetches no submodules. Attributes that change file contents (line endings, `$Id$`) apply, as they do for `init`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Iterator, Mapping

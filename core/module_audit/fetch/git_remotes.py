@@ -4,8 +4,6 @@ Uses only HTTPS and SSH, fetches no objects and never prompts. The user's creden
 SSH keys apply. Git runs in an empty directory, so it reads no repository configuration.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import tempfile

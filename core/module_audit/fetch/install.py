@@ -1,7 +1,5 @@
 """Install a module atomically by staging it next to the destination and renaming it."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

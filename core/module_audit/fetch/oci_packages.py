@@ -4,8 +4,6 @@ The checks and their order follow OpenTofu (`internal/getmodules/oci_getter.go`)
 referrers are ignored.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 from collections.abc import Callable

@@ -4,8 +4,6 @@ A host's token is sent only to that host and to the registry URL from its discov
 Follows OpenTofu's `internal/registry`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final
 from urllib.parse import quote

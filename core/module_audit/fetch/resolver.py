@@ -1,7 +1,5 @@
 """Resolve module sources to revisions, following registry and HTTP indirections."""
 
-from __future__ import annotations
-
 from typing import Final, TypeAlias, assert_never
 
 from msgspec import Struct

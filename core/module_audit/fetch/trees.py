@@ -1,7 +1,5 @@
 """Read the files of a downloaded or installed module package."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Final

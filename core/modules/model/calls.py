@@ -1,7 +1,5 @@
 """Extract a directory's module calls, applying override files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final

@@ -1,7 +1,5 @@
 """Compare an installed module with its current upstream package, file by file."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum
 

@@ -3,8 +3,6 @@
 Follows go-getter 1.8.6 (`get_http.go`) and OpenTofu (`internal/registry`).
 """
 
-from __future__ import annotations
-
 from html.parser import HTMLParser
 from typing import Final
 
@@ -64,9 +62,7 @@ def parse_download_location(body: bytes, header: str) -> Location:
     response = read_json(body, _Location)
     direct = response.use_registry_credentials is not None
     return Location(
-        address=response.location or header,
-        direct=direct,
-        with_credentials=bool(response.use_registry_credentials),
+        address=response.location or header, direct=direct, with_credentials=bool(response.use_registry_credentials)
     )
 
 

@@ -3,8 +3,6 @@
 It records each module's directory and source address, but not the resolved revision.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Mapping
 from typing import Final

@@ -1,7 +1,5 @@
 """A configuration's module calls and their audit results."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.modules.model.calls import ModuleCall
@@ -60,8 +58,6 @@ class DiffedCall(Struct, frozen=True, kw_only=True):
 
 
 class ModuleListing(Struct, frozen=True, kw_only=True):
-    """All module calls of one configuration."""
-
     path: str
     """The directory as given by the user."""
     client: Client

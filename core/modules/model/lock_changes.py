@@ -1,7 +1,5 @@
 """Find the module lock entries that a change adds, removes or modifies."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from typing import Final

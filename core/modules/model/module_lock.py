@@ -15,8 +15,6 @@
 Terraform and OpenTofu ignore this file. It is unsigned, so anyone with write access can change it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime

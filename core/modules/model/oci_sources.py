@@ -88,10 +88,7 @@ def _parse_arguments(source: RemoteSource) -> tuple[str, Digest | None]:
     if unknown:
         plural = "s" if len(unknown) > 1 else ""
         names = ", ".join(f"“{name[:_MAX_QUOTED_LENGTH]}”" for name in unknown[:5])
-        raise ModuleSourceError(
-            f"unsupported argument{plural} {names}",
-            hint="use only `tag` or `digest`",
-        )
+        raise ModuleSourceError(f"unsupported argument{plural} {names}", hint="use only `tag` or `digest`")
     if digest is not None and "tag" in arguments:
         raise ModuleSourceError(
             "cannot set both “tag” and “digest” arguments", hint="remove `tag`, since the digest identifies the package"

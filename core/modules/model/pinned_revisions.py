@@ -1,7 +1,5 @@
 """Extract the revision from an immutable source, without network access."""
 
-from __future__ import annotations
-
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.oci_sources import parse_oci_module_source
 from lockwarden.core.modules.model.pinning import Pinning, classify_module_source

@@ -3,8 +3,6 @@
 A registry can point a version at any address, so even an exact version is mutable.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final, assert_never
 

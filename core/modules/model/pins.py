@@ -1,7 +1,5 @@
 """Rewrite `source` attributes to pin their current revisions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from msgspec import Struct
@@ -15,8 +13,6 @@ from lockwarden.core.values.source_redaction import redact_source
 
 
 class PinnedFile(Struct, frozen=True, kw_only=True):
-    """A configuration file before and after pinning."""
-
     path: str
     """The display path."""
     file: str

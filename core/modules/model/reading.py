@@ -3,8 +3,6 @@
 Runs no programs and uses no network. Unreadable parts are reported as problems and do not stop the walk.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping
 from pathlib import Path

@@ -5,8 +5,6 @@ pre-release matches only an exact constraint. Follows hashicorp/go-version and O
 `internal/initwd/module_install.go`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from itertools import zip_longest
@@ -38,7 +36,6 @@ class ModuleVersion(Struct, frozen=True, kw_only=True):
     """Includes the leading `+`."""
 
     def __str__(self) -> str:
-        """Format the version for a registry request."""
         return f"{'.'.join(map(str, self.numbers))}{f'-{self.prerelease}' if self.prerelease else ''}{self.metadata}"
 
 

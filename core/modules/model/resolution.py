@@ -1,7 +1,5 @@
 """Requests and results for resolving a module source to a commit or digest."""
 
-from __future__ import annotations
-
 import re
 from typing import Final, TypeAlias, assert_never
 from urllib.parse import quote
@@ -190,8 +188,6 @@ def build_page_request(source: RemoteSource, text: str) -> PageUrl | Unresolved:
 
 
 class RegistryModule(Struct, frozen=True):
-    """A registry module and its version constraint."""
-
     source: RegistryModuleSource
     constraint: str
 

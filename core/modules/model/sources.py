@@ -4,8 +4,6 @@ As in OpenTofu (`internal/addrs/module_source.go`), try a local path first, then
 else as remote.
 """
 
-from __future__ import annotations
-
 import re
 from enum import StrEnum
 from typing import Final, TypeAlias

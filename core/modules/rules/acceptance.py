@@ -1,7 +1,5 @@
 """Rules for which modules can be added to the module lock."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 
@@ -15,12 +13,7 @@ from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 
 _BLOCKING_CODES: Final = frozenset(
-    {
-        ProblemCode.MODULE_SECRET,
-        ProblemCode.MODULE_MISSING,
-        ProblemCode.MODULE_OTHER_SOURCE,
-        ProblemCode.MODULE_ABSENT,
-    }
+    {ProblemCode.MODULE_SECRET, ProblemCode.MODULE_MISSING, ProblemCode.MODULE_OTHER_SOURCE, ProblemCode.MODULE_ABSENT}
 )
 """Findings that accepting the module would not fix."""
 _INDIVIDUAL_REVIEW_CODES: Final = frozenset({ProblemCode.MODULE_MOVED, ProblemCode.MODULE_CHANGED})

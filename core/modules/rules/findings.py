@@ -1,7 +1,5 @@
 """Derive findings and an exit code from audited module calls."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final, assert_never
 

@@ -1,7 +1,5 @@
 """Rules for which module calls can be pinned to an immutable source."""
 
-from __future__ import annotations
-
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved

@@ -1,7 +1,5 @@
 """The combined result of a module check."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Iterable, Iterator
 

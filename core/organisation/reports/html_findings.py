@@ -1,7 +1,5 @@
 """The findings and repositories tables of the HTML report."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from lockwarden.core.organisation.reports.html_tables import (
@@ -73,14 +71,7 @@ def render_findings_table(tables: OrganisationTables, anchors: Anchors, budget: 
     caption = "Errors, warnings and incomplete checks. Each is listed once, with the repositories it affects."
     rows = (_build_finding_row(finding, anchors) for finding in tables.grouped_findings)
     return render_html_table(
-        "findings",
-        "Findings",
-        caption,
-        columns,
-        rows,
-        budget,
-        choices=_FINDING_CHOICES,
-        empty="No findings.",
+        "findings", "Findings", caption, columns, rows, budget, choices=_FINDING_CHOICES, empty="No findings."
     )
 
 
@@ -118,16 +109,7 @@ def render_repositories_table(tables: OrganisationTables, anchors: Anchors, budg
         HtmlColumn("Result"),
         *(
             HtmlColumn(head, number=True)
-            for head in (
-                "Files",
-                "Disowned",
-                "Unexplained",
-                "Errors",
-                "Unchecked",
-                "Unsigned",
-                "Drifting",
-                "Approved",
-            )
+            for head in ("Files", "Disowned", "Unexplained", "Errors", "Unchecked", "Unsigned", "Drifting", "Approved")
         ),
     )
     caption = (

@@ -1,7 +1,5 @@
 """The providers, signing keys and drift tables of the HTML report."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from lockwarden.core.organisation.reports.html_tables import (
@@ -18,16 +16,9 @@ from lockwarden.core.organisation.reports.html_tables import (
     render_html_table,
 )
 from lockwarden.core.organisation.reports.inventory import InventoryKey, ProviderUse, ReleaseUse
-from lockwarden.core.organisation.reports.messages import (
-    describe_drift_variant,
-    describe_key_policy,
-    format_quantity,
-)
+from lockwarden.core.organisation.reports.messages import describe_drift_variant, describe_key_policy, format_quantity
 from lockwarden.core.organisation.reports.result import OrganisationResult
-from lockwarden.core.organisation.reports.rows import (
-    DriftRow,
-    OrganisationTables,
-)
+from lockwarden.core.organisation.reports.rows import DriftRow, OrganisationTables
 from lockwarden.core.reports.html_text import (
     Html,
     build_element,

@@ -4,8 +4,6 @@ All external text is escaped. As a second defence, a Content-Security-Policy all
 stylesheet.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from datetime import datetime
@@ -17,20 +15,10 @@ from lockwarden.core.organisation.reports.html_inventory import (
     render_keys_table,
     render_providers_table,
 )
-from lockwarden.core.organisation.reports.html_tables import (
-    Anchors,
-    TableBudget,
-)
-from lockwarden.core.organisation.reports.messages import (
-    describe_policies,
-    format_overall_status,
-    format_totals,
-)
+from lockwarden.core.organisation.reports.html_tables import Anchors, TableBudget
+from lockwarden.core.organisation.reports.messages import describe_policies, format_overall_status, format_totals
 from lockwarden.core.organisation.reports.result import OrganisationResult
-from lockwarden.core.organisation.reports.rows import (
-    OrganisationTables,
-    RepositoryStatus,
-)
+from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryStatus
 from lockwarden.core.reports.html_text import (
     EMPTY_HTML,
     Html,
@@ -46,12 +34,7 @@ from lockwarden.core.reports.model.json_values import encode_time
 from lockwarden.core.review.exit_codes import ExitCode
 
 MAX_SIZE: Final = 45_000_000
-_GLYPHS: Final = {
-    ExitCode.UNUSABLE_INPUT: "✗",
-    ExitCode.FINDINGS: "✗",
-    ExitCode.INCOMPLETE: "?",
-    ExitCode.OK: "✓",
-}
+_GLYPHS: Final = {ExitCode.UNUSABLE_INPUT: "✗", ExitCode.FINDINGS: "✗", ExitCode.INCOMPLETE: "?", ExitCode.OK: "✓"}
 _TONES: Final = {
     ExitCode.UNUSABLE_INPUT: "bad",
     ExitCode.FINDINGS: "bad",

@@ -1,7 +1,5 @@
 """HTML table building blocks. The page's script adds sorting and filtering."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 

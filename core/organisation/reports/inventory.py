@@ -1,7 +1,5 @@
 """An inventory of the providers, versions and signing keys used across repositories."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """JSON structures for the organisation's providers, keys and drift."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """The `lockwarden.organisation/1` JSON report, with unabbreviated values in a stable order."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Literal, Self
 

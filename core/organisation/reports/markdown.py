@@ -1,7 +1,5 @@
 """The organisation report as size-limited Markdown, with findings first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Wording shared by all formats of the organisation report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from lockwarden.core.organisation.reports.inventory import InventoryKey
@@ -53,7 +51,6 @@ def format_status_counts(tables: OrganisationTables) -> str:
 
 
 def format_repository_counts(row: RepositoryRow) -> Iterator[str]:
-    """Yield the nonzero counts of a repository."""
     for number, singular, plural in (
         (row.disowned, "disowned hash", "disowned hashes"),
         (row.unexplained, "unexplained hash", "unexplained hashes"),

@@ -1,7 +1,5 @@
 """The result of an organisation audit, from which every report format is rendered."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 
@@ -26,8 +24,6 @@ class RepositoryProblem(Struct, frozen=True, kw_only=True):
 
 
 class RepositoryFile(Struct, frozen=True, kw_only=True):
-    """One lock file of a repository."""
-
     path: str
     """POSIX path relative to the repository root."""
     result: FileResult
@@ -35,8 +31,6 @@ class RepositoryFile(Struct, frozen=True, kw_only=True):
 
 
 class RepositoryResult(Struct, frozen=True, kw_only=True, dict=True):
-    """One repository at one revision."""
-
     name: str
     label: str
     """Unique label with the name and revision."""
@@ -67,7 +61,6 @@ class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def files(self) -> Iterator[tuple[RepositoryResult, RepositoryFile]]:
-        """Every lock file with its repository."""
         for repository in self.repositories:
             for file in repository.files:
                 yield repository, file

@@ -1,7 +1,5 @@
 """Table data shared by all formats of the organisation report."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from functools import cached_property
@@ -139,7 +137,6 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def counts(self) -> Mapping[RepositoryStatus, int]:
-        """The number of repositories with each status."""
         counts: dict[RepositoryStatus, int] = {}
         for row in self.repositories:
             counts[row.status] = counts.get(row.status, 0) + 1

@@ -1,7 +1,5 @@
 """Merge identical findings across repositories."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 
@@ -27,8 +25,6 @@ from lockwarden.core.values.versions import Version
 
 
 class RepositoryLocation(Struct, frozen=True):
-    """The location of a finding."""
-
     label: str
     """Repository name and revision."""
     path: str
@@ -55,7 +51,6 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def labels(self) -> tuple[str, ...]:
-        """The distinct repository labels."""
         return tuple(dict.fromkeys(location.label for location in self.locations))
 
     @property

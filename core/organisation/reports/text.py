@@ -1,7 +1,5 @@
 """The organisation report as plain text. Repositories that passed are only counted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Problem descriptions for invalid or ambiguous zip archives."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 
@@ -163,9 +161,7 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_UNNAMED_FILE: ProblemDescription(
-        "unnamed file",
-        "An archive entry has an empty name.",
-        "Ask the publisher to remove the entry.",
+        "unnamed file", "An archive entry has an empty name.", "Ask the publisher to remove the entry."
     ),
     ProblemCode.ARCHIVE_UNREADABLE_MODE: ProblemDescription(
         "file without read permission",

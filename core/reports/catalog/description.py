@@ -1,7 +1,5 @@
 """The user-facing description of a problem code."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.values.severity import Severity

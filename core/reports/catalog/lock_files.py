@@ -1,7 +1,5 @@
 """Problem descriptions for lock file syntax and structure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 
@@ -193,10 +191,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.ERROR,
     ),
     ProblemCode.INVALID_ARGUMENT_NAME: ProblemDescription(
-        "quoted argument name",
-        "Argument names must not be quoted.",
-        "Remove the quotes.",
-        severity=Severity.ERROR,
+        "quoted argument name", "Argument names must not be quoted.", "Remove the quotes.", severity=Severity.ERROR
     ),
     ProblemCode.INVALID_BLOCK_DEFINITION: ProblemDescription(
         "invalid block",
@@ -229,16 +224,10 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.ERROR,
     ),
     ProblemCode.UNCLOSED_CONFIGURATION_BLOCK: ProblemDescription(
-        "unclosed block",
-        "A block is never closed.",
-        "Add the closing brace.",
-        severity=Severity.ERROR,
+        "unclosed block", "A block is never closed.", "Add the closing brace.", severity=Severity.ERROR
     ),
     ProblemCode.UNCLOSED_COMMENT: ProblemDescription(
-        "unclosed comment",
-        "A block comment is never closed.",
-        "End the comment with `*/`.",
-        severity=Severity.ERROR,
+        "unclosed comment", "A block comment is never closed.", "End the comment with `*/`.", severity=Severity.ERROR
     ),
     ProblemCode.NESTED_TOO_DEEPLY: ProblemDescription(
         "nested too deeply",
@@ -265,10 +254,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.ERROR,
     ),
     ProblemCode.INVALID_CHARACTER_ENCODING: ProblemDescription(
-        "invalid character encoding",
-        "The file is not UTF-8.",
-        "Save it as UTF-8.",
-        severity=Severity.ERROR,
+        "invalid character encoding", "The file is not UTF-8.", "Save it as UTF-8.", severity=Severity.ERROR
     ),
     ProblemCode.UNRESOLVED_MERGE_CONFLICT: ProblemDescription(
         "merge conflict",

@@ -1,7 +1,5 @@
 """Look up the title, description, action and severity of a problem code."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Problem descriptions for modules and the module lock."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Problem descriptions for failed requests and invalid responses."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 
@@ -11,19 +9,13 @@ from lockwarden.core.values.problem_codes import ProblemCode
 NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Connections
     ProblemCode.OFFLINE: ProblemDescription(
-        "offline",
-        "The source was not queried because of `--offline`.",
-        "Run the check without `--offline`.",
+        "offline", "The source was not queried because of `--offline`.", "Run the check without `--offline`."
     ),
     ProblemCode.DNS_FAILURE: ProblemDescription(
-        "DNS lookup failed",
-        "The hostname cannot be resolved.",
-        "Check the hostname and your DNS and proxy settings.",
+        "DNS lookup failed", "The hostname cannot be resolved.", "Check the hostname and your DNS and proxy settings."
     ),
     ProblemCode.UNREACHABLE: ProblemDescription(
-        "host unreachable",
-        "The host cannot be reached.",
-        "Check the network and the proxy settings.",
+        "host unreachable", "The host cannot be reached.", "Check the network and the proxy settings."
     ),
     ProblemCode.CONNECTION_REFUSED: ProblemDescription(
         "connection refused",
@@ -41,14 +33,10 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Check your network connection and proxy settings.",
     ),
     ProblemCode.PROXY_REFUSED: ProblemDescription(
-        "proxy connection failed",
-        "The proxy did not connect to the host.",
-        "Check `HTTPS_PROXY` and `NO_PROXY`.",
+        "proxy connection failed", "The proxy did not connect to the host.", "Check `HTTPS_PROXY` and `NO_PROXY`."
     ),
     ProblemCode.TIMEOUT: ProblemDescription(
-        "request timed out",
-        "The host did not respond in time.",
-        "Try again, or increase the timeout.",
+        "request timed out", "The host did not respond in time.", "Try again, or increase the timeout."
     ),
     ProblemCode.TOO_SLOW: ProblemDescription(
         "download too slow",
@@ -76,9 +64,7 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Check that the server supports TLS 1.2 or later and that no firewall is blocking it.",
     ),
     ProblemCode.NOT_HTTP: ProblemDescription(
-        "invalid HTTP response",
-        "The host's response is not valid HTTP.",
-        "Check the host and port.",
+        "invalid HTTP response", "The host's response is not valid HTTP.", "Check the host and port."
     ),
     ProblemCode.NOT_SENT: ProblemDescription(
         "request not sent",
@@ -127,9 +113,7 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Configure the correct URL directly, or contact the server operator.",
     ),
     ProblemCode.REDIRECT_BROKEN: ProblemDescription(
-        "broken redirect",
-        "A redirect has no usable Location header.",
-        "Ask the server operator to fix the redirect.",
+        "broken redirect", "A redirect has no usable Location header.", "Ask the server operator to fix the redirect."
     ),
     ProblemCode.TOO_MANY_REDIRECTS: ProblemDescription(
         "too many redirects",
@@ -142,9 +126,7 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Report the URL to the source's operator.",
     ),
     ProblemCode.NO_ANSWER: ProblemDescription(
-        "no response",
-        "The source did not respond.",
-        "Fix the cause given in the message and run the check again.",
+        "no response", "The source did not respond.", "Fix the cause given in the message and run the check again."
     ),
     ProblemCode.SOURCE_FAILED: ProblemDescription(
         "source failed",

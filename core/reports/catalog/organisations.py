@@ -1,7 +1,5 @@
 """Problem descriptions for audits of multiple repositories."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Problem descriptions for non-GPG signatures."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Problem descriptions for package downloads, directories and container images."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 
@@ -86,9 +84,7 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Remove the file and find out how it got there.",
     ),
     ProblemCode.PACKAGE_STOPPED: ProblemDescription(
-        "hashing cancelled",
-        "Hashing was cancelled before it finished.",
-        "Run the check again.",
+        "hashing cancelled", "Hashing was cancelled before it finished.", "Run the check again."
     ),
     ProblemCode.PACKAGE_TOO_LARGE: ProblemDescription(
         "package too large",
@@ -101,9 +97,7 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Remove the files that do not belong to the provider package.",
     ),
     ProblemCode.PACKAGE_UNREADABLE: ProblemDescription(
-        "unreadable package",
-        "The local package cannot be read.",
-        "Check its file permissions.",
+        "unreadable package", "The local package cannot be read.", "Check its file permissions."
     ),
     # Container images
     ProblemCode.IMAGE_UNUSABLE: ProblemDescription(
@@ -168,9 +162,7 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Ask the publisher to remove the file.",
     ),
     ProblemCode.IMAGE_STOPPED: ProblemDescription(
-        "image hashing cancelled",
-        "Hashing of the image was cancelled before it finished.",
-        "Run the check again.",
+        "image hashing cancelled", "Hashing of the image was cancelled before it finished.", "Run the check again."
     ),
     ProblemCode.IMAGE_THROUGH_LINK: ProblemDescription(
         "write through a symlink",
@@ -188,9 +180,7 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Ask the publisher to shorten the name.",
     ),
     ProblemCode.IMAGE_TOO_MANY_LAYERS: ProblemDescription(
-        "too many layers",
-        "The number of image layers exceeds the limit.",
-        "Ask the publisher to squash the layers.",
+        "too many layers", "The number of image layers exceeds the limit.", "Ask the publisher to squash the layers."
     ),
     ProblemCode.IMAGE_TOO_MANY_MEMBERS: ProblemDescription(
         "too many image entries",

@@ -1,7 +1,5 @@
 """Problem descriptions for policies, approvals and lock file access."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

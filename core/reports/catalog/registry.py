@@ -1,7 +1,5 @@
 """Problem descriptions for origin registry responses and SHA256SUMS files."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Problem descriptions for registry metadata audits."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Problem descriptions for GPG signatures from origin registries."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

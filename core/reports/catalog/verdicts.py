@@ -1,7 +1,5 @@
 """Problem descriptions for verdicts, changes since the base, and source comparisons."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 
@@ -94,10 +92,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.NOTE,
     ),
     ProblemCode.CHANGE_VERSION_UP: ProblemDescription(
-        "upgrade",
-        "The provider was upgraded.",
-        "Read the provider's changelog before merging.",
-        severity=Severity.NOTE,
+        "upgrade", "The provider was upgraded.", "Read the provider's changelog before merging.", severity=Severity.NOTE
     ),
     ProblemCode.CHANGE_PLATFORMS_ADDED: ProblemDescription(
         "platforms added",

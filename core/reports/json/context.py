@@ -1,7 +1,5 @@
 """JSON models for the base revision, changes, policies and approvals."""
 
-from __future__ import annotations
-
 from typing import Annotated, Self
 
 from msgspec import Meta, Struct

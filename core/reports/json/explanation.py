@@ -1,7 +1,5 @@
 """The JSON explanation of one provider's verdicts, `lockwarden.explanation/1`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """JSON models for observations, the individual pieces of evidence about a hash."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal, Self, assert_never
 
 from msgspec import UNSET, Meta, Struct, UnsetType

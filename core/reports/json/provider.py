@@ -1,7 +1,5 @@
 """JSON models for a provider, its hashes and its platform coverage."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Annotated, Self
 

@@ -1,7 +1,5 @@
 """The JSON diff of two provider packages, `lockwarden.package-diff/1`."""
 
-from __future__ import annotations
-
 from typing import Literal, Self
 
 from msgspec import Struct

@@ -3,8 +3,6 @@
 It contains everything the TUI shows, unabbreviated and in a stable order, and derives no results of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Literal, Self
 

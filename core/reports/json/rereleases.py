@@ -1,7 +1,5 @@
 """JSON models for re-released packages in `lockwarden check --verbose`."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """JSON models for non-GPG signatures."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Self
 
 from msgspec import Meta, Struct
@@ -10,13 +8,7 @@ from lockwarden.core.evidence.observations import ObservationKind, OtherSignatur
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.reports.model.json_values import SourceId, Time, encode_hashes, encode_platform, encode_time
 from lockwarden.core.review.signers.other_signatures import OtherSigning
-from lockwarden.core.values.signature_schemes import (
-    EvidenceState,
-    LogState,
-    SignatureScheme,
-    SignedKind,
-    Signer,
-)
+from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme, SignedKind, Signer
 
 
 class SignerJson(Struct, frozen=True, kw_only=True):

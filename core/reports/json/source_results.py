@@ -1,7 +1,5 @@
 """JSON models for per-source results, reported under `findings`."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from msgspec import Struct
@@ -120,10 +118,7 @@ class ConclusionJson(Struct, frozen=True, kw_only=True):
     @classmethod
     def from_model(cls, conclusion: Conclusion) -> Self:
         return cls(
-            conclusion=conclusion.kind,
-            key_id=conclusion.key_id,
-            expired=conclusion.expired,
-            reason=conclusion.reason,
+            conclusion=conclusion.kind, key_id=conclusion.key_id, expired=conclusion.expired, reason=conclusion.reason
         )
 
 

@@ -1,7 +1,5 @@
 """Fit Markdown sections into a size limit by priority, and count what is omitted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum

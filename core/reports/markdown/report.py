@@ -1,7 +1,5 @@
 """Render a report as Markdown for a pull request comment or a CI job summary."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from lockwarden.core.reports.markdown.escaping import escape_markdown, format_code_span, format_table_row

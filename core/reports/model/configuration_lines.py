@@ -1,7 +1,5 @@
 """Describe the CLI configuration, which determines the sources that a run queries."""
 
-from __future__ import annotations
-
 from typing import Annotated, Self
 
 from msgspec import UNSET, Meta, Struct, UnsetType
@@ -14,7 +12,6 @@ _SHORT_DIGEST = len("sha256:") + 12
 
 
 def format_configuration_line(used: UsedConfiguration) -> str:
-    """Format the configuration as a labelled line of a report."""
     return f"Configuration: {describe_configuration(used)}"
 
 
@@ -47,8 +44,6 @@ def describe_used_settings(settings: UsedSettings, *, short: bool = False) -> st
 
 
 class ConfigurationFileJson(Struct, frozen=True, kw_only=True):
-    """A CLI configuration file."""
-
     path: str
     digest: Annotated[str, Meta(pattern="^sha256:[0-9a-f]{64}$")]
     revision: str | UnsetType = UNSET

@@ -1,7 +1,5 @@
 """Compute unified diffs with visible line endings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from enum import StrEnum

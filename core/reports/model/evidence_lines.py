@@ -1,7 +1,5 @@
 """Describe an evidence bundle: its age, its signer and what was re-verified."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """Merge a source failure that affects many providers, and the hashes it left unchecked, into one finding."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Collect problems, changes and hash verdicts as findings, most severe first."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Hashable, Iterable, Iterator
@@ -110,8 +108,6 @@ class Finding(Struct, frozen=True, kw_only=True):
 
 
 class LocatedFinding(Struct, frozen=True, kw_only=True):
-    """A finding with its lock file and provider."""
-
     file: FileResult
     provider: ProviderReview | None
     """None for file-level findings."""

@@ -1,7 +1,5 @@
 """Shorten provider names and long lists of paths."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Final

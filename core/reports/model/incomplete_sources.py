@@ -1,7 +1,5 @@
 """Describe failed and skipped source requests."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterable, Iterator
 from typing import Final
 
@@ -25,7 +23,6 @@ class OpenRequest(Struct, frozen=True):
 
 
 def collect_causes(items: Iterable[Problem | Reason | PackageFacts]) -> frozenset[Cause]:
-    """Return the causes of the items that have one."""
     return frozenset(item.cause for item in items if item.cause is not None)
 
 

@@ -3,8 +3,6 @@
 `scripts/schemas.py` generates the published schemas from these structs and their docstrings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import Annotated, Literal, Self, overload

@@ -4,8 +4,6 @@ Lines that occur once in each file, in the same order, are anchors. difflib comp
 Applying the diff still reproduces the new file exactly.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Sequence

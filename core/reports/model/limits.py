@@ -1,7 +1,5 @@
 """Limit report sizes so that hostile input cannot flood them. Omissions are always counted."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, TypeVar

@@ -1,7 +1,5 @@
 """Collect module findings, most severe first, with credentials redacted from source addresses."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Format module calls as text, with credentials redacted from source addresses."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Group source failures by cause."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from typing import TypeVar
 

@@ -3,8 +3,6 @@
 The revision and digest are included because the change under review may have a different file at the same path.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from lockwarden.core.reports.model.result import RunResult

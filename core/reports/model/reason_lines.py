@@ -1,7 +1,5 @@
 """Format hashes and the reasons for their verdicts as plain text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The report model that the text, Markdown and HTML formats render. Renderers must escape every string."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

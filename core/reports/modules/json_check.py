@@ -1,7 +1,5 @@
 """JSON models for the module section of the check report. Secrets in sources are redacted."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """The JSON module listing, `lockwarden.modules/1`. Secrets in sources are redacted."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Final, Literal, Self
 

@@ -1,7 +1,5 @@
 """JSON models for `lockwarden modules --diff`. Secrets in sources are redacted."""
 
-from __future__ import annotations
-
 from typing import Final, Self
 
 from msgspec import Struct

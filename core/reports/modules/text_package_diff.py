@@ -1,7 +1,5 @@
 """Render package diffs as plain text. Callers must escape control characters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

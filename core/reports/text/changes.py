@@ -1,7 +1,5 @@
 """Describe the base revision and the changes from it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Build the result line. Its label comes from the exit code, and it says what was and was not checked."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final

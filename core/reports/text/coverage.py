@@ -1,7 +1,5 @@
 """Report the requested platforms on which `init` would fail, accept any package or have to add an h1 hash."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Describe drift: differences between the lock files of one run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Format the evidence and reasoning for one provider (`check --explain`)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """List a provider's sources, keys and hashes for verbose reports."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Format signing keys: their user IDs, validity and signatures."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from datetime import UTC, datetime
 

@@ -1,7 +1,5 @@
 """Build the start of a report: the changes from the base, or else the providers or lock files checked."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final

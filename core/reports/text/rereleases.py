@@ -1,7 +1,5 @@
 """Describe previously seen packages that no source serves any more. Callers must escape the lines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
@@ -45,8 +43,7 @@ def describe_rerelease(rerelease: Rerelease) -> Iterator[DetailLine]:
         ("▲", Severity.WARNING) if rerelease.relation is PackageRelation.SAME_CONTENT else ("✗", Severity.ERROR)
     )
     yield DetailLine(
-        f"{mark} {rerelease.relation.label}, compared with the closest current package ({rerelease.platform})",
-        severity,
+        f"{mark} {rerelease.relation.label}, compared with the closest current package ({rerelease.platform})", severity
     )
     yield from map(DetailLine, render_package_diff(rerelease.diff))
 

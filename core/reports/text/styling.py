@@ -1,7 +1,5 @@
 """Apply colour, wrapping and ASCII fallbacks. Colour never carries information that the text lacks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
 from typing import Final, Self

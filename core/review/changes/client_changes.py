@@ -1,7 +1,5 @@
 """Detect a switch between Terraform and OpenTofu in the lock file header."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from lockwarden.core.evidence.source_answers import Problem

@@ -1,7 +1,5 @@
 """Types for classifying changes to a lock file entry."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 
@@ -61,8 +59,6 @@ _CODES: Final = {
 
 
 class Change(Struct, frozen=True, kw_only=True):
-    """One classified change to an entry."""
-
     kind: ChangeKind
     severity: Severity
     message: str

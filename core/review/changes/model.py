@@ -1,7 +1,5 @@
 """Entry-level diff between a lock file and its base. `rules` classifies the changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Self
 

@@ -1,7 +1,5 @@
 """Detect changes that remove all hashes of a scheme or platform."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from typing import Final
 

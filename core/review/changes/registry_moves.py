@@ -1,7 +1,5 @@
 """Detect providers that moved between the Terraform and OpenTofu default registries."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from lockwarden.core.evidence.source_answers import Problem

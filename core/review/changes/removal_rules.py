@@ -3,8 +3,6 @@
 Without an entry, `init` locks whatever the registry serves. Removal is harmless if the requirement was removed too.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final

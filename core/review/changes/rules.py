@@ -1,7 +1,5 @@
 """Classify a change to a lock file entry and assign severities."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from msgspec import Struct

@@ -3,8 +3,6 @@
 A resemblance only warrants a closer look. Only newly added providers are checked.
 """
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Iterable, Iterator
 from typing import Final

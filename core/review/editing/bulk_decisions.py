@@ -3,8 +3,6 @@
 Hashes excluded by `bulk_exclusions` are never suggested. In a range they are skipped and reported.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
@@ -22,8 +20,6 @@ Choice = tuple[HashKey, Decision]
 
 
 class BulkDecision(Struct, frozen=True, kw_only=True):
-    """The decisions from one keypress."""
-
     decisions: tuple[Choice, ...]
     summary: str
     """Status message. Contains no untrusted text."""
@@ -87,10 +83,7 @@ def _summarize(decision: Decision, total: int, skipped: Counter[str]) -> str:
 
 
 def accept_suggested(
-    review: Review,
-    providers: Iterable[ProviderReview],
-    displayed: Review | None,
-    visible: Collection[HashKey],
+    review: Review, providers: Iterable[ProviderReview], displayed: Review | None, visible: Collection[HashKey]
 ) -> BulkDecision:
     """Accept the suggestions for `providers` and summarise what was skipped.
 

@@ -3,8 +3,6 @@
 The hash must also have the same verdict there, because another file may have a different policy.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """Select the hashes that can be approved, and build the approval record."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import date, datetime
 

@@ -1,7 +1,5 @@
 """Look up rows and detect those that changed since they were displayed, so that the user never decides blind."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from lockwarden.core.review.decisions import HashKey

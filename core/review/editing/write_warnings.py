@@ -4,8 +4,6 @@ Each edited entry is evaluated with the normal rules, and every regression becom
 protection needs a separate confirmation.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from enum import StrEnum

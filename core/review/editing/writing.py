@@ -78,10 +78,7 @@ class LastWrite(Struct, frozen=True, kw_only=True):
     @classmethod
     def from_review(cls, before: Review, after: LockFile) -> LastWrite:
         return cls(
-            before=before.lock_file.data,
-            after=after.data,
-            decisions=before.decisions,
-            entries=before.lock_file.entries,
+            before=before.lock_file.data, after=after.data, decisions=before.decisions, entries=before.lock_file.entries
         )
 
     def matches(self, lock_file: LockFile) -> bool:

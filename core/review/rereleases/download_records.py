@@ -3,8 +3,6 @@
 Journals are unauthenticated and do not show who built a package, so they never affect a verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Collect the signing keys that sources offered, and what each one signed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 
@@ -48,7 +46,6 @@ class KeyUse(Struct, frozen=True, kw_only=True):
 
     @property
     def signed_hashes(self) -> frozenset[Hash]:
-        """Every hash that a signature of this key covers."""
         return frozenset(hash_ for signing in self.signings for hash_ in signing.hashes)
 
 

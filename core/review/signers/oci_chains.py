@@ -1,7 +1,5 @@
 """Describe how an OCI tag resolves, through digests, to the layer whose digest is the `zh`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec import Struct

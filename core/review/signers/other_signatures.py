@@ -1,7 +1,5 @@
 """Collect a run's non-GPG signatures and their results under the applicable policies."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 

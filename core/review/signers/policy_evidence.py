@@ -1,7 +1,5 @@
 """Summarise an audited entry for a policy proposal."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
@@ -24,8 +22,6 @@ _NO_PLATFORMS: Mapping[str, frozenset[Platform]] = MappingProxyType({})
 
 
 class EntrySigners(Struct, frozen=True, kw_only=True):
-    """A locked entry and the keys that signed it."""
-
     entry: LockedProvider
     signers: frozenset[str] = frozenset()
     """Fingerprints of the accepted signers of the locked hashes. Empty if `no_pin_reason` is set."""

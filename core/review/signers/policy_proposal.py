@@ -3,8 +3,6 @@
 It pins the current signing keys. This is trust on first use: an audit cannot prove that they are the right keys.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import date
 from itertools import chain

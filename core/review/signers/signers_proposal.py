@@ -3,8 +3,6 @@
 The rules are commented out, because the keys' owners are not verified.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 

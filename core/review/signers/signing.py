@@ -1,7 +1,5 @@
 """Determine whether a release is signed."""
 
-from __future__ import annotations
-
 from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.policy.pins import has_checksum_documents

@@ -1,7 +1,5 @@
 """Look up whether the policy trusts a signing key for a provider."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Detect inconsistencies between sources, and between a registry's metadata and its packages."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final

@@ -4,8 +4,6 @@ This requires a complete, signed checksum list from the origin registry that lac
 hash is unexplained or unchecked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from lockwarden.core.evidence.source_answers import HashList

@@ -5,8 +5,6 @@ by itself only if no authority is a source or has the release. Otherwise its pac
 unavailable source therefore never causes a confirmation.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from functools import cached_property

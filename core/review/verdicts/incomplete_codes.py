@@ -1,7 +1,5 @@
 """Problem codes that make a result incomplete."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -1,7 +1,5 @@
 """Find the checks that could still confirm a hash, and suggest how to complete them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final, assert_never
 
@@ -47,8 +45,7 @@ def _iter_pending_checks(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
                 yield from _iter_unpacked_packages(evidence)
             if _get_not_found_hint(evidence):
                 yield make_open_reason(
-                    ReasonKind.RELEASE_NOT_FOUND,
-                    f"no source has a package for {evidence.release}: {origin.detail}",
+                    ReasonKind.RELEASE_NOT_FOUND, f"no source has a package for {evidence.release}: {origin.detail}"
                 )
             elif evidence.may_be_hidden:
                 yield make_open_reason(

@@ -1,7 +1,5 @@
 """The reasons shown for a verdict, and the text for each kind of observation."""
 
-from __future__ import annotations
-
 from enum import Enum, StrEnum, auto
 from typing import assert_never
 

@@ -5,8 +5,6 @@ document, or a trusted key's signature on the bundle. An untrusted bundle theref
 A trusted bundle is treated like a live audit at the time of recording.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from datetime import datetime
 from typing import Final

@@ -4,8 +4,6 @@ Property tests enforce two invariants: an additional observation never worsens i
 source never improves a verdict.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """Find the packages that were not hashed and could still confirm a hash."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, SignedBy

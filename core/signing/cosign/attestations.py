@@ -3,8 +3,6 @@
 Other claims in a bundle, such as file names, are only displayed.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any, Final

@@ -3,8 +3,6 @@
 The sigstore library reports failures only as text, so errors are classified here wherever possible.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from msgspec import Struct

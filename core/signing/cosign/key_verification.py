@@ -1,7 +1,5 @@
 """Verifies cosign signatures against the public keys in a policy."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

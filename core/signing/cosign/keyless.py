@@ -5,8 +5,6 @@ timestamps. Lockwarden checks the validity periods of logs and authorities, the 
 identity.
 """
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime
 from functools import lru_cache

@@ -4,8 +4,6 @@ Format errors are reported immediately. A well-formed signature stays in the NO_
 against a policy's keys.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final
 
@@ -20,13 +18,7 @@ from lockwarden.core.signing.cosign.strict_json import (
     decode_standard_base64,
     read_object,
 )
-from lockwarden.core.values.signature_schemes import (
-    EvidenceState,
-    LogState,
-    SignatureScheme,
-    SignedDocument,
-    Signer,
-)
+from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme, SignedDocument, Signer
 
 SIMPLE_SIGNING: Final = "application/vnd.dev.cosign.simplesigning.v1+json"
 BUNDLE: Final = "application/vnd.dev.sigstore.bundle.v0.3+json"

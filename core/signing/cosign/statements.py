@@ -3,8 +3,6 @@
 Supports legacy simple signing payloads and in-toto statements. Both are parsed from the exact bytes that are verified.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any, Final
 

@@ -4,8 +4,6 @@ Input that parsers could interpret differently is rejected: duplicate keys, inva
 data. For documents that Terraform also reads, use `core/values/go_json.py`.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import json

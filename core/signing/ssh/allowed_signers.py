@@ -5,8 +5,6 @@ signatures. Entries with an unknown option are ignored, as are `cert-authority` 
 verified.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, tzinfo

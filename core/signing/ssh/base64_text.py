@@ -1,7 +1,5 @@
 """Strict decoding of canonical base64: padded, without whitespace and with unused bits set to zero."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 

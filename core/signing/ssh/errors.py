@@ -1,7 +1,5 @@
 """Errors for keys and signatures that cannot be verified."""
 
-from __future__ import annotations
-
 from lockwarden.core.values.errors import InputError
 
 

@@ -3,8 +3,6 @@
 Anyone can choose a key's ID, so keys must be identified by their full value.
 """
 
-from __future__ import annotations
-
 import hashlib
 from typing import Final
 

@@ -3,8 +3,6 @@
 The type encoded in the key blob is authoritative. A certificate is never treated as the key it contains.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 from typing import Final

@@ -1,7 +1,5 @@
 """Parses detached SSH signatures, as specified in OpenSSH's PROTOCOL.sshsig."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Final
 
@@ -9,15 +7,7 @@ from msgspec import Struct
 
 from lockwarden.core.signing.ssh.base64_text import decode_canonical_base64
 from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
-from lockwarden.core.signing.ssh.ssh_keys import (
-    ECDSA_PREFIX,
-    ED25519,
-    RSA,
-    SK_ECDSA,
-    SK_ED25519,
-    SshKey,
-    parse_ssh_key,
-)
+from lockwarden.core.signing.ssh.ssh_keys import ECDSA_PREFIX, ED25519, RSA, SK_ECDSA, SK_ED25519, SshKey, parse_ssh_key
 from lockwarden.core.signing.ssh.ssh_wire import WireReader, encode_ssh_string
 from lockwarden.core.values.late_patterns import LazyPattern
 

@@ -1,7 +1,5 @@
 """A strict reader for the SSH wire format (RFC 4251, section 5) that accepts only canonical encodings."""
 
-from __future__ import annotations
-
 from lockwarden.core.signing.ssh.errors import MalformedError
 
 _UINT32_BYTES = 4

@@ -1,7 +1,5 @@
 """Verifies SSH and minisign signatures with `cryptography`, which is imported lazily."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Final
 

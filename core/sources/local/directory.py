@@ -1,7 +1,5 @@
 """Release lookup shared by filesystem mirrors and unpacked provider directories."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -6,8 +6,6 @@ followed only for the base directory and the package itself. Unlike OpenTofu, th
 directories. It never writes.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Callable, Iterator

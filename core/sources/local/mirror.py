@@ -1,7 +1,5 @@
 """The filesystem mirror source. Packages are hashed in place, and the mirror is never modified."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path

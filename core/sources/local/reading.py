@@ -1,7 +1,5 @@
 """Access to a package directory, either on disk or through a recording."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Protocol
 
@@ -19,19 +17,15 @@ class DirectoryReader(Protocol):
     @property
     def base(self) -> Path:
         """The root of all package paths."""
-        ...
 
     def search(self, address: ProviderAddress, *, packed: bool) -> LocalProvider:
         """Search like `find_provider`. May block. Raises NotThereError or NoAnswerError."""
-        ...
 
     async def inspect_archive(self, package: LocalPackage) -> InspectedPackage:
         """Inspect a packed package. Raises like `PackageStore.inspect_path`."""
-        ...
 
     async def inspect_unpacked(self, package: LocalPackage) -> DirectoryMetadata:
         """Inspect an unpacked package. Raises like `inspect_directory`."""
-        ...
 
 
 class DiskDirectoryReader:

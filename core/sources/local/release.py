@@ -3,8 +3,6 @@
 A directory provides no checksums or signatures, so it does not authenticate its packages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -38,8 +36,6 @@ _LOCKWARDEN_LIMITS: Final = frozenset({ArchiveFault.TOO_MANY_FILES, ArchiveFault
 
 
 class LocalPackageCheck(Struct, frozen=True, kw_only=True):
-    """The result of checking one package."""
-
     package: PackageFacts
     observations: tuple[tuple[Hash, Observation], ...] = ()
     problems: tuple[Problem, ...] = ()
@@ -107,11 +103,7 @@ async def check_unpacked_package(
         return _build_failed_result(package, error, source)
     problem = find_executable_problem(metadata.executables, provider_type, platform=package.platform, source=source.id)
     computed = ComputedLocally(
-        source=source.id,
-        platform=package.platform,
-        basis=Basis.DIRECTORY,
-        location=location,
-        package_zh=None,
+        source=source.id, platform=package.platform, basis=Basis.DIRECTORY, location=location, package_zh=None
     )
     return LocalPackageCheck(
         package=PackageFacts(

@@ -4,8 +4,6 @@ Both use the unpacked mirror layout, and Terraform ignores archives in them. The
 installation, and only an `h1` can be computed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path

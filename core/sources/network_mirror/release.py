@@ -4,8 +4,6 @@ A listed hash is only a claim. It becomes "reported by trusted mirror" if the mi
 hash matches a downloaded package. This never applies to a hash that is known to be wrong.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property, partial
@@ -42,16 +40,12 @@ from lockwarden.core.values.versions import Version
 
 
 class MirrorDownload(Struct, frozen=True, kw_only=True):
-    """A downloaded package and its URL."""
-
     location: str
     """The URL without its query and userinfo."""
     stored: InspectedPackage
 
 
 class _PackageResult(Struct, frozen=True, kw_only=True):
-    """The result of checking one package."""
-
     package: PackageFacts
     served: ServedHashes | None = None
     observations: tuple[tuple[Hash, Observation], ...] = ()
@@ -81,7 +75,6 @@ class MirrorRelease:
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
-        """The hashes that the mirror lists for each platform."""
         return {platform: frozenset(archive.hashes) for platform, archive in self._targets.items()}
 
     @cached_property

@@ -1,7 +1,5 @@
 """A source for the Provider Network Mirror Protocol. The hashes that a mirror lists are unsigned claims."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final

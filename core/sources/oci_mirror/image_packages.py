@@ -4,8 +4,6 @@ The tar layers form a directory whose `h1` is computed without unpacking. There 
 released version of Terraform or OpenTofu installs this format.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Iterable, Iterator, Mapping
@@ -61,8 +59,6 @@ _DIGEST_ERRORS: Final = frozenset({ProblemCode.DIGEST_MISMATCH, ProblemCode.IMAG
 
 
 class LabelledImage(Struct, frozen=True, kw_only=True):
-    """An image that is labelled as a provider."""
-
     manifest: Manifest
     image: ImageDocument
     config: ImageConfig

@@ -1,7 +1,5 @@
 """Resolve a version's tag to its provider packages, or explain what the tag points to instead."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Select a platform's manifest and package layer by the rules of OpenTofu's `oci_mirror`. Does no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
@@ -19,8 +17,6 @@ _MAX_EXAMPLES: Final = 5
 
 
 class ProviderIndex(Struct, frozen=True, kw_only=True):
-    """The provider manifests in an index."""
-
     by_platform: Mapping[Platform, tuple[Descriptor, ...]]
     """OpenTofu rejects a platform that has several manifests."""
     has_provider_entries: bool

@@ -4,8 +4,6 @@ A layer digest is only a claimed `zh` until the archive has been hashed. Tags ar
 after each package and everything else is fetched by digest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property, partial
@@ -59,21 +57,17 @@ class MirrorPackages(Protocol):
     @property
     def platforms(self) -> frozenset[Platform]:
         """The platforms that have a package."""
-        ...
 
     @property
     def manifest_results(self) -> Mapping[Platform, ExaminedManifest]:
         """Results from the manifests read so far, without downloading packages."""
-        ...
 
     @property
     def signed_packages(self) -> Iterable[tuple[Platform, Hash]]:
         """The archives that OpenTofu would select from the index, among the manifests read so far."""
-        ...
 
     async def examine(self, platform: Platform, progress: BytesProgress) -> ExaminedManifest:
         """Fetch and hash a platform's package, returning failures in the result."""
-        ...
 
 
 @dataclass(kw_only=True)

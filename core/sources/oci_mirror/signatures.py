@@ -4,8 +4,6 @@ Signing an index covers its digests and therefore every archive, but not the pro
 the keys and decides whether to trust a signature.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 
@@ -32,8 +30,6 @@ MAX_SIGNATURES: Final = 64
 
 
 class IndexSignatures(Struct, frozen=True, kw_only=True):
-    """The signatures attached to one index."""
-
     signatures: tuple[SeenSignature, ...] = ()
     gaps: tuple[str, ...] = ()
     """Messages about lookups that failed."""

@@ -3,8 +3,6 @@
 Digests identify packages but do not authenticate them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from lockwarden.core.cache.packages import PackageStore

@@ -1,7 +1,5 @@
 """Errors for OCI artifacts that are not provider packages, modelled on OpenTofu's messages."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from lockwarden.core.oci.media_types import (

@@ -46,8 +46,6 @@ _DIGEST_MISMATCH: Final = "the package in the registry does not match this diges
 
 @dataclass(kw_only=True)
 class ZipPackages:
-    """The zip packages in a provider index."""
-
     source: SourceRef
     provider_type: str
     settings: ClientSettings
@@ -262,7 +260,6 @@ class _Target(Struct, frozen=True, kw_only=True):
 
     @property
     def layers(self) -> tuple[Descriptor, ...]:
-        """The layers that are archives."""
         return () if self.choice is None else self.choice.packages
 
     @property

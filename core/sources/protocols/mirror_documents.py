@@ -1,7 +1,5 @@
 """Parse a network mirror's `index.json` and `VERSION.json`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec
@@ -31,8 +29,6 @@ class MirrorIndex(Struct, frozen=True, kw_only=True):
 
 
 class MirrorArchive(Struct, frozen=True, kw_only=True):
-    """A mirror's entry for one platform."""
-
     key: str
     """The raw platform name."""
     platform: Platform | None

@@ -1,7 +1,5 @@
 """Build the URLs of a network mirror's documents and archives."""
 
-from __future__ import annotations
-
 from typing import Final
 from urllib.parse import quote
 

@@ -3,8 +3,6 @@
 Both mistakes only produce "not found". Probe results improve the error message and are never evidence about a package.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from enum import StrEnum
 from typing import Final

@@ -4,8 +4,6 @@ Errors in essential fields are raised. Individual versions, `packages` and the p
 separately and record their own errors, so that the rest of the response stays usable.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
@@ -30,8 +28,6 @@ MAX_STRING_LENGTH: Final = 8_192
 
 
 class VersionList(Struct, frozen=True, kw_only=True):
-    """The versions that a registry lists for a provider."""
-
     versions: tuple[Version, ...]
     """In the registry's order."""
     platforms: Mapping[Version, frozenset[Platform]]
@@ -71,8 +67,6 @@ class ExtraHashes(Struct, frozen=True, kw_only=True):
 
 
 class RegistryPackageMetadata(Struct, frozen=True, kw_only=True):
-    """A registry's metadata for one platform's package."""
-
     protocols: tuple[str, ...]
     os: str
     arch: str

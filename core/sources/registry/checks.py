@@ -5,8 +5,6 @@ The checks run in the same order as in `init` and stop at the first failure: the
 which can crash.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim

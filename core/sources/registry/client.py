@@ -4,8 +4,6 @@ The token for the provider address's host is sent only with discovery, version a
 when discovery or a `host` block puts the registry on another host.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from types import MappingProxyType
 from typing import Any, Final

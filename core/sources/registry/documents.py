@@ -4,8 +4,6 @@ Platforms usually share the same two files, so each URL is fetched once. Identic
 URLs differ, as presigned URLs do.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 from typing import Final

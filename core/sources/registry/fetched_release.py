@@ -1,7 +1,5 @@
 """Derive a source result from the data fetched so far for a release. It can be built at any time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, TypeVar
 

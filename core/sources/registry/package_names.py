@@ -5,8 +5,6 @@ only looks up the name that the registry supplies, so it would accept the same p
 release. Lockwarden therefore compares the names with the requested release. Names in other formats are inconclusive.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from enum import StrEnum

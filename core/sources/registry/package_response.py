@@ -1,7 +1,5 @@
 """A registry's response for one platform, and the checks that need no download."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -4,8 +4,6 @@ A package is accepted if it matches both the response's `shasum` and its entry i
 establishes where it came from, not that it is safe.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 

@@ -4,8 +4,6 @@
 list, and can never add a package. A wrong `h1` is detected later, once the package is hashed.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
@@ -27,8 +25,6 @@ _NOT_IN_AVAILABLE_SUMS = "the package is not in any SHA256SUMS file that could b
 
 
 class _Report(Struct, frozen=True, kw_only=True):
-    """One hash in one registry response."""
-
     hash: Hash
     shape: ListShape
     platform: Platform | None

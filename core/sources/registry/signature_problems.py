@@ -1,7 +1,5 @@
 """Report problems with the signature of a SHA256SUMS file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

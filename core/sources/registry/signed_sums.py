@@ -8,8 +8,6 @@ Package names identify the release. If a file lists packages of several releases
 only those of the requested release are accepted.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The `direct` source. Only a provider's origin registry defines which packages belong to a release."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from types import MappingProxyType

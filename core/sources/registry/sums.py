@@ -5,8 +5,6 @@ on newlines and then on Unicode whitespace. They crash on a blank line, discard 
 digits and a name, and use the second field as the name, including any asterisk.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from functools import cached_property
@@ -54,8 +52,6 @@ class SumsLine(Struct, frozen=True, kw_only=True):
 
 
 class BadLine(Struct, frozen=True, kw_only=True):
-    """A malformed line."""
-
     number: int
     reason: str
     """Phrased to follow "line N"."""

@@ -4,8 +4,6 @@ If a file name has conflicting hashes, none is accepted. They all remain in the 
 as disowned. If a release has signed checksums, unsigned ones cannot add hashes.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final

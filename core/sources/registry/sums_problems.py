@@ -1,7 +1,5 @@
 """Report problems with the content of a SHA256SUMS file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
@@ -165,12 +163,7 @@ def _check_syntax(checksums: SignedSums) -> Iterator[_ProblemFields]:
     if sums.bad_lines:
         details = "; ".join(f"line {bad.number} {bad.reason}" for bad in sums.bad_lines[:_MAX_EXAMPLES])
         more = f"; and {len(sums.bad_lines) - _MAX_EXAMPLES} more" if len(sums.bad_lines) > _MAX_EXAMPLES else ""
-        yield (
-            ProblemCode.SUMS_BAD_LINE,
-            Severity.WARNING,
-            f"{name} has malformed lines: {details}{more}",
-            format_hint,
-        )
+        yield (ProblemCode.SUMS_BAD_LINE, Severity.WARNING, f"{name} has malformed lines: {details}{more}", format_hint)
     if sums.byte_order_mark:
         yield (ProblemCode.SUMS_BYTE_ORDER_MARK, Severity.WARNING, f"{name} starts with a byte order mark", format_hint)
     if sums.crash_line is not None:

@@ -4,8 +4,6 @@ The base revision's approvals apply. Approvals added by the change apply only if
 are signed by a key in the base policy, which the author cannot forge.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import Final

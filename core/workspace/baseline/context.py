@@ -1,7 +1,5 @@
 """Build a lock file's review context from its base revision."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from pathlib import Path

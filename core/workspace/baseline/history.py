@@ -1,7 +1,5 @@
 """Search the base's history for the provider versions to which newly added hashes belonged."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -142,7 +140,6 @@ def _has_same_version(entry: LockedProvider, sides: Sequence[BaseSide]) -> bool:
 
 
 def _were_locked_before(entry: LockedProvider, hashes: Iterable[Hash], locks: Iterable[VersionHashes]) -> bool:
-    """Return whether all the hashes were previously locked for the entry's version."""
     hash_sets = (lock.hashes for lock in locks if lock.version == entry.version)
     return frozenset(hashes) <= frozenset[Hash]().union(*hash_sets)
 

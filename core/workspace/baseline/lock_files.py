@@ -1,7 +1,5 @@
 """Read a lock file's base version and the client in its header."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final

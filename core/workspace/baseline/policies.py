@@ -5,8 +5,6 @@ evade it. Policies are searched from the lock file's current and previous paths,
 either.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Hashable, Sequence
 from pathlib import Path
@@ -39,8 +37,6 @@ _UNUSABLE_LOCK_FILE_CODES: Final = frozenset(
 
 
 class BaseFile(Struct, frozen=True, kw_only=True):
-    """A policy or approvals file at a base commit."""
-
     baseline: Baseline
     revision: Commit
     name: str
@@ -183,8 +179,6 @@ class BaseFileCache(Struct, frozen=True):
 
 
 class BaseApprovals(Struct, frozen=True, kw_only=True):
-    """The approvals in a baseline."""
-
     effective: Approvals
     withdrawn: Approvals
     """Approvals present at the merge base but not at the tip."""

@@ -1,7 +1,5 @@
 """Check removed lock file entries against the current and base configurations."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 from collections.abc import Iterable, Sequence

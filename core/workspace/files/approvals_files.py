@@ -1,7 +1,5 @@
 """Locate, read and save the approvals file and its signature."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Final

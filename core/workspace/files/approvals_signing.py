@@ -1,7 +1,5 @@
 """Increment the approvals file's serial number and write a detached signature."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final

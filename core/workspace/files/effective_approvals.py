@@ -1,7 +1,5 @@
 """Determine which approvals apply to a lock file. See `baseline.approvals` for runs with a base revision."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from msgspec import Struct

@@ -3,8 +3,6 @@
 A change can replace a lock file with a symlink, a pipe or a directory.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

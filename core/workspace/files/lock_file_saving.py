@@ -1,7 +1,5 @@
 """Save lock files atomically without overwriting concurrent changes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from lockwarden.core.system.atomic_writing import describe_os_error, stage_file, sync_directory

@@ -24,8 +24,6 @@ POLICY_VARIABLE: Final = "LOCKWARDEN_POLICY"
 
 
 class FoundPolicy(Struct, frozen=True, kw_only=True):
-    """An unparsed policy file."""
-
     path: Path
     """An absolute path."""
     name: str

@@ -1,7 +1,5 @@
 """Read the GPG public key files that a policy names."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 from lockwarden.core.system.environment import get_environ, get_utc_now

@@ -3,8 +3,6 @@
 A base policy's files come from the same commit, so the change under review cannot replace them.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 from collections.abc import Callable

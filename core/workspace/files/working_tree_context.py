@@ -1,7 +1,5 @@
 """Load the working tree's policy and approvals, which apply when there is no base revision."""
 
-from __future__ import annotations
-
 import hashlib
 import shlex
 from collections.abc import Callable, Iterator
