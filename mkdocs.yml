@@ -1,12 +1,12 @@
 site_name: Lockwarden
-site_description: Who vouches for every hash in the dependency lock file of OpenTofu and Terraform
+site_description: Verify every hash in Terraform and OpenTofu dependency lock files
 docs_dir: build/site-pages
 site_dir: build/site
 strict: true
 use_directory_urls: false
 theme:
   name: material
-  # Nothing is loaded from anywhere else, so that the site can be read where there is no network.
+  # Load no external resources, so that the site works offline.
   font: false
   features: [navigation.sections, content.code.copy, toc.follow]
   palette:
@@ -30,38 +30,45 @@ validation:
     absolute_links: warn
     unrecognized_links: warn
 nav:
-  - Start: index.md
-  - Tour: tour.md
-  - How to:
-      - A hash is not confirmed: unexplained.md
-      - Checks in CI: ci.md
-      - Pin keys, roll out a policy: roll-out.md
-      - A hundred repositories: organisations.md
-      - Behind an air gap: air-gap.md
+  - Overview: index.md
+  - Start:
+      - Install: install.md
+      - Tutorial: tour.md
+  - Everyday:
+      - Review a change: review.md
+      - Keys: keys.md
+      - Mirrors: mirrors.md
+      - Macs and Linux CI: platforms.md
+      - Fix a finding: unexplained.md
+      - Merge conflicts: conflicts.md
+      - Troubleshooting: troubleshooting.md
+  - CI:
+      - Setup: ci.md
+      - Renovate and Dependabot: renovate.md
+      - Untrusted pull requests: untrusted-changes.md
+  - Advanced:
+      - Private registries and proxies: configuration.md
+      - OCI: oci.md
+      - Air gaps: air-gap.md
       - Modules: modules.md
-      - Providers in OCI registries: oci.md
-      - A lock file in conflict: conflicts.md
-      - Two registries, replaced releases: two-registries.md
-      - Twenty tasks and their keys: tasks.md
-      - Verify Lockwarden itself: verify.md
-  - Why:
-      - What vouches for what: evidence.md
+      - Many repositories: organisations.md
+      - Registry operators: registries.md
+      - Compare releases: two-registries.md
+  - Concepts:
+      - Hashes and verdicts: evidence.md
       - Threat model: threat-model.md
-      - Where it differs from the clients: clients.md
+      - Differences from the clients: clients.md
   - Reference:
-      - Commands, files, variables: reference.md
-      - The review on the screen: screen.md
-      - Configuration, proxies, cache: configuration.md
-      - Policy and approvals: policy.md
-      - Themes, colours, settings: settings.md
-      - Python API: api.md
+      - Commands: reference.md
+      - Policy: policy.md
+      - TUI and settings: tui.md
+      - Reports and exit codes: reports.md
       - Problem codes: problem-codes.md
-      - Whole registries: registries.md
-      - Supported systems: supported.md
+      - Python API: api.md
   - Project:
-      - Changes: changelog.md
-      - Reporting a vulnerability: security.md
+      - Changelog: changelog.md
       - Contributing: contributing.md
       - Architecture: architecture.md
       - Fuzzing: fuzzing.md
-      - Releasing: releasing.md
+      - Releases: releasing.md
+      - Security: security.md

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shutil
+import zipfile
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -138,6 +139,9 @@ def _repository(folder: Path, demo: DemoWorld) -> Path:
         (folder / place / "modules/m/main.tf").write_text("")
     (package, *_) = sorted(demo.filesystem_mirror.rglob("*widget*linux_amd64.zip"))
     shutil.copyfile(package, folder / package.name)
+    shutil.copyfile(package, folder / "old.zip")
+    with zipfile.ZipFile(shutil.copyfile(package, folder / "new.zip"), "a") as archive:
+        archive.writestr("NOTICE", "rebuilt\n")
     metadata = folder / "registry" / SAMPLE_PATH
     metadata.parent.mkdir(parents=True)
     # Filled, so that no backfill has anything to fetch.

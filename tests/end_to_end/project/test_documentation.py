@@ -96,20 +96,15 @@ def documented(demo_world: DemoWorld, tmp_path_factory: pytest.TempPathFactory) 
         yield scene(tmp_path_factory.mktemp("documentation"), demo_world)
 
 
-_NO_BUNDLE: Final = "no bundle lies there"
-ENDS_OTHERWISE: Final[Mapping[str, str]] = {
-    "approve-sign": "nobody has a key to sign with",
-    "bundle . -o evidence.tar --sign-key ~/.ssh/id_ed25519": "nobody has that key",
-    "check . --evidence evidence.tar --evidence-signers signers": _NO_BUNDLE,
-    ". --evidence evidence.tar --evidence-signers signers": _NO_BUNDLE,
-    "package-diff old.zip new.zip": "there are no two packages here",
-    "package-diff old.zip new.zip --format json": "there are no two packages here",
-    "package-diff zh:0f3c… new.zip": "nothing was kept here",
-    "registry audit https://github.com/opentofu/registry/archive/refs/heads/main.tar.gz": "the archive is not here",
+NOT_RUN: Final[Mapping[str, str]] = {
+    "approve-sign": "needs an SSH key",
+    "bundle . -o evidence.tar --sign-key ~/.ssh/id_ed25519": "needs an SSH key",
+    "check . --evidence evidence.tar --evidence-signers ~/signers": "needs a signed bundle",
+    ". --evidence evidence.tar --evidence-signers ~/signers": "needs a signed bundle",
 }
-"""Examples that need what no test has here: the command, and why."""
+"""Examples whose options are validated but which are not run, with the reason."""
 SERVES: Final = "serve"
-RUN: Final = sorted({each.command for each in SHOWN if not each.command.startswith(SERVES)} - {*ENDS_OTHERWISE, ""})
+RUN: Final = sorted({each.command for each in SHOWN if not each.command.startswith(SERVES)} - {*NOT_RUN, ""})
 
 
 @pytest.mark.parametrize("command", RUN)
@@ -129,4 +124,4 @@ def test_what_is_shown_runs_as_it_is_written_and_prints_what_the_page_says(
 
 def test_there_is_something_that_is_compared() -> None:
     assert len([each for each in SHOWN if each.sample]) > 6
-    assert set(ENDS_OTHERWISE) <= {each.command for each in SHOWN}
+    assert set(NOT_RUN) <= {each.command for each in SHOWN}

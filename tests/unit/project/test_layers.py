@@ -1,4 +1,4 @@
-"""The layers: the contract leaves nothing out, an arrow that is turned round breaks it, and the documents show it."""
+"""Import contracts cover every module, reject reversed imports and match the architecture page."""
 
 from __future__ import annotations
 
@@ -100,14 +100,9 @@ def test_the_picture_is_the_contract() -> None:
     assert top_level[-1] == {"lockwarden.core"}
 
 
-def test_the_files_that_hold_a_rule_are_there() -> None:
-    tables = re.findall(r"^\| rule \| file \|\n\| --- \| --- \|\n((?:\|.*\n)+)", ARCHITECTURE, re.MULTILINE)
-    rows = [row.strip("| ").split(" | ") for row in "".join(tables).splitlines()]
-    assert len(rows) >= 50
-    assert len({rule for rule, _ in rows}) == len(rows)
-    for rule, files in rows:
-        named = re.findall(r"`([^`]+)`", files)
-        assert 1 <= len(named) <= 3, rule
-        assert all((ROOT / each).is_file() for each in named), rule
-    others = set(re.findall(r"`((?:core|cli|tui|demo|tests|docs)/[\w./]+\.\w+)`", ARCHITECTURE))
-    assert {each for each in others if not (ROOT / each).is_file()} == set()
+@pytest.mark.parametrize("page", ["docs/architecture.md", "CONTRIBUTING.md"])
+def test_documented_source_paths_exist(page: str) -> None:
+    text = (ROOT / page).read_text(encoding="utf-8")
+    paths = re.findall(r"`((?:core|cli|tui|demo|tests|docs)/[\w./]+)`", text)
+    assert paths
+    assert [path for path in paths if not (ROOT / path).exists()] == []

@@ -87,7 +87,8 @@ def test_nobody_is_told_to_install_lockwarden_by_its_name_which_anybody_can_take
 
 
 def test_python_runs_isolated_wherever_something_is_installed() -> None:
-    files = [ROOT / name for name in ("Makefile", "action.yml", "scripts/venv.sh", "scripts/action.sh", "docs/ci.md")]
+    files = [ROOT / name for name in ("Makefile", "action.yml", "scripts/venv.sh", "scripts/action.sh")]
+    files += [ROOT / "docs/ci.md", ROOT / "docs/install.md"]
     lines = [line for file in files for line in file.read_text(encoding="utf-8").splitlines()]
     started = [
         line for line in lines if re.search(r"-m (?:pip|venv|lockwarden)\b|-c '", line) and "bash -c" not in line
