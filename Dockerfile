@@ -1,5 +1,5 @@
-# The check as an image; docs/releasing.md says how it is run.
-# Name the base by the digest that you verified: docker build --build-arg PYTHON=python@sha256:...
+# Runs `lockwarden check`. See docs/install.md for usage.
+# To pin the base image: docker build --build-arg PYTHON=python@sha256:...
 ARG PYTHON=python:3.13-slim-bookworm
 FROM ${PYTHON} AS build
 WORKDIR /src
@@ -11,7 +11,7 @@ RUN /opt/lockwarden/bin/python -I -m pip install --no-cache-dir --no-deps --no-b
   && /opt/lockwarden/bin/python -I -m pip check
 
 FROM ${PYTHON}
-# Their versions are the distribution's, which mends them.
+# Leave these packages unpinned to get Debian's security updates.
 # hadolint ignore=DL3008
 RUN apt-get update \
   && apt-get install --yes --no-install-recommends git gnupg \
@@ -20,5 +20,5 @@ RUN apt-get update \
 COPY --from=build /opt/lockwarden /opt/lockwarden
 USER 10001
 WORKDIR /work
-# The isolated mode: no module is taken from the folder that is looked at.
+# Isolated mode (-I) prevents imports from the directory being checked.
 ENTRYPOINT ["/opt/lockwarden/bin/python", "-I", "-m", "lockwarden.cli", "check"]

@@ -1,4 +1,4 @@
-# Two commands are enough: `make demo` and `make test`. Both make what they need by themselves.
+# Start with `make demo` or `make test`. Both install their own dependencies.
 
 PYTHON ?= python3
 VENV := .venv
@@ -6,18 +6,18 @@ BIN := $(VENV)/bin
 WHEEL_VENV := build/wheel-venv
 WHEEL_BIN := $(WHEEL_VENV)/bin
 PYTEST := python -m pytest
-# Tests wait for servers and programs, so there are two workers to a processor. The folders with the longest tests come
-# first by name; a file's own set-ups are made by one worker.
+# Tests often wait for I/O, so run two workers per core. Alphabetical order starts the slowest directories first.
+# Each file runs on one worker, so its fixtures are built once.
 PROCESSORS := $(shell "$(PYTHON)" -I -c 'import os; print(min(16, os.cpu_count() or 1))')
 WORKERS ?= -n $(shell echo $$((2 * $(PROCESSORS)))) --dist loadfile --no-loadscope-reorder
-# The commands that the tests start keep their bytecode, as installed ones do: otherwise each is compiled anew.
+# Cache bytecode, or every command that a test starts would be compiled again.
 unexport PYTHONDONTWRITEBYTECODE
 # These tests alone must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.
 COVERAGE_TESTS := tests/unit
 
 .PHONY: help demo test test-thorough bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
 
-help: ## list what can be made
+help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
 
 $(VENV)/.runtime-installed: requirements/run.txt pyproject.toml
@@ -28,17 +28,16 @@ $(VENV)/.runtime-installed: requirements/run.txt pyproject.toml
 $(VENV)/.installed: requirements/dev.txt pyproject.toml
 	sh scripts/need.sh gpg=gnupg
 	sh scripts/venv.sh "$(PYTHON)" $(VENV) requirements/dev.txt
-	mkdir -p build/sources/lockwarden # for editors, which do not know how an installation lays the folders out
+	mkdir -p build/sources/lockwarden # mirror the installed package layout for editors
 	for folder in cli core demo tui; do ln -sfn ../../../$$folder build/sources/lockwarden/$$folder; done
 	ln -sfn ../../../program/api build/sources/lockwarden/api
 	touch $@
 
 # The demo needs only the runtime dependencies. An existing development environment already has them.
-demo: $(or $(wildcard $(VENV)/.installed),$(VENV)/.runtime-installed) ## open the review on the built-in provider world
-	@$(BIN)/lockwarden demo || [ $$? -eq 1 ] # it has findings on purpose
+demo: $(or $(wildcard $(VENV)/.installed),$(VENV)/.runtime-installed) ## open the TUI on sample providers
+	@$(BIN)/lockwarden demo || [ $$? -eq 1 ] # the demo has deliberate findings
 
-# What pytest makes of test files is kept beside them, and Hypothesis's table of all characters in .hypothesis. Workers
-# begin together, so each would make all of it for itself.
+# Fill pytest's bytecode cache and Hypothesis's Unicode cache once, instead of in every worker.
 build/.tests-compiled: $(VENV)/.installed
 	@$(BIN)/python -I -c 'from hypothesis import strategies; strategies.text().validate()' &\
 	for part in tests/unit --ignore=tests/unit; do $(BIN)/$(PYTEST) --collect-only -qq $$part >/dev/null & done; wait
@@ -52,13 +51,13 @@ test: build/.tests-compiled ## run the tests
 	$(BIN)/$(PYTEST) $(WORKERS)
 
 test-thorough: export HYPOTHESIS_PROFILE := thorough
-test-thorough: test ## the same with all cases of each kind, and a hundred times as many made-up inputs, which takes hours
+test-thorough: test ## run all test variations and 100 times as many generated inputs (takes hours)
 
-# What is measured is an installation of the wheel: the environment of the developers takes longer to start.
-bench: $(WHEEL_VENV)/.installed ## measure side by side with terraform and tofu; BENCH="--quick --json FILE" and the like
+# Benchmark the wheel, because an editable install starts more slowly.
+bench: $(WHEEL_VENV)/.installed ## benchmark against terraform and tofu; pass options as BENCH="--quick --json FILE"
 	$(WHEEL_BIN)/python -m benchmarks $(BENCH)
 
-check: lint contracts types docs ## lint, types, import contracts, the built wheel and the links of the documentation
+check: lint contracts types docs ## check lint, types, import contracts, the wheel and documentation links
 
 lint: $(VENV)/.installed
 	$(BIN)/ruff check .
@@ -68,8 +67,8 @@ lint: $(VENV)/.installed
 
 SITE := import sysconfig; print(sysconfig.get_path("purelib"))
 
-# The wheel is what people install, so types and contracts are checked on it, in an environment of its own. It takes the
-# dependencies from the first one, whose installation of these sources it does not see.
+# Check types and contracts on the wheel, which is what users install. Its environment shares the dependencies
+# in .venv, but not the editable install.
 $(WHEEL_VENV)/.installed: $(VENV)/.installed $(shell git ls-files cli core demo program tui)
 	rm -rf build/lib build/bdist.* dist $(WHEEL_VENV)
 	sh scripts/need.sh gpg=gnupg
@@ -86,23 +85,23 @@ contracts: $(WHEEL_VENV)/.installed
 	$(WHEEL_BIN)/python $(BIN)/lint-imports
 	$(WHEEL_BIN)/lockwarden --version
 
-# These wait for nobody, and each worker has to load everything first, which takes long under a tracer.
+# Use one worker per core: unit tests are CPU-bound, and workers start slowly under coverage.
 coverage: build/.tests-compiled ## run the unit tests and require full branch coverage of the verdict rules
 	$(BIN)/coverage erase
 	$(BIN)/coverage run -m pytest -q -n $(PROCESSORS) $(COVERAGE_TESTS)
 	$(BIN)/coverage combine --quiet
 	$(BIN)/coverage report
 
-screenshots: $(VENV)/.installed ## draw the screenshots anew by driving the app on the demo world
+screenshots: $(VENV)/.installed ## regenerate the screenshots from the demo
 	$(BIN)/python scripts/screenshots.py screenshots
 	sh scripts/need.sh chromium=chromium
 	$(BIN)/python scripts/organisation_page.py screenshots
 	$(BIN)/python scripts/browser_picture.py screenshots
 
-schemas: $(VENV)/.installed ## make docs/*.schema.json anew from the structs that the JSON reports are made of
+schemas: $(VENV)/.installed ## regenerate docs/*.schema.json
 	$(BIN)/python scripts/schemas.py docs
 
-problem-codes: $(VENV)/.installed ## make docs/problem-codes.md anew from the tables of their meanings
+problem-codes: $(VENV)/.installed ## regenerate docs/problem-codes.md
 	$(BIN)/python scripts/problem_codes.py docs/problem-codes.md
 
 PIN := uv pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-header pyproject.toml
@@ -115,7 +114,7 @@ requirements: ## update requirements/dev.txt and run.txt from pyproject.toml, an
 			--no-deps --require-hashes --only-binary :all: --requirement requirements/dev.txt || exit 1; \
 	done
 
-# All targets for a minute each; one for a million inputs: make fuzz TARGETS=sums RUNS=1000000 SECONDS=0
+# To run one target for a million inputs: make fuzz TARGETS=sums RUNS=1000000 SECONDS=0
 FUZZ_VENV := build/fuzz-venv
 RUNS ?= -1
 SECONDS ?= 60
@@ -125,14 +124,14 @@ $(FUZZ_VENV)/.installed: requirements/dev.txt requirements/fuzz.txt pyproject.to
 	sh scripts/venv.sh "$(PYTHON)" $(FUZZ_VENV) requirements/dev.txt requirements/fuzz.txt
 	touch $@
 
-fuzz: $(FUZZ_VENV)/.installed ## fuzz every reader of input from outside for a minute
+fuzz: $(FUZZ_VENV)/.installed ## fuzz each parser for a minute
 	for target in $(TARGETS); do \
 		$(FUZZ_VENV)/bin/python fuzz/run.py $$target -runs=$(RUNS) -max_total_time=$(SECONDS) || exit 1; \
 	done
 
 SBOM_VENV := build/sbom-venv
 SBOM_OF := build/sbom-installation
-# The same sources give the same bytes. setuptools is in it because an installation from sources needs it.
+# The SBOM is reproducible. It includes setuptools, which an install from source needs.
 CYCLONEDX := $(SBOM_VENV)/bin/python -W ignore::UserWarning -m cyclonedx_py
 
 $(SBOM_VENV)/.installed: requirements/sbom.txt requirements/run.txt
@@ -147,7 +146,7 @@ $(SBOM_VENV)/.installed: requirements/sbom.txt requirements/run.txt
 	$(SBOM_VENV)/bin/python -I -m pip --python $(SBOM_OF)/bin/python check
 	touch $@
 
-sbom: $(SBOM_VENV)/.installed ## write what an installation consists of, its licences and what needs what to build/sbom.json, as CycloneDX
+sbom: $(SBOM_VENV)/.installed ## write a CycloneDX SBOM to build/sbom.json
 	sed "s/^dynamic = .*/version = $$(sed -n 's/^__version__ = //p' core/__init__.py)/" pyproject.toml >build/pyproject.toml
 	$(CYCLONEDX) requirements requirements/run.txt --pyproject build/pyproject.toml --mc-type application \
 		--output-format JSON --output-reproducible --output-file build/sbom-requirements.json
@@ -155,21 +154,21 @@ sbom: $(SBOM_VENV)/.installed ## write what an installation consists of, its lic
 		--output-format JSON --output-reproducible --output-file build/sbom-environment.json
 	"$(PYTHON)" -I scripts/sbom.py build/sbom-requirements.json build/sbom-environment.json >build/sbom.json
 
-reference: $(VENV)/.installed ## make docs/reference.md and docs/lockwarden.1 anew from the commands
+reference: $(VENV)/.installed ## regenerate docs/reference.md and the man page
 	$(BIN)/python scripts/man_page.py docs/lockwarden.1
 	$(BIN)/python scripts/reference_page.py docs/reference.md
 
-docs: $(VENV)/.installed ## build the documentation as a site in build/site, with every link checked
+docs: $(VENV)/.installed ## build the documentation site in build/site and check its links
 	$(BIN)/python scripts/site_pages.py build/site-pages
 	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --quiet
 
-# Where the repository is, for the links of the README that goes with the package, and who signs.
+# The repository URL for links in the packaged README, and the SSH signing key.
 HOME_PAGE ?=
 KEY ?=
 
-release: $(VENV)/.installed sbom ## make the files of a release in build/release; KEY=FILE signs their digests
+release: $(VENV)/.installed sbom ## build a release in build/release; KEY=FILE signs the checksums
 	$(BIN)/python scripts/release.py build/release HEAD $(HOME_PAGE)
 	$(if $(KEY),ssh-keygen -Y sign -q -f "$(KEY)" -n lockwarden-release build/release/SHA256SUMS)
 
-clean: ## remove what was made
+clean: ## remove the virtual environment and build output
 	rm -rf $(VENV) build dist *.egg-info
