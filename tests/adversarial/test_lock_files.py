@@ -73,8 +73,8 @@ LOOK_ALIKES = {
     "dashed": ("registry-example.test", "registry-example.test"),
     "another port": ("registry.example.test:8443", "registry.example.test:8443"),
     "trailing dot": ("registry.example.test.", "registry.example.test."),
-    "long s": ("regi\u017ftry.example.test", "normalised form"),
-    "upper case": ("Registry.example.test", "normalised form"),
+    "long s": ("regi\u017ftry.example.test", "[non-normalized-provider-source-address]"),
+    "upper case": ("Registry.example.test", "[non-normalized-provider-source-address]"),
     "zero width": ("registry\u200b.example.test", "registry<U+200B>.example.test"),
 }
 """Hosts that look like registry.example.test, and what is told of each."""

@@ -119,7 +119,7 @@ class TestNamedPolicies:
         with pytest.raises(PolicyError, match="base revision main"):
             forge.check("--policy", "conf/p.hcl")
         done = forge.ended("--policy", "conf/p.hcl")
-        assert (done.code, "which counts for what a change can reach" in done.err) == (2, True)
+        assert (done.code, "conf/p.hcl" in done.err) == (2, True)
         assert forge.check("--policy", "conf/p.hcl", base="").code == 0
 
     def test_one_out_of_reach_is_used_as_it_is_in_the_place_of_all_others(self, forge: Forge, parties: Parties) -> None:

@@ -137,9 +137,8 @@ def test_a_subkey_that_signed_is_named_beside_the_primary_key() -> None:
 def test_of_two_keys_one_signed_and_the_other_was_merely_offered() -> None:
     offered = signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="", signed_at=None, hashes=frozenset())
 
-    assert (
-        "· acme/kiln 2.2.0: key is published, but did not sign SHA256SUMS from direct\n" in f"{told(key(), offered)}\n"
-    )
+    lines = told(key(), offered).splitlines()
+    assert "· acme/kiln 2.2.0: key is published, but did not sign SHA256SUMS from direct" in lines
     assert row(key(), offered)[1] == "  FCAC63569E8F3F24  no signatures"
     assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  signed 1"
 

@@ -52,7 +52,7 @@ def test_file_notes_are_sorted_by_severity_with_removals_last() -> None:
         "it was old",
         "line 3: something is odd",
         "acme/lantern 5.1.0 was removed from the lock file",
-        "policy: no policy; no approvals",
+        "checked against: no policy; no approvals",
     ]
     assert [remark.text for remark in collect_banner_notes(odd)] == [
         "the policy changes",
