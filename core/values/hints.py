@@ -11,6 +11,8 @@ class Action(Enum):
     """The action that a hint suggests. The TUI has one template for each member."""
 
     ACCEPT_MOVED_MODULE = auto()
+    ADD_DIRECT_SOURCE = auto()
+    ADD_MIRROR_SOURCE = auto()
     ADD_OCI_SOURCE = auto()
     ADD_SOURCE = auto()
     ALLOW_HTTP = auto()

@@ -11,6 +11,8 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ACCEPT_MOVED_MODULE: (
         "find out why the source moved; press ⟨module diff⟩ to see the changes and ⟨accept module⟩ to accept them"
     ),
+    Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct`",
+    Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ and add {url}",
     Action.ADD_OCI_SOURCE: "press ⟨sources⟩ and add the repository as oci://REGISTRY/REPOSITORY",
     Action.ADD_SOURCE: "press ⟨sources⟩ and add a source to check against, such as `direct`",
     Action.ALLOW_HTTP: (

@@ -27,6 +27,7 @@ from lockwarden.core.system.budget import get_current_budget
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError, looks_like_html
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.mirror_locations import check_mirror_hostname
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, redact_url
@@ -184,7 +185,8 @@ class MirrorDocuments:
             f"{error.message}. {explanation}",
             stage=error.stage,
             code=ProblemCode.REGISTRY_INSTEAD_OF_MIRROR if isinstance(error, NotThereError) else error.code,
-            hint=f"use `--source direct` for providers on {self.host}. For other providers, add a `host` block to "
+            hint=Hint("use `--source direct`", Action.ADD_DIRECT_SOURCE)
+            + f" for providers on {self.host}. For other providers, add a `host` block to "
             f"the CLI configuration that sets the `{PROVIDERS_SERVICE}` service to “{trace.url}”",
         )
 

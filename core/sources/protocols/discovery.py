@@ -12,6 +12,7 @@ from lockwarden.core.http.server_messages import quote_server_message
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import resolve_url
 
@@ -68,10 +69,11 @@ def _make_host_block_error(host: Hostname, detail: str, hint: str) -> BadAnswerE
 def add_mirror_hint(error: NotThereError, mirror: str) -> NotThereError:
     """Extend a discovery error to explain that the host appears to be a network mirror."""
     return NotThereError(
-        f"{error.message}, but it appears to be a network mirror. To query it, use `--source {mirror}`",
+        f"{error.message}, but it appears to be a network mirror at {mirror}",
         stage=error.stage,
         code=error.code,
-        hint="use the origin registry's hostname in the provider address, not the mirror's",
+        hint="use the origin registry's hostname in the provider address, not the mirror's. To query the mirror, "
+        + Hint(f"use `--source {mirror}`", Action.ADD_MIRROR_SOURCE, url=mirror),
     )
 
 
@@ -91,7 +93,7 @@ def _make_missing_service_error(services: Mapping[str, Any], host: Hostname, ser
         hint=_INTERCEPTED_HINT
         if host.ascii in DEFAULT_REGISTRIES
         else "check the hostname in the provider address, and whether the host requires credentials. If it is a "
-        "mirror, pass its URL with `--source`",
+        "mirror, " + Hint("pass its URL with `--source`", Action.ADD_MIRROR_SOURCE, url="its URL"),
     )
 
 

@@ -229,7 +229,7 @@ def test_a_mirror_where_an_origin_registry_should_be_is_told(place: Place) -> No
     index = f"/{ORIGIN}/acme/one/index.json"
     place.serve({index: INDEX})
     (error,) = place.registry(ONE)
-    assert f"--source https://{ORIGIN}/" in error.message
+    assert f"--source https://{ORIGIN}/" in error.hint
     assert error.code == "no-provider-registry"
     assert "origin registry" in error.hint
     assert place.paths() == [WELL_KNOWN, index]

@@ -73,8 +73,12 @@ NOT_ON_THE_SCREEN: Final = (
     "core/module_audit/fetch/git_packages.py",  # options of git
     "core/modules/rules/review.py",  # of `check --modules`
 )
-
-
+CLI_ONLY_TERMS: Final = {
+    "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
+    "core/conflicts/resolution.py": "--take",
+    "core/audit/requested_platforms.py": "lockwarden lock",  # reported only by `lock`
+    "core/review/changes/protection_rules.py": "--platform",  # interpolated into a `Hint`
+}
 OTHER_COMMAND: Final = re.compile(r"`(?:gpg|git) [^`]*")
 NAMED_IN_MESSAGES: Final = frozenset({"--offline", "--client"})
 """Options that a message may name as the reason for a result."""
@@ -111,11 +115,10 @@ def test_tui_text_names_no_cli_option() -> None:
 def test_hints_that_name_a_cli_option_have_an_action() -> None:
     assert list(find_cli_terms(ast.parse('fail(hint="omit --offline")'), NAMED_IN_MESSAGES)) == ["--offline"]
     terms = {
-        name: set(find_cli_terms(tree, NAMED_IN_MESSAGES))
+        name: set(find_cli_terms(tree, NAMED_IN_MESSAGES)) - {CLI_ONLY_TERMS.get(name)}
         for name, tree in parse_sources("core").items()
         if not name.startswith(NOT_ON_THE_SCREEN)
     }
-    terms["core/conflicts/merge.py"].discard("--take")  # only the `resolve` command parses this option
     assert not {name: options for name, options in terms.items() if options}
 
 
