@@ -22,14 +22,14 @@ def entry(version: str = '"1.0.0"', hashes: str = '["h1:a"]', address: str = "ex
     return f'provider "{address}" {{\n  version = {version}\n  hashes = {hashes}\n}}\n'
 
 
-COMPUTED = "an expression that has to be computed"
+COMPUTED = "literal values"
 MORE_THAN_OURS = [
     (entry('true ? "1.0.0" : "2.0.0"'), 2, COMPUTED, "has to be computed"),
     (entry('["1.0.0"][0]'), 2, COMPUTED, "has to be computed"),
     (entry('{a="1.0.0"}.a'), 2, COMPUTED, "has to be computed"),
     (entry('"%{ if true }1.0.0%{ endif }"'), 2, COMPUTED, "has to be computed"),
     (entry('"${1 + 0}.0.0"'), 2, COMPUTED, "has to be computed"),
-    (entry('[for x in ["1.0.0"]: x][0]'), 2, "a “for” expression", "has to be computed"),
+    (entry('[for x in ["1.0.0"]: x][0]'), 2, "`for`", "has to be computed"),
     (entry(hashes='[true ? "h1:a" : "h1:b"]'), 3, COMPUTED, "has to be computed"),
     (entry(hashes="[<<E\nh1:a\nE\n]"), 3, "heredoc", "here-document"),
     ('module "m" {\n  a = <<E\n text\nE\n}\n' + entry(), 2, "heredoc", "here-document"),

@@ -180,7 +180,7 @@ def test_a_repository_of_another_user_is_refused_until_the_operator_allows_it(ho
     with pytest.raises(GitError, match="another user") as caught:
         find_repository(work.folder, work.environ)
     assert caught.value.code == "untrusted-repository"
-    command = caught.value.hint.partition(": ")[2]
+    command = caught.value.hint.split("`")[1]
     assert os.system(f"HOME={work.environ['HOME']} {command}") == 0
     assert work.data_at("HEAD") == lock_text()
 

@@ -128,5 +128,5 @@ def test_what_is_no_package_is_no_tree(tmp_path: Path) -> None:
         read_package_tree(folder, name="x")
     (folder / "link").unlink()
     (folder / os.fsdecode(b"\xff")).touch()
-    with pytest.raises(ArchiveError, match="not UTF-8"):
+    with pytest.raises(ArchiveError, match="UTF-8"):
         read_package_tree(folder, name="x")
