@@ -43,7 +43,7 @@ _COMPUTED = re.compile(r"computed on \S+ by the evidence bundle's author, not lo
 _MATCHED = re.compile(
     r"\bmatch(?:es)? a cached package with the source's checksum \(hashed \S+, not downloaded again\)"
 )
-_PLACE = re.compile(r"(?<![\w:/.-])/[^\s“”]+")
+_PLACE = re.compile(r"(?<![\w:/.-])/[^\s“”]+(?<!:)")
 _OF_AGE = frozenset({"computed_on", "recorded", "evidence", "configuration", "location", "credentials", "token_hosts"})
 """Members that say when, where folders lie, and which secrets were sent to whom: none is."""
 
