@@ -192,7 +192,7 @@ def test_evidence_of_another_lock_file_proves_nothing(three: ThreeProviders) -> 
     _, data = case.recorded()
     other = loaded_of(lock_file_of(three, PLANTED_H1)).lock_file
     assert other is not None
-    with pytest.raises(InputError, match="infra/.* different lock file"):
+    with pytest.raises(InputError, match=r"infra/.* different lock file"):
         opened(data).check_lock_files([other])
 
 

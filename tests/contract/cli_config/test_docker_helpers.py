@@ -135,7 +135,7 @@ def test_relative_folders_of_the_path_are_passed_over(bench: Bench, monkeypatch:
     for path in (".", "", ":", "./", "../checkout", f".::{bench.programs}"):
         assert find_docker_helper("one", {"PATH": path}) is None
     assert find_docker_helper("one", {}) is None
-    with pytest.raises(NoAnswerError, match="docker-credential-one .* PATH"):
+    with pytest.raises(NoAnswerError, match=r"docker-credential-one .* PATH"):
         store(bench, {"credsStore": "one"}, PATH=".").find("r.test", "x")
 
 
