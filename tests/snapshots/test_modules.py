@@ -77,7 +77,7 @@ def test_asking(snap_compare: Compare, folder: Path) -> None:
         await driver.press("M")
         await driver.settle()
         driver.hit("r")
-        await driver.until_shown("asked 1 of 3")
+        await driver.until_shown("queried 1 of 3")
 
     assert snap_compare(app, terminal_size=(80, 24), run_before=before)
 

@@ -34,7 +34,7 @@ def app(demo_world: DemoWorld, lock_file: Path) -> LockwardenApp:
             title="demo",
         )
     )
-    opened.reaction = 0
+    opened.reaction_seconds = 0
     return opened
 
 
@@ -85,20 +85,20 @@ async def filtered(d: Driver, text: str) -> None:
 async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_written(
     d: Driver, demo_world: DemoWorld, lock_file: Path
 ) -> None:
-    story = next(each for each in demo_world.scenarios if each.title == "A mirror with another package")
+    story = next(each for each in demo_world.scenarios if each.title == "Mirror package mismatch")
     before = lines_of(lock_file.read_bytes())
     await filtered(d, "ferry linux_amd64")
     rows = {row.hash.text: row for row in d.provider.rows if "linux_amd64" in row.label}
     zhs = [row for row in rows.values() if row.hash.scheme == "zh"]
     assert sorted(row.verdict for row in zhs) == [Verdict.CONFIRMED, Verdict.OFFERED]
     assert all(row.hash.text[:10] in d.text for row in zhs)
-    assert "✗ other bytes" in d.text
+    assert "✗ package mismatch" in d.text
     offered = next(row for row in zhs if row.verdict is Verdict.OFFERED)
     assert "does not list the archive" in " ".join(reason.text for reason in offered.reasons)
     while d.row.hash != offered.hash:
         await d.press("down")
     await d.press("space", "w")
-    assert "comes in, though no rule would record it" in d.text
+    assert "hash added manually (not suggested)" in d.text
     await d.press("right", "enter")
     await d.settle()
     assert d.app.session.review is not None

@@ -12,24 +12,24 @@ from fakes.lock_files import every_verdict
 from textual.screen import Screen
 from textual.widgets import Input
 
+from lockwarden import tui
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.tui import screens as tui_screens
 from lockwarden.tui.render import glossary
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.help import HelpScreen
 
 SCREENS: Final = (
-    ((), "Moving"),
-    (("enter",), "Copy the whole hash to the clipboard"),
-    (("K",), "Copy the whole fingerprint"),
+    ((), "Navigation"),
+    (("enter",), "Copy the full hash to the clipboard"),
+    (("K",), "Copy the full fingerprint"),
     (("c",), "Go back to the review"),
     (("s",), "Remove the selected source"),
-    (("b",), "Go back without a change"),
-    (("n", "R"), "Go back without a record"),
+    (("b",), "Keep the current base revision"),
+    (("n", "R"), "Cancel the approval"),
     (("space", "w"), "Go back without writing"),
-    (("q",), "Stay where you are"),
+    (("q",), "Close this dialog"),
 )
 """Keys that lead to a screen, and what its help says first."""
 
@@ -52,29 +52,29 @@ async def f1_opens_the_help_of_every_screen_and_leads_back(d: Driver) -> None:
 
 async def the_help_is_searched_for_words_and_esc_leads_back_in_steps(d: Driver) -> None:
     await d.press("question_mark")
-    d.hit("slash", *"other bytesjq")  # faster than the line can come, with letters that are keys here
+    d.hit("slash", *"package mismatchjq")  # faster than the line can come, with letters that are keys here
     await d.until(lambda: isinstance(d.screen.focused, Input))
     await d.handled()
     assert isinstance(d.screen.focused, Input)
-    assert d.screen.focused.value == "other bytesjq"
-    await d.fill("other bytes")
-    assert "other bytes" in d.prose
+    assert d.screen.focused.value == "package mismatchjq"
+    await d.fill("package mismatch")
+    assert "package mismatch" in d.prose
     assert "3/5 platforms hashed" not in d.prose
-    assert "Decide this hash" not in d.prose
+    assert "Keep, add or drop this hash" not in d.prose
     await d.press("enter", "escape")
     assert d.shows(HelpScreen)
-    assert "Decide this hash" in d.prose
+    assert "Keep, add or drop this hash" in d.prose
     await d.press("slash")
     await d.fill("xyzzy")
-    assert "Nothing here has all of these words" in d.prose
+    assert "No matches." in d.prose
     await d.press("escape", "escape")
     assert d.shows(ReviewScreen)
 
 
 def screens() -> Iterator[type[Screen[Any]]]:
     """Every class of ours that is shown as a screen."""
-    for module in pkgutil.iter_modules(tui_screens.__path__):
-        for each in vars(importlib.import_module(f"{tui_screens.__name__}.{module.name}")).values():
+    for module in pkgutil.walk_packages(tui.__path__, f"{tui.__name__}."):
+        for each in vars(importlib.import_module(module.name)).values():
             if isinstance(each, type) and issubclass(each, Screen) and each.__module__.endswith(module.name):
                 yield each
 
@@ -90,9 +90,17 @@ def test_no_screen_is_without_help() -> None:
 
 
 def words_of_screens() -> Iterable[str]:
-    yield from (str(word) for table in TABLES for word in type(next(iter(table))))
+    yield from (getattr(word, "label", str(word)) for table in TABLES for word in type(next(iter(table))))
     yield from (describe_problem_code(code).title for code in ProblemCode)
-    yield from ("not a package", "retries", "blank platform", "unknown", "other bytes", "wrong h1 reported", "waiting")
+    yield from (
+        "not a package",
+        "retries",
+        "blank platform",
+        "unknown",
+        "package mismatch",
+        "registry h1 mismatch",
+        "waiting",
+    )
 
 
 TABLES = (

@@ -29,12 +29,12 @@ SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 async def the_review_opens_on_the_worst_finding_of_which_space_goes_round_the_decisions(d: Driver) -> None:
     assert d.row.hash == PLANTED
     assert isinstance(d.screen.focused, HashTable)
-    assert "Do not commit yet" in d.text
-    assert "this is not one of them" in d.text
+    assert "Failed" in d.text
+    assert "this hash is not among" in d.text
     for key, reason in (
-        ("w", "no decision changes the lock file yet"),
-        ("z", "nothing was decided yet"),
-        ("Z", "nothing was undone"),
+        ("w", "no unsaved changes"),
+        ("z", "nothing to undo"),
+        ("Z", "nothing to redo"),
     ):
         await d.press(key)
         assert d.shows(ReviewScreen)
@@ -99,7 +99,7 @@ async def a_accepts_for_this_provider_and_capital_a_for_all_but_never_a_finding(
     await d.press("A")
     assert {key.address for key in d.review.decisions.current} == {str(EDGE.address), str(NULL.address)}
     assert d.decided(SUSPECT) is None
-    assert "2 findings not, which are decided one by one" in d.text
+    assert "2 findings to review individually" in d.text
 
 
 async def undo_takes_back_a_bulk_as_one_step_and_redo_makes_it_again(d: Driver) -> None:
@@ -152,7 +152,7 @@ def test_keys_typed_into_the_filter_are_text_and_what_means_nothing_says_so() ->
         await d.press("slash")
         await d.write("verdict:zzz")
         assert "/ verdict:zzz " in d.text
-        assert "no verdict is called “zzz”; there are disowned, unexplained, unchecked, confirmed, new" in d.prose
+        assert "unknown verdict “zzz”; expected one of disowned, unexplained, unchecked, confirmed, new" in d.prose
         assert "offered, finding, approved" in d.prose
         await d.press("enter")
         await d.write(",new")  # it is typed on, not taken for keys
@@ -191,7 +191,7 @@ async def y_copies_the_whole_hash_and_its_message_goes_with_the_next_key(d: Driv
 async def the_why_pane_opens_the_detail_of_what_it_speaks_of(d: Driver) -> None:
     await d.press("h", "shift+tab", "enter")
     assert d.shows(DetailScreen)
-    assert "claims to be" in d.text
+    assert "claimed user ID" in d.text
     assert ">= 1.8.0, < 3.0.0" in d.text
 
 
@@ -252,8 +252,8 @@ def test_leaving_twice_in_a_row_leaves() -> None:
 
 
 async def the_palette_holds_everything_that_is_on_a_key(d: Driver) -> None:
-    await d.run_from_palette("undo the last", "Undo the last decision, or take the last write back")
-    await d.until(lambda: "nothing was decided yet" in d.lines[-1])
+    await d.run_from_palette("undo the last", "Undo the last decision, or revert the last write")
+    await d.until(lambda: "nothing to undo" in d.lines[-1])
     await d.run_from_palette("show only new", "Show only new hashes")
     await d.until(lambda: d.state.filter.verdicts == {Verdict.NEW})
 

@@ -105,12 +105,12 @@ def test_an_editor_that_saves_nothing_or_fails_changes_nothing_and_says_so() -> 
         before = d.review
         await d.press("e")
         await d.settle()
-        assert "nothing was changed in the editor" in d.lines[-1]
+        assert "the lock file was not changed" in d.lines[-1]
         programs.code = 3
         await d.press("enter", "e")
         await d.settle()
         assert d.shows(ReviewScreen)
-        assert "the editor ended with 3" in d.lines[-1]
+        assert "the editor exited with status 3" in d.lines[-1]
         assert d.review is before
         programs.refusal = ToolError("no editor is known", hint="set EDITOR to the one that you like")
         await d.press("e")
@@ -128,12 +128,12 @@ def test_a_file_that_changes_on_disk_is_noticed_and_read_again_with_its_decision
         programs.disk.data = every_verdict().data + b"# a comment\n"
         d.app.file_watcher.poll()
         await d.settle()
-        assert "changed on disk: infra/prod/.terraform.lock.hcl; r reads again" in d.lines[-1]
+        assert "changed on disk: infra/prod/.terraform.lock.hcl; press r to reload" in d.lines[-1]
         await d.press("j")
-        assert "! The lock file on disk is no longer what was read" in d.text
+        assert "! The lock file changed on disk" in d.text
         await d.press("r")
         await d.settle()
-        assert "no longer what was read" not in d.text
+        assert "The lock file changed on disk" not in d.text
         assert d.review.lock_file.data == programs.disk.data
         assert d.decided(SUSPECT) is Decision.DROP
         programs.disk.data = every_verdict().data
@@ -143,7 +143,7 @@ def test_a_file_that_changes_on_disk_is_noticed_and_read_again_with_its_decision
         d.app.file_watcher.poll()
         await d.settle()
         await d.press("j")
-        assert "no longer what was read" not in d.text, "it came back"
+        assert "The lock file changed on disk" not in d.text, "it came back"
 
     drive(with_programs(programs), scenario)
 
@@ -166,7 +166,7 @@ def test_an_address_is_opened_or_chosen_and_copied_where_nothing_opens_it() -> N
         programs.refusal = ToolError("no program opens a browser here")
         await d.press("o", "enter")
         await d.until(lambda: d.app.clipboard == programs.opened[0])
-        assert "copied instead: https://" in d.prose
+        assert "copied the URL instead: https://" in d.prose
         await d.press("enter", "pagedown")
         links = {(style.link or "").partition("/widget")[0] for style in d.styles("https://")}
         assert any(link.startswith("https://") for link in links)
@@ -185,11 +185,11 @@ def test_the_review_is_exported_with_its_decisions_to_a_file_that_is_not_there_y
         assert d.shows(ExportScreen)
         await d.fill("review.txt")
         await d.press("enter")
-        assert "let the name end with .md, .json, .html" in d.text
+        assert "must end in one of .md, .json, .html" in d.text
         await d.fill("review.json")
         await d.press("enter")
         await d.settle()
-        assert "written: review.json" in d.lines[-1]
+        assert "wrote review.json" in d.lines[-1]
         ((path, data),) = kept.new_files.items()
         assert path == Path.cwd() / "review.json"
         report = json.loads(data)
@@ -209,7 +209,7 @@ def test_all_files_are_exported_from_their_list() -> None:
         await d.settle()
         (text,) = kept.new_files.values()
         assert b"a/.terraform.lock.hcl" in text
-        assert b"Cannot be read**: there is no lock file at `c/.terraform.lock.hcl`" in text
+        assert b"`error[lock-file-unreadable]`: there is no lock file at `c/.terraform.lock.hcl`" in text
 
     disk = FilesOnDisk({a: of(NULL_ENTRY), b: of(NULL_ENTRY)})
     drive(files_app(disk, keeper=kept, missing=(Path("c/.terraform.lock.hcl"),)), scenario)
@@ -223,7 +223,7 @@ def test_of_a_pasted_text_the_first_line_is_taken_and_the_others_are_told() -> N
             await d.handled()
             assert isinstance(d.screen.focused, Input), place
             assert d.screen.focused.value == "https://one.example.test/"
-            assert "3 lines were pasted, and only the first was taken" in d.lines[-1]
+            assert "only the first of 3 pasted lines was used" in d.lines[-1]
             await d.fill("")
             await d.press("i")
             await d.fill("")
@@ -236,9 +236,7 @@ def test_of_a_pasted_text_the_first_line_is_taken_and_the_others_are_told() -> N
             await d.handled()
             assert isinstance(d.screen.focused, Input), opened
             assert d.screen.focused.value == "one", opened
-            assert d.review_screen.query_one(KeyFooter).render().plain.startswith("2 lines were pasted, and only"), (
-                opened
-            )
+            assert d.review_screen.query_one(KeyFooter).render().plain.startswith("only the first of 2 pasted"), opened
             await d.press("escape")
 
     drive(app_of(every_verdict()), scenario)

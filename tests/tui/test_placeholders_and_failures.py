@@ -19,11 +19,11 @@ TWO_FAULTS = b'provider "registry.opentofu.org/a/b" {\n  version = "1.0.0"\n  od
 
 def test_an_unreadable_lock_file_names_every_problem_with_its_line_and_what_to_do() -> None:
     async def scenario(d: Driver) -> None:
-        assert "cannot be used" in d.text
+        assert "Cannot load" in d.text
         assert "line 3" in d.text
         assert "line 4" in d.text
         assert "→" in d.text
-        assert "read it again" in d.text
+        assert "reload" in d.text
         await d.press("q")
         await d.settle()
 
@@ -35,7 +35,7 @@ def test_a_lock_file_that_was_mended_is_read_again() -> None:
 
     async def scenario(d: Driver) -> None:
         await d.press("space", "w", "d")
-        assert "there is no review yet" in d.lines[-1]
+        assert "no lock file is loaded" in d.lines[-1]
         disk.data = every_verdict().data
         await d.press("r")
         await d.settle()
@@ -59,7 +59,7 @@ def test_an_empty_lock_file_says_why_there_is_nothing_and_is_not_audited() -> No
     audit = PreparedAudit(())
 
     async def scenario(d: Driver) -> None:
-        assert "locks no provider" in d.text
+        assert "has no providers" in d.text
         assert "tofu init" in d.text
 
     drive(app_of(every_verdict(), disk=Disk(HEADER.encode()), audit=audit), scenario)
@@ -73,12 +73,12 @@ def test_an_audit_that_fails_as_a_whole_says_why_and_can_be_run_again() -> None:
         assert d.phase() is Phase.FAILED
         assert "The audit failed: gpg is missing" in d.text
         assert "install gnupg" in d.text
-        assert "Not everything was checked" in d.text
+        assert "Incomplete" in d.text
         audit.failure = None
         await d.press("r")
         await d.settle()
         assert "The audit failed" not in d.text
-        assert "Do not commit yet" in d.text
+        assert "Failed" in d.text
 
     drive(app_of(every_verdict(), audit=audit), scenario)
 
@@ -103,7 +103,7 @@ def test_a_fault_of_our_own_is_shown_as_one_and_not_as_the_inputs() -> None:
 
     async def scenario(d: Driver) -> None:
         await d.settle()
-        assert "Lockwarden made a mistake" in d.text
+        assert "Internal error" in d.text
         assert "ExceptionGroup" in d.text
 
     drive(app, scenario, settled=False)
@@ -147,7 +147,7 @@ def test_a_disk_that_refuses_leaves_only_the_way_back() -> None:
         await d.press("space", "w", "right", "enter")
         await d.settle()
         assert "the disk is full" in d.text
-        assert "Read it again" not in d.text
+        assert "Reload" not in d.text
         await d.press("enter")
         assert d.shows(ReviewScreen)
 

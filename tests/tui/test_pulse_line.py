@@ -46,9 +46,9 @@ def test_a_hanging_server_is_named_after_a_second_and_the_line_goes_when_the_aud
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
         assert await look(d, clock, 0.9) == ""
-        silent = "without an answer from mirror.example.test (list of versions)"
-        assert await look(d, clock, 1.0) == f"1 s  ? 1 s {silent}"
-        assert await look(d, clock, 100.0) == f"1:40  ? 1:40 {silent}"
+        silent = f"waiting for mirror.example.test ({Stage.VERSIONS.label}"
+        assert await look(d, clock, 1.0) == f"1 s  ? {silent}, 1 s)"
+        assert await look(d, clock, 100.0) == f"1:40  ? {silent}, 1:40)"
         audit.gate.set()
         await d.settle()
         assert await look(d, clock, 101.0) == ""
@@ -58,8 +58,8 @@ def test_a_hanging_server_is_named_after_a_second_and_the_line_goes_when_the_aud
 
 def test_what_is_most_urgent_comes_first_and_what_does_not_fit_is_left_out_whole() -> None:
     audit, clock = held(PACKAGE, SOME, RETRY), [0.0]
-    again = "? other.example.test is asked again in 8 s (attempt 2): it answered 503"
-    silent = "? 1 s without an answer from registry.example.test (package)"
+    again = "? retrying other.example.test in 8 s (attempt 2): it answered 503"
+    silent = f"? waiting for registry.example.test ({Stage.PACKAGE.label}, 1 s)"
 
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
@@ -82,13 +82,13 @@ def test_asking_what_modules_mean_tells_who_keeps_silent_too(tmp_path: Path) -> 
         await d.press("M")
         await d.settle()
         d.hit("r")
-        await d.until_shown("asked 1 of 3")
+        await d.until_shown("queried 1 of 3")
         files.report(SILENT)
         line = d.screen.query_one(ActivityLine)
         clock[0] = 3.0
         line.poll()
         await d.handled()
-        assert "3 s  ? 3 s without an answer from mirror.example.test" in d.text
+        assert "3 s  ? waiting for mirror.example.test" in d.text
         await d.press("escape")
         await d.settle()
         line.poll()

@@ -97,7 +97,7 @@ def test_what_is_decided_stays_a_decision_and_writing_says_why_not() -> None:
         assert d.decision is Decision.DROP
         await d.press("w")
         await d.press("right", "enter")
-        await d.until_shown("this review is read only")
+        await d.until_shown("read-only mode")
         assert d.decision is Decision.DROP
         await d.press("escape")
         assert "prod/ (read only)" in d.lines[0]  # what a narrow title leaves out is the name of the file
@@ -116,6 +116,6 @@ def test_what_a_browser_is_shown_is_read_only_unless_it_may_write() -> None:
 
 def test_a_port_that_another_program_has_is_said_in_a_sentence() -> None:
     with open_listener(0) as first:
-        with pytest.raises(InputError, match="cannot be had"):
+        with pytest.raises(InputError, match="cannot listen on port"):
             open_listener(first.getsockname()[1])
         assert first.getsockname()[0] == "127.0.0.1"

@@ -132,7 +132,7 @@ def test_a_trusted_key_is_on_the_disk_and_what_was_written_meanwhile_is_not_over
         policy.write_bytes(POLICY)
         await d.press("right", "enter")
         await d.settle()
-        assert "was changed since it was read" in d.prose
+        assert "changed after it was read" in d.prose
         assert policy.read_bytes() == POLICY
 
     drive(real_app(lock_file), scenario, size=(100, 36))
@@ -153,7 +153,7 @@ def test_with_a_base_that_names_another_client_the_file_is_judged_by_that_ones_r
         assert d.review.lock_file.client is Client.OPENTOFU
         assert d.review.settings.client is Client.OPENTOFU
         await d.press("i")
-        await d.until_shown("the comment at the top names Terraform and named OpenTofu at HEAD")
+        await d.until_shown("header changed from OpenTofu at HEAD to Terraform")
 
     drive(real_app(lock_file), scenario)
 
@@ -165,7 +165,7 @@ def test_outside_of_a_repository_there_is_nothing_to_compare_with(tmp_path: Path
     async def scenario(d: Driver) -> None:
         await d.press("b")
         await d.settle()
-        assert "is in no git repository" in d.prose
+        assert "not in a Git repository" in d.prose
 
     drive(real_app(lock_file), scenario, size=(80, 24))
 
@@ -185,7 +185,7 @@ def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base
         await d.settle()
         await d.press("enter")
         await d.settle()
-        tie = f"also of {GAUGE.version}, as locked in {lock_file}: only one of the two can be right"
+        tie = f"also of {GAUGE.version}, as locked in {lock_file}: only one version can be correct"
         for chosen, told in (("", tie), ("HEAD", f"belongs to {GAUGE.version}, as locked in the history of HEAD")):
             assert d.review.context.has_base is bool(chosen)
             provider = d.review.get_provider(GAUGE.address)

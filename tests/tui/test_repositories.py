@@ -67,7 +67,7 @@ def test_the_repositories_of_locked_providers_come_first_and_are_counted() -> No
     async def scenario(d: Driver) -> None:
         await d.press("s")
         await d.settle()
-        assert "lists 6 repositories that fit; locked providers among them: 2 of 6" in d.text
+        assert "lists 6 matching repositories; locked providers among them: 2 of 6" in d.text
         names = [line.strip("│ ") for line in d.lines if "providers/acme" in line]
         assert names == [relay.path, null.path, *(repository.path for repository in (*REPOSITORIES, elsewhere))]
 
@@ -87,8 +87,8 @@ def test_of_locked_providers_only_those_count_that_the_mirror_serves() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("s")
         await d.settle()
-        assert "lists 1 repository that fits; locked providers among them: 1 of 2" in d.text
-        assert "asking" not in d.text
+        assert "lists 1 matching repository; locked providers among them: 1 of 2" in d.text
+        assert "listing repositories" not in d.text
 
     drive(app(Registries({mirror: (null,)}), mirror), scenario, size=(100, 40))
 
@@ -112,17 +112,17 @@ def test_moving_to_a_mirror_asks_its_registry_once_and_moving_away_hides_the_lis
     async def scenario(d: Driver) -> None:
         await d.press("s")
         await d.settle()
-        assert "1 repository that fits" not in d.text
+        assert "1 matching repository" not in d.text
         await d.press("j")
         await d.settle()
-        assert "3 repositories that fit" in d.text
+        assert "3 matching repositories" in d.text
         await d.press("j")
         await d.settle()
-        assert "1 repository that fits" in d.text
-        assert "3 repositories that fit" not in d.text
+        assert "1 matching repository" in d.text
+        assert "3 matching repositories" not in d.text
         await d.press("k", "k")
         await d.settle()
-        assert "that fit" not in d.text
+        assert "matching repositor" not in d.text
         await d.press("j", "j")
         await d.settle()
 
@@ -135,11 +135,11 @@ def test_while_a_registry_is_asked_that_is_said_and_leaving_gives_it_up() -> Non
 
     async def scenario(d: Driver) -> None:
         await d.press("s")
-        assert "… asking registry.example.test for its repositories" in d.text
+        assert "… listing repositories on registry.example.test" in d.text
         await d.press("j")
-        assert "asking registry" not in d.text
+        assert "listing repositories" not in d.text
         await d.press("k")
-        assert "… asking registry.example.test for its repositories" in d.text
+        assert "… listing repositories on registry.example.test" in d.text
         await d.press("escape")
         await d.settle()
         assert d.shows(ReviewScreen)
@@ -173,18 +173,18 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
     async def scenario(d: Driver) -> None:
         await d.press("s")
         await d.settle()
-        assert "✓ full.example.test lists 3 repositories that fit" in d.text
+        assert "✓ full.example.test lists 3 matching repositories" in d.text
         for repository in REPOSITORIES:
             assert f" {repository.path} " in d.text
         await d.press("j")
         await d.settle()
-        assert "empty.example.test lists no repository that fits the template" in d.text
-        assert "registries may leave some out" in d.text
+        assert "empty.example.test lists no repositories that match the template" in d.text
+        assert "list may be incomplete" in d.text
         await d.press("j")
         await d.settle()
         assert "· r does not offer a list" in d.text
-        assert "the audit does not need a list" in d.text
-        assert "asks again" not in d.text
+        assert "does not affect the audit" in d.text
+        assert "to retry" not in d.text
         await d.press("enter")
         await d.settle()
         assert registries.asked == [full, empty, silent], "that it offers no list is a fact"
@@ -193,8 +193,8 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
         assert "[@click=app.quit]no[/] <U+001B>]0;title<U+0007>list" in d.text
         assert "[red]<U+202E>" in d.text
         for mirror, error, hint in (
-            (down, DOWN, "→ look whether it runs; enter asks again"),
-            (bad, web_page, "→ enter asks again"),
+            (down, DOWN, "→ look whether it runs; press enter to retry"),
+            (bad, web_page, "→ press enter to retry"),
         ):
             await d.press("j")
             await d.settle()
@@ -203,7 +203,7 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
             registries.answers[mirror] = REPOSITORIES
             await d.press("enter")
             await d.settle()
-            assert "3 repositories that fit" in d.text
+            assert "3 matching repositories" in d.text
             assert error.message not in d.text
             assert registries.asked[-2:] == [mirror, mirror]
 
@@ -217,7 +217,7 @@ def test_a_long_list_is_cut_to_what_the_screen_has_room_for_and_the_rest_is_coun
     async def scenario(d: Driver) -> None:
         await d.press("s")
         await d.settle()
-        assert "20,000 repositories that fit" in d.text
+        assert "20,000 matching repositories" in d.text
         names = [line for line in d.lines if " providers/acme/p" in line]
         assert len(names) == shown - 1
         assert f"and {20_000 - len(names):,} more" in d.text
@@ -233,10 +233,10 @@ def test_a_mirror_that_is_added_is_selected_and_its_registry_asked() -> None:
         await d.write(OTHER.location)
         await d.press("enter")
         await d.settle()
-        assert "1 repository that fits" in d.text
+        assert "1 matching repository" in d.text
         await d.press("shift+tab", "x")
         await d.settle()
-        assert "that fits" not in d.text
+        assert "matching repositor" not in d.text
 
     drive(app(registries, *SOURCES), scenario, size=(120, 40))
     assert registries.asked == [OTHER]
@@ -245,7 +245,7 @@ def test_a_mirror_that_is_added_is_selected_and_its_registry_asked() -> None:
 def test_the_place_where_sources_are_typed_names_every_form() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("s")
-        for form in ("direct", "https://", "oci://", "folder"):
+        for form in ("direct", "https://", "oci://", "path"):
             assert form in next(line for line in d.lines if "Add " in line)
 
     drive(app_of(every_verdict()), scenario, size=(80, 24))
@@ -254,10 +254,10 @@ def test_the_place_where_sources_are_typed_names_every_form() -> None:
 def test_a_fault_of_our_own_is_shown_as_one() -> None:
     async def scenario(d: Driver) -> None:
         d.hit("s")
-        await d.until_shown("Lockwarden made a mistake", "KeyError")
+        await d.until_shown("Internal error", "KeyError")
         assert d.shows(ConfirmScreen)
         await d.press("escape", "escape")
         assert d.shows(ReviewScreen)
-        assert "Lockwarden made a mistake" in d.text
+        assert "Internal error" in d.text
 
     drive(app(Registries({})), scenario, size=(120, 40))  # it knows no answer: a KeyError

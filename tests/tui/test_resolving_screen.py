@@ -24,17 +24,17 @@ def test_it_opens_with_both_sides_and_writes_what_is_confirmed_after_a_look() ->
         await d.settle()
         assert d.shows(ConflictScreen)
         assert "conflict markers at lines" in d.text
-        assert "2 providers in conflict, 1 alike; w writes it after a look" in d.prose
-        assert "Taken" in d.text
+        assert "2 providers in conflict, 1 identical; press w to preview and write" in d.prose
+        assert "Selected" in d.text
         assert "✗ 1 unexplained" in d.prose
-        assert "Left out" in d.prose
+        assert "Omitted hashes" in d.prose
         await d.press("space")
-        assert "the sides lock the same version of it" in d.lines[-1]
+        assert "all sides lock the same version" in d.lines[-1]
         await d.press("j")
         assert "2.3.0, the higher version" in d.prose
         await d.press("question_mark")
         assert d.shows(HelpScreen)
-        assert "On a lock file in conflict" in d.lines[2]
+        assert "Merge conflict screen" in d.lines[2]
         await d.press("escape", "k")
         await d.press("w")
         await d.reach(FileDiffScreen)
@@ -59,10 +59,10 @@ def test_other_versions_can_be_taken_of_one_or_of_all() -> None:
         await d.settle()
         await d.press("j")
         for keys, told in (
-            ("space", "2.2.0, the version that was chosen"),
-            ("space", "2.3.0, the version that was chosen"),
-            ("o", "2.2.0, the version of ours, as was chosen"),
-            ("t", "2.3.0, the version of theirs, as was chosen"),
+            ("space", "2.2.0, the selected version"),
+            ("space", "2.3.0, the selected version"),
+            ("o", "2.2.0, selected from ours"),
+            ("t", "2.3.0, selected from theirs"),
             ("u", "2.3.0, the higher version"),
         ):
             d.hit(keys)
@@ -71,7 +71,7 @@ def test_other_versions_can_be_taken_of_one_or_of_all() -> None:
         await d.reach(FileDiffScreen)
         await d.press("escape", "escape")
         assert d.shows(ReviewScreen)
-        assert "is in conflict" in d.text
+        assert "has a merge conflict" in d.text
         await d.press("m")
         await d.settle()
         assert d.shows(ConflictScreen)
@@ -88,9 +88,9 @@ def test_what_nobody_confirms_cannot_be_written() -> None:
 
     async def scenario(d: Driver) -> None:
         await d.settle()
-        assert "cannot be written: nothing is confirmed of acme/gauge, acme/kiln" in d.prose
+        assert "cannot write the lock file: no confirmed hashes for acme/gauge, acme/kiln" in d.prose
         await d.press("w")
-        assert "nothing is confirmed of some provider" in d.lines[-1]
+        assert "a provider has no confirmed hashes" in d.lines[-1]
         assert disk.saved == []
 
     drive(app, scenario, size=(120, 40))
@@ -113,9 +113,9 @@ def test_a_file_that_changed_meanwhile_is_not_written_and_one_without_conflict_s
         disk.data = PLAIN
         await d.press("r")
         await d.settle()
-        assert "is in no conflict" in d.prose
+        assert "has no merge conflict" in d.prose
         await d.press("w")
-        assert "the sides were not audited yet" in d.lines[-1]
+        assert "have not been audited yet" in d.lines[-1]
         disk.data = CONFLICT.replace(b"=======\n", b"")
         await d.press("r")
         await d.settle()
@@ -134,7 +134,7 @@ def test_a_review_that_is_read_only_writes_no_resolved_file() -> None:
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()
-        assert "this review is read only, so nothing was written" in d.prose
+        assert "read-only mode" in d.prose
         assert disk.saved == []
 
     drive(app, scenario, size=(80, 24))

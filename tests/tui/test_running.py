@@ -29,7 +29,7 @@ def test_progress_and_results_show_while_others_are_awaited() -> None:
         await at_the_gate(d, audit)
         assert "2/6 providers" in d.text
         assert "━" in d.lines[0]
-        assert "asking direct" in d.text
+        assert "querying direct" in d.text
         assert "4 waiting" in d.text
         assert d.review.get_provider(NULL.address).audit is not None
         audit.gate.set()
@@ -45,16 +45,16 @@ def test_what_is_not_audited_yet_cannot_be_decided_and_nothing_moves_under_the_c
     async def scenario(d: Driver) -> None:
         await at_the_gate(d, audit)
         await d.press("space")
-        assert "not audited yet" in d.lines[-1]
+        assert "not been audited yet" in d.lines[-1]
         assert not d.review.decisions.current
         await d.press("h", "j", "j", "j", "l", "j", "R")
-        assert "not audited yet" in d.lines[-1]
+        assert "not been audited yet" in d.lines[-1]
         here = (d.state.provider, d.state.hash)
         assert d.state.provider == TIME.address
         audit.gate.set()
         await d.settle()
         assert (d.state.provider, d.state.hash) == here
-        assert "not audited yet" not in d.lines[-1]
+        assert "not been audited yet" not in d.lines[-1]
         assert d.review_screen.query_one("#table").has_focus
 
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
@@ -87,7 +87,7 @@ def test_esc_cancels_and_what_is_known_stays() -> None:
         assert d.review.get_provider(NULL.address).counts[Verdict.NEW] == 5
         assert "The audit was cancelled" in d.text
         assert "not audited" in d.text
-        assert "Do not commit yet" in d.text
+        assert "Failed" in d.text
         await d.press("y", "n")
         audit.held = False
         await d.press("r")
@@ -105,7 +105,7 @@ def test_a_cancelled_audit_without_findings_never_looks_finished() -> None:
         await at_the_gate(d, audit)
         await d.press("escape")
         await d.settle()
-        assert "Not everything was checked" in d.text
+        assert "Incomplete" in d.text
 
     code = drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
     assert code == -1
@@ -138,7 +138,7 @@ def test_other_sources_cancel_the_running_audit_and_start_again() -> None:
         assert audit.runs[-1][0] == SOURCES[:1]
         assert audit.cleaned_up == 2
         assert d.phase() is Phase.FINISHED
-        assert "the running audit was cancelled" in d.lines[-1]
+        assert "cancelled the running audit" in d.lines[-1]
 
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
@@ -173,10 +173,10 @@ def test_sources_are_added_checked_and_run() -> None:
         await d.write("https://other.example.test/")
         await d.press("enter")
         assert "other.example.test" in d.text
-        assert "not asked yet" in d.text
+        assert "not queried yet" in d.text
         await d.write("https://other.example.test/")
         await d.press("enter")
-        assert "this source is in the list already" in d.text
+        assert "this source is already listed" in d.text
         await d.press("escape", "escape", "y")
         assert len(audit.runs) == 1
 
@@ -204,7 +204,7 @@ def test_platforms_are_picked_and_run() -> None:
         await d.press("end", "space", "tab", "down", "space", "tab")
         await d.write("plan9")
         await d.press("enter")
-        assert "“plan9” is not a platform" in d.text
+        assert "invalid platform “plan9”" in d.text
         await d.write("_mips")
         await d.press("enter")
         assert "[x] plan9_mips" in d.text or d.screen.query_one("#ticks").max_scroll_y > 0
@@ -252,7 +252,7 @@ async def every_width_shows_its_answer_whole_and_no_horizontal_scroll_bar(d: Dri
     for width in (40, 60, 69, 70, 80, 99, 100, 120, 200):
         await d.pilot.resize_terminal(width, 24)
         await d.handled()
-        assert "Do not commit yet" in d.text
+        assert "Failed" in d.text
         table = d.review_screen.query_one("#table")
         assert not table.show_horizontal_scrollbar
         assert table.virtual_size.width <= table.size.width

@@ -34,15 +34,15 @@ def test_other_keys_and_fewer_columns_are_those_on_the_screen() -> None:
 
 def test_titles_notes_and_other_screens_name_and_have_the_keys_that_were_chosen() -> None:
     async def scenario(d: Driver) -> None:
-        assert "u providers, l why" in d.text
+        assert "u providers, l reasons" in d.text
         await d.press("i", "f2")
-        assert "no hash is shown: go back, and open one with f4" in d.prose
+        assert "no hash is shown here; go back, select a hash and press f4" in d.prose
         await d.press("escape", "f4", "space")
         assert not d.review.decisions.current
         await d.press("f2")
         assert d.decision is Decision.DROP
         await d.press("escape", "f1", "slash", *"platforms", "enter")
-        assert "so many more platforms or keys; f4 shows all of them" in d.prose
+        assert "additional platforms or keys; press f4 to see them" in d.prose
 
     keys = {"review.decide": "f2", "review.detail": "f4", "review.pane_left": "left,u"}
     # Where no other test sees these keys.

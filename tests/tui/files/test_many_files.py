@@ -35,13 +35,13 @@ from lockwarden.tui.state.progress import Phase
 def test_the_list_tells_of_every_file_its_answer_its_counts_and_where_it_drifts() -> None:
     async def scenario(d: Driver) -> None:
         assert d.shows(FilesScreen)
-        assert "Do not commit yet" in line_with(d, "infra/prod/ ")
+        assert "Failed" in line_with(d, "infra/prod/ ")
         assert "✗ 1  + 10  ✓ 11" in line_with(d, "infra/prod/ ")
         assert "≠ drifts" in line_with(d, "infra/old/ ")
         assert "≠" not in line_with(d, "infra/prod/ ")  # only some h1 hash is missing elsewhere
         assert "≠" not in line_with(d, "infra/test/ ")
-        assert "Nothing to object to" in line_with(d, "infra/old/ ")
-        assert "✗ 3 with findings" in d.text
+        assert "Passed" in line_with(d, "infra/old/ ")
+        assert "✗ 3 failed" in d.text
         assert "≠ 1 drifts" in d.text
         await d.press("q")
         await d.settle()
@@ -53,22 +53,22 @@ def test_a_file_that_cannot_be_read_says_why_and_the_others_go_on() -> None:
     disk = FilesOnDisk({PROD: repository()[PROD], BROKEN: repository()[BROKEN]})
 
     async def scenario(d: Driver) -> None:
-        assert "Cannot be read: line 3: an argument “odd” is not expected here" in d.text
+        assert "Unreadable: line 3: an argument named “odd”" in d.text
         assert "and 1 more" in d.text
-        assert "Cannot be read: there is no lock file at infra/lone" in d.prose
+        assert "Unreadable: there is no lock file at infra/lone" in d.prose
         await d.press("j")
         assert "line 4" in d.prose
-        assert "Do not commit yet" in line_with(d, "infra/prod/ ")
+        assert "Failed" in line_with(d, "infra/prod/ ")
         await d.press("enter")
         assert d.shows(ReviewScreen)
-        assert "cannot be used" in d.text
+        assert "Cannot load" in d.text
         await d.press("q")
         assert d.shows(FilesScreen)
         disk.data[BROKEN] = repository()[TEST]
         disk.data[LONE] = repository()[LONE]
         await d.press("r")
         await d.settle()
-        assert "Cannot be read" not in d.text
+        assert "Unreadable" not in d.text
         await d.press("q")
         await d.settle()
 
@@ -101,11 +101,11 @@ def test_results_arrive_in_the_list_and_in_the_file_that_is_open() -> None:
     async def scenario(d: Driver) -> None:
         await d.until_held(audit)
         assert "1/4 providers" in d.lines[0]
-        assert "Still checking" in line_with(d, "infra/test/ ")
-        assert "Nothing to object to" in line_with(d, "infra/lone/ ")
+        assert "Checking" in line_with(d, "infra/test/ ")
+        assert "Passed" in line_with(d, "infra/lone/ ")
         await d.press("j", "enter")
         assert "1/3 providers" in d.lines[0]
-        assert "asking direct" in d.text
+        assert "querying direct" in d.text
         audit.gate.set()
         await d.settle()
         assert "3/3 providers" in d.lines[0]
@@ -129,9 +129,9 @@ def test_esc_in_a_review_leads_back_and_only_in_the_list_it_cancels_the_audit() 
         await d.settle()
         assert audit.cleaned_up == 1
         assert d.app.files.progress.phase is Phase.CANCELLED
-        assert "Not everything was checked" in line_with(d, "infra/test/ ")
+        assert "Incomplete" in line_with(d, "infra/test/ ")
         await d.press("escape")
-        assert "no audit is running; q leaves" in d.lines[-1]
+        assert "no audit is running; press q to quit" in d.lines[-1]
 
     drive(files_app(repository(), audit=audit), scenario, settled=False)
 
@@ -147,7 +147,7 @@ async def drift_is_told_in_sentences_below_the_list(d: Driver) -> None:
     await d.press("escape")
     assert d.screen.focused is d.screen.query_one("#files")
     await d.press("j", "D")
-    assert "no other file locks it differently" in d.lines[-1]
+    assert "has no drift" in d.lines[-1]
 
 
 @pytest.mark.parametrize(
@@ -177,7 +177,7 @@ def test_other_sources_hold_for_all_files() -> None:
         await d.settle()
         assert audit.runs[-1][0] == SOURCES[:1]
         assert {session.sources for session in d.app.files.sessions.values()} == {SOURCES[:1]}
-        assert "asking anew" in d.lines[-1]
+        assert "re-running the audit" in d.lines[-1]
 
     drive(files_app(repository(), audit=audit), scenario)
 
@@ -187,7 +187,7 @@ def test_an_audit_that_fails_is_told_in_every_review() -> None:
 
     async def scenario(d: Driver) -> None:
         assert "failed" in d.lines[0]
-        assert "Not everything was checked" in line_with(d, "infra/lone/ ")
+        assert "Incomplete" in line_with(d, "infra/lone/ ")
         await d.press("enter")
         assert "The audit failed: gpg is missing" in d.text
 
@@ -200,7 +200,7 @@ def test_many_files_are_listed_decided_and_written_together(count: int) -> None:
     audit = PreparedAudit(AUDITS)
 
     async def scenario(d: Driver) -> None:
-        assert f"✗ {count:,} with findings" in d.text
+        assert f"✗ {count:,} failed" in d.text
         assert len(audit.audited) == 3
         assert disk.reads == count
         await d.press("G")
@@ -209,11 +209,11 @@ def test_many_files_are_listed_decided_and_written_together(count: int) -> None:
         await d.press("pageup", "g", "j", "enter")
         assert "stack-0001" in d.lines[0]
         await drop_the_planted_hash(d)
-        assert f"also in {count - 1} files" in d.lines[-1]
+        assert f"also applied to {count - 1} other files" in d.lines[-1]
         await d.press("q")
-        assert f"● {count:,} decisions unwritten" in d.text
+        assert f"● {count:,} decisions unsaved" in d.text
         await d.press("z", "enter", "z", "q")
-        assert "unwritten" not in d.text
+        assert "unsaved" not in d.text
 
     drive(files_app(disk, audit=audit), scenario)
 
@@ -223,8 +223,8 @@ def test_many_files_are_listed_decided_and_written_together(count: int) -> None:
 )
 def test_no_word_of_an_answer_is_cut_at_any_width(width: int) -> None:
     async def scenario(d: Driver) -> None:
-        assert "Do not commit yet" in line_with(d, "prod/ ")
-        assert "Nothing to object to" in line_with(d, "old/ ")
+        assert "Failed" in line_with(d, "prod/ ")
+        assert "Passed" in line_with(d, "old/ ")
         assert "≠" in line_with(d, "old/ ")
         assert all(len(line) <= width for line in d.lines)
         assert not d.screen.query_one("#files").show_horizontal_scrollbar
@@ -232,17 +232,18 @@ def test_no_word_of_an_answer_is_cut_at_any_width(width: int) -> None:
         await drop_the_planted_hash(d)
         await d.press("q")
         assert "● 1" in line_with(d, "prod/ ")
-        assert "decisions unwritten" in d.prose
+        assert "decisions unsaved" in d.prose
 
     drive(files_app(repository()), scenario, size=(width, 20))
 
 
-def test_a_long_path_is_cut_in_its_middle_and_told_whole_below() -> None:
+def test_long_path_is_truncated_in_the_middle_and_shown_in_full_below() -> None:
     long = PROD.parent / "a-folder-with-a-long-name" / "and-another-one" / PROD.name
     files = {long: of(NULL_ENTRY), OLD: of(EDGE_ENTRY)}
 
     async def scenario(d: Driver) -> None:
-        assert "infra/prod…-name/and-another-one/  Nothing to object to" in d.lines[4]  # no answer needs more room
+        line = line_with(d, "-name/and-another-one/  Passed")
+        assert line.index("infra/prod") < line.index("…") < line.index("-name/")
         assert str(long) in d.prose.replace(" ", "")
         await d.press("enter")
         assert "and-another-one/ " in d.lines[0]
@@ -250,8 +251,10 @@ def test_a_long_path_is_cut_in_its_middle_and_told_whole_below() -> None:
     drive(files_app(files), scenario, size=(60, 20))
 
 
-def test_a_path_has_what_room_the_answers_and_counts_of_all_files_leave_once_their_audit_has_ended() -> None:
-    long = PROD.parent / "europe-west-1" / "platform-services" / "cluster-of-the-first-team" / PROD.name
+def test_path_column_grows_after_the_audit() -> None:
+    long = (
+        PROD.parent / "europe-west-1" / "availability-a" / "platform-services" / "cluster-of-the-first-team" / PROD.name
+    )
     audit = PreparedAudit(AUDITS, held=True, held_after=1)
 
     async def scenario(d: Driver) -> None:
@@ -260,7 +263,7 @@ def test_a_path_has_what_room_the_answers_and_counts_of_all_files_leave_once_the
         assert "of-the-first-team/ " in d.text
         audit.gate.set()
         await d.settle()
-        assert f"{long.parent}/  Nothing to object to  + 5  ✓ 2 " in d.text
+        assert f"{long.parent}/  Passed  + 5  ✓ 2 " in d.text
 
     drive(files_app({long: of(NULL_ENTRY), OLD: of(EDGE_ENTRY)}, audit=audit), scenario, settled=False, size=(120, 20))
 
@@ -284,7 +287,7 @@ def test_a_provider_that_every_file_locks_in_its_own_way_is_not_told_without_end
 
     async def scenario(d: Driver) -> None:
         assert "2.0.19 in 1 other file" in d.prose
-        assert "and in 9 other ways" in d.prose
+        assert "and 9 more variants" in d.prose
         assert "≠ 19 drift" in d.text
 
     drive(files_app(files), scenario, size=(120, 50))
@@ -310,8 +313,8 @@ def test_help_names_the_keys_of_the_list_first() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("question_mark")
         assert d.shows(HelpScreen)
-        assert d.text.index("On the list of lock files") < d.text.index("Write all lock files")
-        assert "most lock files have some provider in another version, or with other zh hashes" in d.prose
+        assert d.text.index("Lock file list") < d.text.index("write all lock files")
+        assert "version or zh hashes differ from most other lock files" in d.prose
         await d.press("escape")
         assert d.shows(FilesScreen)
 
@@ -328,7 +331,7 @@ async def a_click_selects_a_file_and_a_second_one_opens_it(d: Driver) -> None:
 
 async def without_a_base_v_says_so(d: Driver) -> None:
     await d.press("v")
-    assert "there is no base to compare with" in d.lines[-1]
+    assert "no base revision is selected" in d.lines[-1]
 
 
 def test_the_list_its_keys_and_a_click() -> None:

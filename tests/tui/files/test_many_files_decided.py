@@ -36,22 +36,22 @@ async def look_at_all(d: Driver, key: str) -> None:
 async def what_is_decided_in_one_file_is_decided_in_all_that_hold_the_same_entry_and_undone_there(d: Driver) -> None:
     await d.press("enter")
     await drop_the_planted_hash(d)
-    assert "also in 2 files" in d.lines[-1]
+    assert "also applied to 2 other files" in d.lines[-1]
     assert d.decision is Decision.DROP
     await d.press("q")
     for name in ("prod", "stage", "test"):
-        assert "● 1 unwritten" in line_with(d, f"infra/{name}/ ")
-    assert "● 3 decisions unwritten" in d.text
-    assert "unwritten" not in line_with(d, "infra/lone/ ")
+        assert "● 1 unsaved" in line_with(d, f"infra/{name}/ ")
+    assert "● 3 decisions unsaved" in d.text
+    assert "unsaved" not in line_with(d, "infra/lone/ ")
     await d.press("j", "j", "enter")
     assert d.decided(SUSPECT) is Decision.DROP
     await d.press("z")
     assert d.lines[-1].startswith(" undone: drop ")
-    assert "of corp/edge; also in 2 files" in d.lines[-1]
+    assert "of corp/edge; also applied to 2 other files" in d.lines[-1]
     await d.press("q")
-    assert "unwritten" not in d.text
+    assert "unsaved" not in d.text
     await d.press("w")
-    assert "no decision changes a lock file yet" in d.lines[-1]
+    assert "no unsaved changes" in d.lines[-1]
 
 
 def test_what_is_decided_and_listed_while_a_file_is_read_again_stays() -> None:
@@ -68,7 +68,7 @@ def test_what_is_decided_and_listed_while_a_file_is_read_again_stays() -> None:
         disk.slow.set()
         await d.settle()
         assert "Lock files: 1 of 6" in d.text
-        assert "● 1 unwritten" in line_with(d, "infra/prod/ ")
+        assert "● 1 unsaved" in line_with(d, "infra/prod/ ")
         assert d.app.files.current == PROD
 
     drive(files_app(disk), scenario)
@@ -82,11 +82,11 @@ def test_w_in_a_review_writes_that_file_alone() -> None:
         await drop_the_planted_hash(d)
         await d.press("w", "right", "enter")
         await d.settle()
-        assert "written:" in d.lines[-1]
+        assert "wrote the lock file" in d.lines[-1]
         await d.press("q")
         assert disk.saved == [PROD]
-        assert "● 2 decisions unwritten" in d.text
-        assert "Nothing to object to" in line_with(d, "infra/prod/ ")
+        assert "● 2 decisions unsaved" in d.text
+        assert "Passed" in line_with(d, "infra/prod/ ")
         assert "corp/edge is locked here at 2.0.0" in d.prose
 
     drive(files_app(disk), scenario)
@@ -102,7 +102,7 @@ def test_w_in_the_list_shows_one_difference_with_the_names_of_the_files_and_writ
         await drop_the_planted_hash(d)
         await d.press("q")
         await look_at_all(d, "d")
-        assert "The decisions add 0 hashes and drop 3 in 3 files" in d.text
+        assert "Your decisions add 0 hashes and drop 3 in 3 files" in d.text
         await d.press("escape")
         await look_at_all(d, "w")
         assert "Writing adds 0 hashes and drops 3 in 3 files" in d.text
@@ -115,8 +115,8 @@ def test_w_in_the_list_shows_one_difference_with_the_names_of_the_files_and_writ
         await d.press("right", "enter")
         await d.settle()
         assert disk.saved == [PROD, STAGE, TEST]
-        assert "written: 3 files" in d.lines[-1]
-        assert "unwritten" not in d.text
+        assert "wrote 3 files" in d.lines[-1]
+        assert "unsaved" not in d.text
         await d.press("q")
         await d.settle()
 
@@ -140,19 +140,19 @@ def test_a_file_that_changed_on_disk_is_refused_and_named_and_the_others_are_wri
         assert d.shows(ConfirmScreen)
         assert "1 of 3 files was not written" in d.prose
         assert "infra/stage/.terraform.lock.hcl has changed since it was read" in d.prose
-        assert "written: 2 files" in d.prose
+        assert "wrote 2 files" in d.prose
         await d.press("enter")
-        assert "● 1 unwritten" in line_with(d, "infra/stage/ ")
+        assert "● 1 unsaved" in line_with(d, "infra/stage/ ")
         await look_at_all(d, "w")
         await d.press("right", "enter")
         await d.settle()
-        assert "Read it again" in d.text
+        assert "Reload" in d.text
         await d.press("right", "enter")
         await d.settle()
         await look_at_all(d, "w")
         await d.press("right", "enter")
         await d.settle()
-        assert "written: 1 file" in d.lines[-1]
+        assert "wrote 1 file" in d.lines[-1]
 
     drive(files_app(disk), scenario)
     assert disk.saved == [PROD, TEST, STAGE]
@@ -166,7 +166,7 @@ def test_leaving_asks_when_decisions_of_any_file_would_be_lost() -> None:
         await drop_the_planted_hash(d)
         await d.press("q", "G", "q")
         assert d.shows(QuitScreen)
-        assert "3 decisions in 3 files would be lost" in d.text
+        assert "Quit without saving 3 decisions in 3 files?" in d.text
         await d.press("enter")
         assert d.shows(FilesScreen)
         await d.press("q", "y")

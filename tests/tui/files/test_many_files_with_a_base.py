@@ -65,7 +65,7 @@ async def v_lists_only_what_changed_and_slash_only_what_is_called_so(d: Driver) 
     assert "stack0/" in d.text
     await d.press("slash", *"nowhere")
     assert "Lock files: 0 of 6" in d.text
-    assert "nothing is called so, esc clears" in d.text
+    assert "no matches, esc to clear" in d.text
     await d.press("escape")
     assert "stack0/" in d.text
 
@@ -93,11 +93,11 @@ def test_with_a_base_a_file_that_cannot_be_read_may_be_of_the_change() -> None:
         assert d.app.files.current == paths[2]
         await d.press("v")
         assert "Lock files: 2 of 3" in d.text
-        assert "m shows what each side locks" in d.prose
+        assert "press m to compare both sides" in d.prose
         await d.press("m")
         await d.until(lambda: d.shows(ConflictScreen))
         await d.press("escape", "q", "v", "G", "m")
-        assert "this lock file is in no conflict" in d.lines[-1]
+        assert "this lock file has no merge conflict" in d.lines[-1]
 
     drive(app, scenario)
 
@@ -109,7 +109,7 @@ def test_with_a_base_that_has_all_files_as_they_are_v_says_that_none_is_changed(
 
     async def scenario(d: Driver) -> None:
         await d.press("v")
-        assert "no change touches any file here" in d.lines[-1]
+        assert "no lock file differs from the base revision" in d.lines[-1]
 
     drive(app, scenario)
 

@@ -61,7 +61,7 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     text = told_of(expiring, audited(workshop, tmp_path, workshop.sign(expiring), workshop.armor(expiring)))
     assert "expires             2025-12-31" in text
     assert "valid now           ! no, expired: the key expired on 2025-12-31" in text
-    assert "signed on 2025-03-01, valid when it signed" in text
+    assert "signed on 2025-03-01, key valid at that time" in text
 
     compromised = workshop.make("Lost <lost@widget.example>")
     signature = workshop.sign(compromised)
@@ -79,13 +79,13 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     grouped = " ".join(subkey[place : place + 4] for place in range(0, 40, 4))
     text = told_of(offline, made)
     assert f"signing subkey      {grouped}" in text
-    assert f"made by the subkey {grouped}" in text
+    assert f"signed with subkey {grouped}" in text
     assert "valid now           ✓ yes" in text
-    assert "offered, and did not sign SHA256SUMS of direct" in told_of(expiring, made)
+    assert "published, but did not sign SHA256SUMS from direct" in told_of(expiring, made)
 
     unknown = audited(workshop, tmp_path, by_subkey, workshop.armor(expiring))
     (stranger,) = find_unknown_issuers([unknown])
     text = render_unknown_issuer_detail(stranger, 120).plain
-    assert f"signature says      {grouped}" in text
-    assert "registry offers     " in text
+    assert f"claimed issuer      {grouped}" in text
+    assert "published key       " in text
     assert replace(stranger, offered=()).issuers == (subkey,)

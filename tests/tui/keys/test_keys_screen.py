@@ -49,13 +49,13 @@ def test_the_alarm_stands_first_beside_the_key_that_it_claims_to_be() -> None:
         assert "✗ Example Releases" in d.text
         assert "not trusted, signed 1" in d.text
         assert "0B5E 7C9F 1A3D 5284 6E7F 90A1 B2C3 D4E5 F607 1829" in d.text
-        assert "✗ signs for acme/kiln, for which .lockwarden.hcl line 2 names another key" in d.prose
-        assert "another key claims the same name: 6A1B 5E0C" in d.prose
+        assert "✗ signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in d.prose
+        assert "another key has the same user ID: 6A1B 5E0C" in d.prose
         await d.press("j", "j")
         assert "✓ trusted for acme/gauge by .lockwarden.hcl line 2" in d.text
         await d.press("question_mark")
         assert d.shows(HelpScreen)
-        assert "On the screen of signing keys" in d.lines[2], "the keys of this screen come first"
+        assert "Signing keys screen" in d.lines[2], "the keys of this screen come first"
         await d.press("escape", "escape")
         assert d.shows(ReviewScreen)
 
@@ -77,11 +77,11 @@ def test_y_copies_the_whole_fingerprint_and_e_saves_the_armour_after_a_question(
         await d.press("e", "right", "enter")
         await d.settle()
         assert kept.new_files == {Path(f"infra/prod/{NAMESAKE}.asc"): b""}
-        assert f"written: {NAMESAKE}.asc" in d.lines[-1]
+        assert f"wrote {NAMESAKE}.asc" in d.lines[-1]
         kept.refusal = FileChangedError("it is there now", hint="")
         await d.press("e", "right", "enter")
         await d.settle()
-        assert f"{NAMESAKE}.asc is there already" in d.prose
+        assert f"{NAMESAKE}.asc already exists" in d.prose
 
     drive(change_app(kept), scenario)
 
@@ -92,12 +92,12 @@ def test_what_has_no_key_says_why_and_dimmed_keys_say_so() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("K", "home")
         assert "✗ unknown issuer" in d.text
-        assert "signature says      ABAB ABAB" in d.text
-        assert "registry offers     3E6D 9A0B" in d.text
+        assert "claimed issuer      ABAB ABAB" in d.text
+        assert "published key       3E6D 9A0B" in d.text
         await d.press("t")
-        assert "no key is selected, so there is none to trust" in d.lines[-1]
+        assert "select a signing key first" in d.lines[-1]
         await d.press("end")
-        assert "No key for registry.example.test/tools/signal 1.4.0: the registry offers none" in d.prose
+        assert "No key for registry.example.test/tools/signal 1.4.0: the registry provides no signing key" in d.prose
 
     drive(change_app(audit=audit_of), scenario, size=(110, 36))
 
@@ -107,7 +107,7 @@ def test_the_keys_open_on_that_of_the_selected_provider() -> None:
 
     async def scenario(d: Driver) -> None:
         for move, told in (
-            ((), "signs for acme/kiln"),
+            ((), "signed acme/kiln, but"),
             (("h", "j"), "trusted for acme/gauge"),
             (("/", *"signal"), "No key for registry.example.test/tools/signal"),
             (("/", *"lens"), "Signature without a key"),
@@ -131,7 +131,7 @@ def test_keys_that_arrive_are_listed_and_the_cursor_stays_on_its_key() -> None:
     async def scenario(d: Driver) -> None:
         await d.until_held(audit_of)
         await d.press("K")
-        assert "No key was seen yet; the audit is still running." in d.text
+        assert "No keys found yet. The audit is still running." in d.text
         audit_of.held_after = 3
         audit_of.gate.set()
         await d.settle()
@@ -146,8 +146,8 @@ def test_without_an_origin_there_are_no_keys_and_the_screen_says_what_changes_th
 
     async def scenario(d: Driver) -> None:
         await d.press("K")
-        assert "No key was seen: only origin registries have any of GPG." in d.prose
-        assert "choose sources with s" in d.text
+        assert "No keys found. Only origin registries publish GPG keys." in d.prose
+        assert "press s to choose sources" in d.text
         await d.press("q")
         assert d.shows(ReviewScreen)
 
@@ -157,7 +157,7 @@ def test_without_an_origin_there_are_no_keys_and_the_screen_says_what_changes_th
 def test_the_palette_offers_what_is_on_a_key_of_the_screen() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("K")
-        await d.run_from_palette("whole fingerprint", "Copy the whole fingerprint to the clipboard")
+        await d.run_from_palette("full fingerprint", "Copy the full fingerprint to the clipboard")
         await d.until(lambda: d.app.clipboard == NAMESAKE)
 
     drive(change_app(), scenario)
@@ -171,11 +171,11 @@ def test_where_no_source_answered_nothing_is_told_as_the_word_of_a_client() -> N
     async def scenario(d: Driver) -> None:
         d.review_screen.go_to(NULL.address)
         await d.handled()
-        assert "direct ? no answer" in d.text
+        assert "direct ? unavailable" in d.text
         assert "unauthenticated" not in d.text
         await d.press("i")
-        assert "a client would say" not in d.text
+        assert "init would report" not in d.text
         await d.press("escape", "K")
-        assert "? no key known" in d.text
+        assert "? key unknown" in d.text
 
     drive(app_of(World(world.data, (*others, dead))), scenario)

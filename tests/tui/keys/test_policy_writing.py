@@ -30,10 +30,10 @@ def test_a_key_is_trusted_for_the_chosen_providers_once_the_change_was_looked_at
         assert f"[ ] {TOOLS}/tools/*" in d.text
         # The three providers are taken out, their namespace comes in.
         await d.press("space", "j", "space", "j", "space")
-        assert "choose at least one" in d.text
+        assert "select at least one" in d.text
         await d.press("end", "space", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
-        assert "Only keys that the policy names for a provider count for it from then on" in d.text
+        assert "Only keys listed in the policy will be accepted" in d.text
         assert f'+ signing_key "{BUILDS}" {{' in d.text
         assert "repository/.lockwarden.hcl" in d.text
         assert kept.policy == POLICY
@@ -47,7 +47,7 @@ def test_a_key_is_trusted_for_the_chosen_providers_once_the_change_was_looked_at
         await d.press("right", "enter")
         await d.settle()
         assert kept.policy == POLICY + BLOCK.encode()
-        assert "written: .lockwarden.hcl" in d.lines[-1]
+        assert "wrote .lockwarden.hcl" in d.lines[-1]
         assert "trusted for registry.example.test/tools/signal by .lockwarden.hcl line 7" in d.prose
         await d.press("escape")
         assert d.review.context.policy.keys_for(SIGNAL.address)
@@ -62,7 +62,7 @@ def test_the_key_of_an_alarm_is_trusted_only_after_a_warning_and_then_it_is_no_a
     async def scenario(d: Driver) -> None:
         assert d.provider.key_changed
         await d.press("K", "t")
-        warning = "This is not the key that .lockwarden.hcl line 2 names. Ask the maintainers first"
+        warning = "A different key is pinned in .lockwarden.hcl line 2"
         assert warning in d.text
         await d.press("tab", "right", "enter")
         await d.reach(FileDiffScreen)
@@ -106,18 +106,18 @@ def test_nothing_is_written_on_the_way_and_no_policy_that_changed_and_a_mirror_i
 
     async def a_mirror_is_trusted_for_the_providers_of_the_lock_file(d: Driver) -> None:
         await d.press("s", "t")
-        assert "only a mirror can be trusted in the origin's place" in d.lines[-1]
+        assert "only mirrors can be marked as trusted" in d.lines[-1]
         await d.press("j", "t")
         assert "Trust mirror.example.test for which providers?" in d.text
         await d.press("tab", "right", "enter")
         await d.reach(FileDiffScreen)
-        assert "counts for these providers, whatever their origin registry says" in d.text
+        assert "even if they differ from the origin registry" in d.prose
         await d.press("right", "enter")
         await d.settle()
         assert b'mirror "https://mirror.example.test/providers/" {\n  trusted = true\n' in kept.policy
         assert kept.policy.startswith(POLICY)
         assert d.shows(SourcesScreen)
-        assert "written: .lockwarden.hcl" in d.lines[-1]
+        assert "wrote .lockwarden.hcl" in d.lines[-1]
 
     drive(
         change_app(kept),

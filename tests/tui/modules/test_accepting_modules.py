@@ -36,34 +36,34 @@ def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_pat
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d, "a")
-        assert "nobody asked what its source means today; r asks" in d.lines[-1]
+        assert "has not been queried yet; press r" in d.lines[-1]
         await pressed(d, "r")
-        assert "find out who moved it and why; d shows what is new, a accepts it as it is today" in d.prose
+        assert "press d to see the changes and a to accept them" in d.prose
         await d.press("j")
-        assert "when you have looked at it, a adds one" in d.prose
+        assert "press a to lock it" in d.prose
         await d.press("k")
         d.hit("A")
         await d.reach(FileDiffScreen)
-        assert "1 source accepted as it is" in d.prose
-        assert "network" not in d.prose.partition("nobody has compared")[0]
+        assert "Accepts 1 module source" in d.prose
+        assert "network" not in d.prose[: d.prose.index("have not been compared")]
         await d.press("enter")
         await d.settle()
         assert lock_in(folder).read_text() == LOCK
         d.hit("a")
         await d.reach(FileDiffScreen)
-        assert f"network meant {SECOND} when it was accepted, and means {FIRST} today" in d.prose
-        assert "in the place of what was accepted before" in d.prose
+        assert f"network was accepted at {SECOND} but now resolves to {FIRST}" in d.prose
+        assert "replacing earlier entries" in d.prose
         assert f'- revision = "{SECOND}"' in d.prose
         assert f'+ revision = "{FIRST}"' in d.prose
         await d.press("right", "enter")
         await d.settle()
-        assert "written: modules.hcl" in d.lines[-1]
+        assert "wrote modules.hcl" in d.lines[-1]
         assert lock_in(folder).read_text() == LOCK.replace(SECOND, FIRST).replace(
             "Grace <grace@example.test>", "Ada Example <ada@example.test>"
         ).replace("2026-05-01T08", "2026-06-01T12")
-        assert "✓ means what was accepted" in d.text
+        assert "✓ at accepted revision" in d.text
         await d.press("a")
-        assert "it is accepted as it is" in d.lines[-1]
+        assert "already accepted" in d.lines[-1]
 
     drive(modules_app(folder), scenario, size=(120, 50))
 
@@ -73,12 +73,12 @@ def test_what_is_new_in_a_moved_module_is_shown_file_by_file(tmp_path: Path) -> 
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d, "d")
-        assert "nobody knows that its source means something else" in d.lines[-1]
+        assert "not known to have changed" in d.lines[-1]
         await d.press("r")
         await d.settle()
         files.held = True
         d.hit("d")
-        await d.until_shown("fetching packages")
+        await d.until_shown("downloading packages")
         await d.press("escape")
         await d.settle()
         assert "cancelled" in d.lines[-1]
@@ -90,7 +90,7 @@ def test_what_is_new_in_a_moved_module_is_shown_file_by_file(tmp_path: Path) -> 
         assert "changed: main.tf, 10 → 44 bytes" in d.prose
         assert '+ resource "null_resource" "run" {}' in d.prose
         assert "removed: old.tf" in d.prose
-        assert "3 files differ, 1 alike" in d.prose
+        assert "3 files changed, 1 unchanged" in d.prose
         await d.press("escape")
         files.diff_result = Unresolved(reason="the repository hangs", hint="try later")
         d.hit("d")
@@ -105,7 +105,7 @@ def test_pinning_shows_the_difference_and_writes_one_line(tmp_path: Path) -> Non
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d, "r", "j", "p")
-        assert "something else than what was accepted" in d.lines[-1]
+        assert "the source has moved" in d.lines[-1]
         await d.press("j")
         d.hit("p")
         await d.reach(FileDiffScreen)
@@ -120,11 +120,11 @@ def test_pinning_shows_the_difference_and_writes_one_line(tmp_path: Path) -> Non
         await d.press("right", "enter")
         await d.settle()
         assert (folder / "main.tf").read_text() == SECRET + MAIN.replace("?tag=2.0", f"?digest={DIGEST}")
-        assert "written: " in d.lines[-1]
+        assert "wrote " in d.lines[-1]
         assert key_of(d) == "cluster"
         assert "✓ immutable, oci" in d.text
         await d.press("p")
-        assert "cannot mean anything else as it is" in d.lines[-1]
+        assert "already pinned" in d.lines[-1]
 
     drive(modules_app(folder), scenario, size=(120, 40))
 
@@ -179,17 +179,17 @@ def test_what_a_change_writes_into_the_module_lock_is_told_and_advice_names_keys
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
-        assert "module locked as something else" in d.prose
+        assert "module relocked" in d.prose
         assert f"Accepted            {SECOND}" in d.text
-        assert "in the module lock of main~1" in d.prose
-        assert f"{SECOND} before, {FIRST} with it" in d.prose
-        assert "read what is new with d; whoever may merge it past the check accepts it" in d.prose
+        assert "in the module lock at main~1" in d.prose
+        assert f"was {SECOND}, now {FIRST}" in d.prose
+        assert "press d to see the changes. Accepting them requires a maintainer" in d.prose
         await d.press("j")
         assert key_of(d) == "cluster"
-        assert "this change locks its source, and whether that is true is not known" in d.prose
-        assert "lock it where its source answers: a writes down what it means" in d.prose
+        assert "the new module lock entry was not verified" in d.prose
+        assert "press a to record the module's revision" in d.prose
         assert "lockwarden modules" not in d.prose
         await d.press("r")
-        await d.until(lambda: "which is what it means today" in d.prose)
+        await d.until(lambda: "locks the source at its current revision" in d.prose)
 
     drive(modules_app(folder, base="main~1"), scenario, size=(120, 50))

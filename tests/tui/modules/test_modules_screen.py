@@ -48,17 +48,17 @@ def test_it_lists_every_call_with_its_place_and_its_class(tmp_path: Path) -> Non
         assert "▲ network  named, mutable, git" in d.text
         assert f"Accepted            {SECOND}" in d.text
         assert "by Grace <grace@example.test> on 2026-05-01" in d.text
-        assert "not asked yet: r asks" in d.text
+        assert "not queried yet (press r)" in d.text
         await d.press("j", "j")
         assert key_of(d) == "bucket"
         assert "Version             ~> 3.0" in d.text
-        assert "the module lock has no entry for it" in d.prose
+        assert "no entry in the module lock file" in d.prose
         await d.press("G")
         assert "https://(secret)@example.test/vpc.zip" in d.text
         assert "s3cret" not in d.text
         await d.press("question_mark")
         assert d.shows(HelpScreen)
-        assert "On the screen of modules" in d.lines[2]
+        assert "Modules screen" in d.lines[2]
         await d.press("escape", "n")
         assert key_of(d) == "cluster"
         await d.press("N")
@@ -75,24 +75,24 @@ def test_asking_shows_how_far_it_is_and_esc_gives_it_up(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
         d.hit("r")
-        await d.until_shown("asked 1 of 3", "being asked")
+        await d.until_shown("queried 1 of 3", "querying")
         await d.press("r")
-        assert "the sources are being asked; esc cancels it" in d.lines[-1]
+        assert "sources are being queried; press esc to cancel" in d.lines[-1]
         await d.press("escape")
         await d.settle()
         assert d.shows(ModulesScreen)
-        assert "cancelled; r asks again" in d.lines[-1]
-        assert "not asked yet" in d.text
+        assert "cancelled; press r to retry" in d.lines[-1]
+        assert "not queried yet" in d.text
         files.gate.set()
         await d.press("r")
         await d.settle()
-        assert f"Today               {FIRST}" in d.text
-        assert f"{SECOND} when it was locked, {FIRST} today" in d.prose
+        assert f"Resolves to         {FIRST}" in d.text
+        assert f"locked at {SECOND}, now resolves to {FIRST}" in d.prose
         assert "✗ module moved" in d.text
         await d.press("j")
         assert f"package{DIGEST}" in "".join(d.prose.split())
         await d.press("j")
-        assert "what it means today is not known: the registry hangs" in d.prose
+        assert "cannot resolve the module source: the registry hangs" in d.prose
 
     drive(modules_app(configuration(tmp_path), files), scenario, size=(120, 40))
 
@@ -101,7 +101,7 @@ def test_leaving_gives_the_asking_up(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
         d.hit("r")
-        await d.until_shown("asked 1 of 3")
+        await d.until_shown("queried 1 of 3")
         await d.press("q")
         await d.settle()
         assert d.shows(ReviewScreen)
@@ -116,11 +116,14 @@ def test_asking_that_has_run_for_a_while_is_cancelled_after_a_question(tmp_path:
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
         d.hit("r")
-        await d.until_shown("asked 1 of 3", "being asked")
+        await d.until_shown("queried 1 of 3", "querying")
         begun = d.app.modules_controller.started_at
         assert begun is not None
         d.app.setup = replace(d.app.setup, now=lambda: begun + timedelta(seconds=6))
-        for key, asked in (("escape", "Cancel what is being asked?"), ("q", "Leave, and cancel what is running?")):
+        for key, asked in (
+            ("escape", "Cancel the running queries?"),
+            ("q", "Cancel the running operation and go back?"),
+        ):
             await d.press(key)
             assert asked in d.prose
             await d.press("escape")
@@ -153,22 +156,20 @@ def test_keys_that_do_nothing_say_why(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
         assert "main.tf:5" in d.text
-        assert "What could not be read" in d.text
-        assert "the others are listed all the same; r reads them again" in d.prose
+        assert "Read error" in d.text
+        assert "still listed; press r to reload" in d.prose
         for key, why in (
-            ("a", "no call is selected"),
-            ("p", "no call is selected"),
-            ("A", "nothing can be accepted together"),
-            ("P", "nothing can be pinned; ask first"),
+            ("a", "select a module call first"),
+            ("p", "select a module call first"),
+            ("A", "no modules can be accepted in bulk"),
+            ("P", "no modules can be pinned; press r"),
         ):
             await d.press(key)
             assert why in d.lines[-1]
         await d.press("j", "a")
-        assert "part of the package that calls it, so that there is nothing to accept" in d.lines[-1]
-        await d.run_from_palette(
-            "Ask what all", "Ask what all sources mean today; where nothing could be read, read again"
-        )
-        await d.until(lambda: "asked: each call says what it means today" in d.lines[-1])
+        assert "nothing to accept:" in d.lines[-1]
+        await d.run_from_palette("Query all", "Query all module sources, or reload after a read error")
+        await d.until(lambda: "finished querying sources" in d.lines[-1])
 
     drive(modules_app(folder), scenario, size=(120, 40))
 
@@ -181,16 +182,16 @@ def test_it_says_that_it_reads_that_there_is_nothing_and_that_something_cannot_b
         await d.press("M")
         assert f"Reading the module calls in {folder}" in "".join(d.prose.splitlines())
         await d.press("a")
-        assert "no module call is on the screen" in d.lines[-1]
+        assert "no module calls are listed" in d.lines[-1]
         files.may_read.set()
         await d.settle()
-        assert "The modules cannot be judged" in d.text
-        assert "there is no block “modul” here" in d.prose
+        assert "Cannot check the modules" in d.text
+        assert "“modul”" in d.prose
         lock_in(folder).unlink()
         (folder / "main.tf").write_text("# nothing\n")
         await d.press("r")
         await d.settle()
-        assert "calls no module" in d.prose
+        assert "No module calls in" in d.prose
         (folder / "main.tf").write_text(MAIN)
         await d.press("r")
         await d.settle()
@@ -209,7 +210,7 @@ def test_the_list_of_lock_files_opens_them_for_the_selected_file() -> None:
         folder = d.app.files.current.parent
         await opened_modules(d)
         assert d.shows(ModulesScreen)
-        assert f"there is no folder “{folder}”" in d.prose
+        assert f"directory “{folder}” not found" in d.prose
         await d.press("escape")
         assert d.shows(FilesScreen)
 
@@ -219,7 +220,7 @@ def test_the_list_of_lock_files_opens_them_for_the_selected_file() -> None:
 def test_in_a_folder_without_a_configuration_nothing_is_said_of_other_files(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
-        assert "there is no configuration in it → r reads it again" in d.prose
+        assert "no configuration files found → press r to reload" in d.prose
 
     drive(modules_app(tmp_path), scenario, size=(120, 40))
 
@@ -228,7 +229,7 @@ def test_without_a_configuration_the_key_says_so() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("M")
         assert d.shows(ReviewScreen)
-        assert "there is no configuration here to look at" in d.lines[-1]
+        assert "no configuration is available" in d.lines[-1]
 
     drive(app_of(every_verdict()), scenario)
 

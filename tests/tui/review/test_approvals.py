@@ -36,15 +36,15 @@ def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:
         await d.settle()
         assert MADE_UP.text in d.text
         await d.press("enter", "enter")
-        assert "a reason is needed" in d.text
+        assert "enter a reason" in d.text
         await d.fill("built by us")
         await d.press("enter")
         await d.fill("2026-13-01")
         await d.press("enter")
-        assert "a day is written YYYY-MM-DD" in d.text
+        assert "enter the date as YYYY-MM-DD" in d.text
         await d.fill("2026-05-31")
         await d.press("enter")
-        assert "that day is over: it is 2026-06-01 in UTC" in d.text
+        assert "in the past (today is 2026-06-01 in UTC)" in d.text
         await d.fill("2026-12-31")
         await d.press("enter")
         await d.reach(FileDiffScreen)
@@ -79,7 +79,7 @@ def test_a_record_in_a_file_that_was_signed_says_that_it_has_to_be_signed_again(
         await d.press("right", "enter")
         await d.settle()
         assert MADE_UP.text in kept.approvals.decode()
-        assert "sign it again with the command approve-sign" in d.text
+        assert "sign it again with the `approve-sign` command" in d.text
 
     drive(change_app(kept), scenario)
 
@@ -88,14 +88,14 @@ def test_an_approved_finding_alone_leaves_nothing_to_object_to() -> None:
     kept = keeper(policy=b"", approvals=record(ANVIL, MADE_UP) + record(GAUGE, NOBODYS))
 
     async def scenario(d: Driver) -> None:
-        assert "Nothing to object to" in d.text
+        assert "Passed" in d.text
         assert "✓ 2 approved" in d.text
         await d.press("slash")
         await d.fill("verdict:approved")
         await d.press("enter")
         assert "2 of" in d.text
         await d.press("enter")
-        assert "unexplained, approved on record" in d.text
+        assert "unexplained, approved" in d.text
 
     drive(change_app(kept, against=""), scenario)
 
@@ -106,19 +106,19 @@ def test_what_a_record_cannot_accept_says_why_and_where_git_is_silent_a_name_is_
     async def scenario(d: Driver) -> None:
         # A range of a provider whose signing key has changed.
         await d.press("x", "j", "R")
-        assert "a record accepts one hash at a time" in d.lines[-1]
+        assert "must be approved one at a time" in d.lines[-1]
         await d.press("x", *TO_ANVIL, "j", "R")
-        assert "this hash is confirmed and the policy requires no more" in d.lines[-1]
+        assert "needs no approval" in d.lines[-1]
         assert d.shows(ReviewScreen)
         await d.press("k", "R")
         await d.settle()
         assert d.shows(ApprovalScreen)
-        assert "git does not know who you are" in d.prose
+        assert "Enter your name for the approval" in d.prose
         assert "user.name" in d.prose
         await d.press("enter")
         await d.fill("built by us")
         await d.press("enter", "enter")
-        assert "a name is needed" in d.text
+        assert "enter your name" in d.text
         assert "built by us" in d.text
         await d.fill("Ada \u202eExample")
         await d.press("enter", "enter", "enter")
@@ -156,7 +156,7 @@ def test_one_hash_of_an_alarmed_provider_can_be_recorded_and_the_alarm_stays() -
     async def scenario(d: Driver) -> None:
         await d.press("enter", "R")
         await d.settle()
-        assert "The signing key has changed. A record does not make that any better." in d.text
+        assert "The signing key has changed. An approval does not resolve that finding." in d.text
         await d.fill("x")
         await d.press("enter", "enter")
         await d.reach(FileDiffScreen)

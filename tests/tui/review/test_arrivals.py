@@ -132,7 +132,7 @@ def test_what_is_accepted_was_suggested_when_the_key_was_pressed() -> None:
         await at_the_gate(d, audit)
         everything_arrives_just_now(d)
         await d.press("A")
-        assert "came in just now" in d.text
+        assert "that just appeared" in d.text
         assert not d.review.decisions.current
         await time_passes(d)
         await d.press("A")
@@ -147,7 +147,7 @@ def test_the_palette_decides_what_was_seen_before_it_was_opened() -> None:
     async def scenario(d: Driver) -> None:
         await at_the_gate(d, audit)
         await at(d, SUSPECT)
-        await d.open_palette("keep, add, drop", "Decide this hash or the marked range: keep, add, drop")
+        await d.open_palette("keep, add or drop", "Keep, add or drop this hash or the marked range")
         everything_arrives_just_now(d)
         await d.handled()
         await d.press("enter")

@@ -51,9 +51,9 @@ def test_where_the_base_cannot_be_read_nothing_is_told_as_unchanged_and_nothing_
         assert len(get_visible_providers(d.state, d.review)) == len(d.review.providers)
         assert "Chg" not in d.text
         await d.press("v")
-        assert "there is nothing to compare with; b chooses a revision" in d.lines[-1]
+        assert "press b to choose" in d.lines[-1]
         await d.press("i")
-        assert "before not known: the lock file cannot be read at origin/main" in d.prose
+        assert "before unknown (the lock file cannot be read) at origin/main" in d.prose
 
     drive(change_app(keeper(bases={BASE: None}, unreadable="it cannot be read")), scenario, size=(120, 40))
 
@@ -69,7 +69,7 @@ def test_the_title_the_answer_and_the_list_tell_the_change_and_what_is_gone() ->
         await d.press("h", "end", "down")
         assert d.provider.address != LANTERN.address
         await d.press("i", "end")
-        assert "acme/lantern 5.1.0 is not locked any more" in d.text
+        assert "acme/lantern 5.1.0 was removed from the lock file" in d.text
 
     drive(change_app(), scenario, size=(130, 36))
 
@@ -106,7 +106,7 @@ def test_an_alarmed_provider_is_never_accepted_in_bulk_and_says_why() -> None:
     async def scenario(d: Driver) -> None:
         assert d.provider.address == KILN.address
         await d.press("a")
-        assert "the signing key has changed" in d.text
+        assert "the signing key changed" in d.text
         await d.press("A")
         assert {key.address for key in d.review.decisions.current} == {str(GAUGE.address)}
         # The whole range is dropped by the first space; the second would keep it, which is refused to all of them, and
@@ -114,14 +114,17 @@ def test_an_alarmed_provider_is_never_accepted_in_bulk_and_says_why() -> None:
         await d.press("g", "x", "G", "space", "space")
         decided = {made for key, made in d.review.decisions.current.items() if key.address == str(KILN.address)}
         assert decided == {Decision.UNDECIDED}
-        assert "undecided: 7 hashes; keep left out: a finding is kept one by one only" in d.text
+        assert "undecided: 7 hashes; “keep” skipped: findings must be kept individually" in d.text
 
     drive(change_app(), scenario, size=(80, 24))
 
 
 def test_a_count_of_a_change_is_a_filter_and_a_changed_policy_is_on_the_banner() -> None:
     async def scenario(d: Driver) -> None:
-        assert "✗ the policy .lockwarden.hcl changes together with the lock file (and 1 more, i tells all)" in d.text
+        assert (
+            "✗ the policy .lockwarden.hcl changes together with the lock file (and 1 more, press i to see all)"
+            in d.text
+        )
         assert "  review the policy on its own first" in d.text
         assert "✗ 1 approvals changed" in d.text
         y, line = next((y, line) for y, line in enumerate(d.lines) if "1 new signer" in line)
@@ -147,14 +150,14 @@ def test_b_offers_revisions_and_compares_with_the_chosen_one_until_nothing_is_ch
         assert "against" not in d.lines[0]
         assert "Chg" not in d.text
         await d.press("v")
-        assert "b chooses a revision" in d.lines[-1]
+        assert "press b to choose" in d.lines[-1]
         await d.press("b")
         await d.settle()
         assert d.shows(BasePickerScreen)
-        assert "HEAD  what is not committed yet" in d.text
+        assert "HEAD  uncommitted changes" in d.text
         assert "origin/main  the default branch" in d.text
         assert "4fc4a99  2026-04-02  Bump<U+202E> providers [/b]" in d.text
-        assert "nothing: review the whole lock file" not in d.text
+        assert "review the whole lock file" not in d.text
         await d.press("j", "enter")
         await d.settle()
         assert d.app.session.base == BASE
@@ -194,7 +197,7 @@ def test_a_revision_can_be_typed_and_one_that_is_not_there_changes_nothing() -> 
     async def scenario(d: Driver) -> None:
         await d.press("b")
         await d.settle()
-        assert "No revision has this lock file yet." in d.text
+        assert "This lock file has not been committed yet." in d.text
         await d.press("tab")
         await d.fill("nowhere")
         await d.press("enter")
@@ -216,7 +219,7 @@ def test_a_revision_can_be_typed_and_one_that_is_not_there_changes_nothing() -> 
 
 def test_a_policy_that_cannot_be_read_is_named_with_its_line() -> None:
     async def scenario(d: Driver) -> None:
-        assert "✗ .lockwarden.hcl cannot be used" in d.text
+        assert "✗ Cannot load .lockwarden.hcl" in d.text
         assert "line 1" in d.text
 
     drive(change_app(keeper(policy=b'signing_key "ABCD" {\n  providers = ["*/*/*"]\n}\n')), scenario, size=(80, 24))
@@ -235,7 +238,7 @@ def test_at_no_size_a_verdict_or_the_loudest_count_is_cut() -> None:
             assert "✗ 1 signing key changed" in answer
             assert "…" not in answer.replace(" …", "")
             assert d.lines[-1].startswith(" space Decide  a Accept  w Write  K Keys")
-            assert "? Help  q Leave" in d.lines[-1]
+            assert "? Help  q Quit" in d.lines[-1]
 
     drive(change_app(), scenario, size=(100, 30))
 

@@ -25,7 +25,7 @@ async def a_count_is_a_filter_when_it_is_clicked_and_again_none(d: Driver) -> No
 
 async def a_count_that_no_list_can_be_narrowed_to_opens_what_it_counts(d: Driver) -> None:
     await d.press("space")
-    await d.click("#answer", offset=(d.lines[1].index("unwritten") + 1, 0))
+    await d.click("#answer", offset=(d.lines[1].index("unsaved") + 1, 0))
     assert d.shows(DiffScreen)
 
 
@@ -43,11 +43,11 @@ def test_a_count_of_all_files_lists_those_that_it_stands_for_until_esc() -> None
         assert f"1 of {len(everything)}" in d.text
         # What is selected stays listed, though its answer is another one meanwhile.
         assert OLD in replace(d.app.files, status_filter=str(ReviewStatus.FINDINGS)).listed
-        await choose(d, "with findings")
+        await choose(d, "3 failed")
         assert OLD not in d.app.files.listed
         assert PROD in d.app.files.listed
         assert d.app.files.current in d.app.files.listed
-        await choose(d, "with findings")
+        await choose(d, "3 failed")
         assert d.app.files.listed == everything
         await choose(d, "1 drifts")
         await d.press("escape")

@@ -34,15 +34,15 @@ def test_c_tells_the_selected_provider_first_then_the_others_with_why_not_and_wh
         first = d.provider.address.short
         await d.press("c")
         assert d.shows(CoverageScreen)
-        assert "Would a client install with this lock file?" in d.lines[0]
+        assert "Would `init` succeed with this lock file?" in d.lines[0]
         text = d.text
-        assert "2 providers: ✗ 1 would fail somewhere" in text
+        assert "2 providers: ✗ 1 with failing installs" in text
         names = ["acme/disk 1.0.0", "acme/zeta 2.0.0"]
         assert min(names, key=text.index).startswith(first)
         row = next(line for line in d.lines if line.startswith("│ linux_amd64 "))
         assert "✓ accepted" in text
-        assert "+ accepted at install only" in text
-        assert "✗ refused" in row or "✗ refused" in text
+        assert "+ install only" in text
+        assert "✗ rejected" in row or "✗ rejected" in text
         assert f"from {MIRROR.id}" in text
         assert "→ " in text
         await d.press("question_mark")
@@ -61,7 +61,7 @@ def test_coverage_follows_the_audit() -> None:
         await d.press("c")
         await d.until_shown("… 1 not audited yet")
         await d.press("end")
-        await d.until_shown("… its audit has not ended yet")
+        await d.until_shown("… not audited yet")
         audit_of.gate.set()
         await d.settle()
         await d.until(lambda: "not audited yet" not in d.text)

@@ -58,7 +58,7 @@ def test_a_review_of_evidence_says_on_what_it_rests_and_how_old_that_is(key_make
         verdicts = {str(row.verdict) for provider in d.review.providers for row in provider.rows}
         assert verdicts == {"confirmed"}
         assert "3 days ago" in " ".join(d.text.split())
-        assert any("is evidence recorded on" in note for note in d.app.setup.notes)
+        assert any("using evidence bundle" in note for note in d.app.setup.notes)
 
     drive(app, scenario, settled=False)
 
@@ -89,12 +89,12 @@ def test_what_earlier_runs_kept_of_a_replaced_package_stands_among_everything_ab
         assert d.row.is_blocking
         await d.press("enter")
         await d.settle()
-        assert "What earlier runs kept of its package" in d.prose
-        assert f"was seen; locked are {suspect}" in d.prose
+        assert "Package cached by earlier runs" in d.prose
+        assert f"was seen. Locked hashes: {suspect}" in d.prose
         assert "a backfill found nothing at https://dl.example.test/one.zip on 2026-10-01" in d.prose
-        assert "? what is other today is not known: its bytes are not kept any more" in d.prose
+        assert "? cannot compare with the current package: its bytes are not kept any more" in d.prose
         await d.press("space", "z", "escape", "enter")
         assert asked[1:] == [asked[0]]
-        assert "what earlier runs kept cannot be used: the cache is gone" in d.lines[-1]
+        assert "cannot use the cached package: the cache is gone" in d.lines[-1]
 
     drive(app_of(every_verdict()), scenario, size=(140, 60))

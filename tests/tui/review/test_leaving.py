@@ -27,14 +27,14 @@ MIRROR = "https://new.example.test/"
 )
 def test_decisions_that_are_not_written_are_always_on_the_screen(size: tuple[int, int]) -> None:
     async def scenario(d: Driver) -> None:
-        assert "unwritten" not in d.text
+        assert "unsaved" not in d.text
         await d.press("space")
-        assert "● 1 decision unwritten" in d.text
+        assert "● 1 decision unsaved" in d.text
         assert "disowned" in d.text
         await d.press("d")
         assert d.shows(DiffScreen)
         await d.press("escape", "z")
-        assert "unwritten" not in d.text
+        assert "unsaved" not in d.text
 
     drive(app_of(every_verdict()), scenario, size=size)
 
@@ -45,8 +45,8 @@ def test_leaving_offers_to_write_to_leave_and_to_stay_and_each_key_does_what_it_
     async def scenario(d: Driver) -> None:
         await d.press("space", "q")
         assert d.shows(QuitScreen)
-        assert "1 decision would be lost" in d.text
-        for told in ("Stay (esc)", "Write (w)", "Leave (y)"):
+        assert "Quit without saving 1 decision?" in d.text
+        for told in ("Cancel (esc)", "Write (w)", "Quit (y)"):
             assert told in d.text
         await d.press("enter")
         assert d.shows(ReviewScreen)
@@ -95,7 +95,7 @@ def test_sources_that_nothing_was_asked_with_are_asked_about(discarded_entered: 
         await d.press("enter", "escape") if discarded_entered else await d.press("escape")
         await d.press("escape")
         assert d.shows(ChoiceScreen)
-        for told in ("Stay (esc)", "Ask (r)", "Discard (y)"):
+        for told in ("Keep editing (esc)", "Re-run audit (r)", "Discard (y)"):
             assert told in d.text
         await d.press("escape")
         assert d.shows(SourcesScreen)
@@ -139,7 +139,7 @@ def test_an_audit_that_has_run_for_a_while_is_cancelled_only_when_that_is_meant(
         await d.until_held(audit)
         await d.press("escape")
         assert d.shows(ChoiceScreen)
-        assert "Let it run (esc)" in d.text
+        assert "Keep running (esc)" in d.text
         await d.press("escape")
         assert d.phase() is Phase.RUNNING
         await d.press("escape", "y")

@@ -25,10 +25,10 @@ def test_in_the_list_of_providers_no_key_is_about_a_hash(size: tuple[int, int]) 
             assert not d.review.decisions.current
             assert d.state.anchor is None
             assert not d.app.clipboard
-            assert "the provider has the focus, and no hash: go to its hashes first" in d.prose
+            assert "select a hash first" in d.prose
             d.review_screen.note_user_input()
             await d.handled()
-            assert "the provider has the focus" not in d.prose
+            assert "select a hash first" not in d.prose
 
     drive(app_of(every_verdict()), scenario, size=size)
 
@@ -51,7 +51,7 @@ def test_the_screen_about_a_provider_decides_of_no_hash_and_says_so() -> None:
             await d.press(key)
             assert d.shows(DetailScreen)
             assert not d.review.decisions.current
-            assert "no hash is shown: go back, and open one with enter" in d.prose
+            assert "no hash is shown here; go back, select a hash and press enter" in d.prose
             await d.press("j")
             assert "no hash is shown" not in d.prose
 
@@ -66,13 +66,13 @@ def test_every_decision_is_told_with_its_hash_and_its_provider() -> None:
             ("space", f" keep {start}"),
             ("space", f" leave {start}"),
             ("z", f" undone: leave {start}"),
-            ("Z", f" done again: leave {start}"),
+            ("Z", f" redone: leave {start}"),
         ):
             await d.press(key)
             line = next(each for each in d.lines[-2:] if each.startswith(told))
             assert "of corp/edge" in f"{line.rstrip()} {d.lines[-1].strip()}"
         await d.press("A")
-        assert "hashes of" in d.prose
+        assert "accepted 7 hashes for 2 providers" in d.prose
         await d.press("z")
         assert any(each.startswith(" undone: add ") for each in d.lines[-2:])
 
@@ -91,7 +91,7 @@ def test_what_the_filter_hides_is_not_accepted() -> None:
         await d.write("verdict:confirmed")
         await d.press("enter", "A")
         assert not d.review.decisions.current
-        assert "which the list hides" in d.lines[-1]
+        assert "hidden hashes" in d.lines[-1]
         await d.press("escape", "A")
         assert str(EDGE.address) in {key.address for key in d.review.decisions.current}
 

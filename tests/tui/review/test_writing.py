@@ -19,9 +19,9 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 def test_many_findings_that_stay_are_all_named_around_the_difference() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("space", "d")
-        assert "and 2 more, named below the difference" in d.text
+        assert "and 2 more below the diff" in d.text
         await d.press("j", "k", "pagedown", "pageup")
-        assert d.text.count("disowned stays, undecided") == 7
+        assert d.text.count("disowned hash remains (undecided)") == 7
 
     drive(app_of(many(8, 4)), scenario, size=(120, 40))
 
@@ -63,19 +63,19 @@ def test_what_strips_protection_is_told_first_and_asked_once_more_by_name() -> N
     async def scenario(d: Driver) -> None:
         await drop_all(d, but=PLANTED.text)
         await d.press("w")
-        assert "✗ corp/edge: nobody vouches for what is left (1 hash)" in d.prose
-        assert "init would fail on" in d.prose
-        assert d.prose.index("nobody vouches") < d.prose.index("Writing adds 0 hashes and drops")
+        assert "✗ corp/edge: only 1 unverified hash would remain" in d.prose
+        assert "`init` would start to fail on" in d.prose
+        assert d.prose.index("would remain") < d.prose.index("Writing adds 0 hashes and drops")
         await d.press("right", "enter")
         assert d.shows(ConfirmScreen)
-        assert "This takes away the protection of corp/edge" in d.prose
+        assert "Remove checksum protection from corp/edge" in d.prose
         assert "Write corp/edge without protection" in d.prose
         await d.press("enter")
         await d.settle()
         assert not disk.saved
         await d.press("w", "right", "enter", "right", "enter")
         await d.settle()
-        assert "written" in d.lines[-1]
+        assert "wrote the lock file" in d.lines[-1]
 
     drive(app_of(every_verdict(), disk=disk), scenario, size=(80, 24))
     assert len(disk.saved) == 1
@@ -84,8 +84,8 @@ def test_what_strips_protection_is_told_first_and_asked_once_more_by_name() -> N
 async def dropping_every_hash_says_that_any_package_is_accepted(d: Driver) -> None:
     await drop_all(d)
     await d.press("d")
-    assert "no usable hash is left, so every client accepts any package for it" in d.prose
-    assert "init would fail" not in d.prose
+    assert "no usable hash would remain, so `init` would accept any package" in d.prose
+    assert "fail on" not in d.prose
 
 
 async def what_results_change_while_the_second_question_stands_is_looked_at_again(d: Driver) -> None:
@@ -94,19 +94,19 @@ async def what_results_change_while_the_second_question_stands_is_looked_at_agai
     d.app.decide(d.review.decisions.undo())
     await d.press("space", "right", "enter")
     assert d.shows(DiffScreen)
-    assert "look again" in d.prose
+    assert "review the diff again" in d.prose
 
 
 async def coverage_is_that_of_the_file_as_decided(d: Driver) -> None:
     await d.press("c")
-    assert "unwritten" not in d.text
+    assert "unsaved" not in d.text
     before = d.text
     await d.press("escape")
     await drop_all(d, but=PLANTED.text)
     await d.press("c")
     assert d.shows(CoverageScreen)
-    assert "decisions unwritten" in d.text
-    assert d.text.count("✗ refused") > before.count("✗ refused")
+    assert "including 6 unsaved decisions" in d.text
+    assert d.text.count("✗ rejected") > before.count("✗ rejected")
 
 
 def test_what_is_decided_is_written_and_nothing_else_and_can_be_taken_back_once_with_its_decisions_unwritten() -> None:
@@ -118,18 +118,18 @@ def test_what_is_decided_is_written_and_nothing_else_and_can_be_taken_back_once_
         await d.press("right", "enter")
         await d.settle()
         assert PLANTED not in {row.hash for row in d.provider.rows}
-        assert "written" in d.lines[-1]
+        assert "wrote the lock file" in d.lines[-1]
         assert not d.review.changes
         await d.press("z")
         assert d.shows(FileDiffScreen)
         assert f'+     "{PLANTED.text}",' in d.text
         await d.press("right", "enter")
         await d.settle()
-        assert "taken back" in d.lines[-1]
+        assert "reverted the lock file" in d.lines[-1]
         assert d.decided(HashKey.from_hash(d.review.providers[4].address, PLANTED)) is Decision.DROP
         assert len(d.review.changes) == 1
         await d.press("z", "z")
-        assert "nothing was decided yet" in d.lines[-1]
+        assert "nothing to undo" in d.lines[-1]
 
     drive(app_of(every_verdict(), disk=disk), scenario, size=(120, 40))
     line = f'    "{PLANTED.text}",\n'.encode()
@@ -147,17 +147,17 @@ def test_taking_back_a_write_that_gave_protection_is_warned_of_and_asked_about_o
         await d.press("a", "w", "right", "enter")
         await d.settle()
         await d.press("z")
-        told = "acme/null: no usable hash is left, so every client accepts any package for it"
-        assert d.prose.index("This takes the last write back") < d.prose.index(told) < d.prose.index("@@")
-        assert "leave the file as it is, unless this is what you want" in d.prose
-        assert "take decisions back" not in d.prose
-        assert "Take it back" in d.prose
+        told = "acme/null: no usable hash would remain, so `init` would accept any package"
+        assert d.prose.index("Reverts the last write") < d.prose.index(told) < d.prose.index("@@")
+        assert "cancel to leave the file unchanged" in d.prose
+        assert "to undo" not in d.prose
+        assert "Revert" in d.prose.split()
         await d.press("enter")
         await d.settle()
         assert len(disk.saved) == 1
         await d.press("z", "right", "enter")
         await d.settle()
-        assert "taken back" in d.prose
+        assert "reverted the lock file" in d.prose
 
     drive(app_of(every_verdict(), disk=disk), scenario, size=(80, 24))
     assert disk.saved[1:] == [data]
@@ -174,7 +174,7 @@ def test_a_file_that_is_no_longer_what_was_written_is_not_taken_back() -> None:
         await d.settle()
         await d.press("z")
         assert d.shows(ReviewScreen)
-        assert "no longer what was written" in d.lines[-1]
+        assert "has changed since it was written" in d.lines[-1]
 
     drive(app_of(every_verdict(), disk=disk), scenario)
     assert len(disk.saved) == 1
