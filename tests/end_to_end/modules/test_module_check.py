@@ -66,9 +66,9 @@ def test_a_tag_that_moves_is_a_finding_with_both_revisions_in_every_form_of_the_
     said = {form: (tmp_path / form).read_text() for form in forms} | {"json": done.out}
     for revision in (digest, commit, *moved):
         assert [form for form, text in said.items() if revision not in text] == []
-    assert "modules of .: Do not commit yet: module moved in oci: 2 errors, 4 module calls" in said["text"]
-    assert "  main.tf:2  oci  error: module moved: its source means something else" in said["text"]
-    assert "**Do not commit yet**: module moved in oci" in said["markdown"]
+    assert f'  --> main.tf:2\n   |\n 2 |   source = "{OCI}?tag=1.0.0"\n' in said["text"]
+    assert said["text"].count("error[module-moved]") == 2
+    assert said["markdown"].count("error[module-moved]") == 2
     suite = next(element for element in ET.fromstring(said["junit"]) if element.get("name") == "modules of .")
     assert (suite.get("tests"), suite.get("failures")) == ("4", "2")
     (run,) = json.loads(said["sarif"])["runs"]
@@ -90,7 +90,7 @@ def test_without_an_answer_nothing_is_settled_and_offline_nobody_is_asked(source
     sources.server.journal.clear()
     done = checked(tree, "--offline", "--base=HEAD", expected=3)
     assert codes(done) == open_ones
-    assert "nobody was asked, because of --offline" in done.out
+    assert "--offline" in done.out
     assert sources.server.journal.requests == ()
 
 
@@ -136,12 +136,12 @@ def test_a_byte_that_changed_in_an_installed_module_is_named_and_a_missing_one_i
     copy.write_text("# One\n")
     done = checked(tree, expected=1)
     assert codes(done) == {"vpc": ["module-changed"]}
-    assert "what is installed is not what was locked: main.tf is changed" in done.out
+    assert "main.tf was modified" in done.out
     copy.unlink()
     copy.parent.rmdir()
     done = checked(tree, expected=1)
     assert codes(done) == {"vpc": ["module-missing"]}
-    assert "there is no folder .terraform/modules/vpc" in done.out
+    assert "directory .terraform/modules/vpc" in done.out
 
 
 def test_one_module_is_explained(sources: Sources, tree: PullRequest) -> None:
@@ -152,9 +152,9 @@ def test_one_module_is_explained(sources: Sources, tree: PullRequest) -> None:
     out, _ = explained("--modules", "--explain=module.oci", expected=0)
     assert out.startswith(f".: tofu\n  ▲ main.tf:2  oci  named, mutable, oci\n      {OCI}?tag=1.0.0\n")
     assert f"      locked as {sources.shelf.tags['1.0.0']}, by" in out
-    assert "no configuration here calls a module “x”" in explained("--modules", "--explain=module.x", expected=2)[1]
-    assert "explained with --modules" in explained("--explain=module.oci", expected=2)[1]
-    assert "as text" in explained("--modules", "--format=json", "--explain=module.oci", expected=2)[1]
+    assert "“x”" in explained("--modules", "--explain=module.x", expected=2)[1]
+    assert "`--modules`" in explained("--explain=module.oci", expected=2)[1]
+    assert "--format text" in explained("--modules", "--format=json", "--explain=module.oci", expected=2)[1]
 
 
 def test_a_call_without_an_entry_is_a_finding_also_where_there_is_no_module_lock(

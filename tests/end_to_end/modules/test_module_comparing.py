@@ -69,7 +69,7 @@ def head(tree: PullRequest, text: str) -> None:
 
 def test_installed_copies_are_held_against_the_packages_of_their_sources(sources: Sources, tree: PullRequest) -> None:
     text = tree.lockwarden.run("modules", "--compare", folder=tree.folder, expected=0).out
-    assert text.count("what is installed is its package, file by file: h1:") == 3
+    assert sum("matches" in line and "h1:" in line for line in text.splitlines()) == 3
 
     modules = tree.folder / ".terraform" / "modules"
     for key in SOURCES:
@@ -78,13 +78,12 @@ def test_installed_copies_are_held_against_the_packages_of_their_sources(sources
     head(tree, f"{first}\n")
     done = tree.lockwarden.run("modules", "--compare", "--format=json", folder=tree.folder, expected=1)
     assert states(done.report) == {"oci": "different", "git": "locally changed", "zip": "different"}
-    assert done.out.count("main.tf is changed") == 6
+    assert done.out.count("main.tf was modified") == 6
     moved = sources.git.commit_files({"main.tf": "# two\n"})
     report = run(tree, "--compare", expected=1)
     assert states(report)["git"] == "other revision"
-    assert report["configurations"][0]["calls"][1]["comparison"]["reason"] == (
-        f"{first} is installed, and {moved} is meant today"
-    )
+    reason = report["configurations"][0]["calls"][1]["comparison"]["reason"]
+    assert reason.index(first) < reason.index(moved)
     (modules / "git" / "main.tf").write_text("# two\n")
     (modules / "git" / ".hidden").unlink()
     assert states(run(tree, "--compare", expected=1))["git"] == "equal"
@@ -179,7 +178,7 @@ def test_modules_of_registries_and_behind_pages_are_held_against_what_they_lead_
     for each in found:
         named = "child/main.tf" if LED[each["key"]][2] else "main.tf"
         assert each["comparison"]["state"] == "different", each["key"]
-        assert each["comparison"]["differences"] == [f"{named} is changed"]
+        assert each["comparison"]["differences"] == [f"{named} was modified"]
 
     # What a change writes into the module lock is held against the packages, whatever is installed.
     tree.lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
@@ -202,12 +201,12 @@ def test_a_sub_directory_that_is_a_link_out_of_the_package_is_not_read(
     tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": call("link", source)})
     installed(tree.folder, {"link": source}, {"link": {"main.tf": "# main\n"}})
     (found,) = run(tree, "--compare", expected=3)["configurations"][0]["calls"]
-    assert found["comparison"]["reason"] == "a link in it leads out of it"
+    assert "symlink" in found["comparison"]["reason"]
 
 
 def test_what_is_new_in_a_package_is_shown_file_by_file(sources: Sources, tree: PullRequest) -> None:
     said = tree.lockwarden.run("modules", "--lock", "--diff", folder=tree.folder, expected=0).out
-    assert said.endswith("No source that is known to mean something else than what was locked\n")
+    assert said.splitlines()[-1].startswith("No ")
 
     before = sources.shelf.tags["1.0.0"]
     after = sources.push({"main.tf": b"# one\n# \x1b[2Jtwo\n", "new.bin": b"\0\1", ".hidden": b"hidden\n"})
@@ -217,12 +216,12 @@ def test_what_is_new_in_a_package_is_shown_file_by_file(sources: Sources, tree: 
     assert (oci["before"], oci["after"], oci["alike"]) == (before, after, 1)
     assert [(each["path"], each["change"], each["lines"], each["not_shown"]) for each in oci["files"]] == [
         ("main.tf", "changed", ["@@ -1 +1,2 @@", " # one", "+# \x1b[2Jtwo"], None),
-        ("new.bin", "added", [], "it is no text"),
+        ("new.bin", "added", [], "binary file"),
     ]
     assert (git["before"], git["after"]) == (first, second)
     assert {each["path"]: each["change"] for each in git["files"]} == {".hidden": "removed", "new.tf": "added"}
     said = tree.lockwarden.run("modules", "--diff", folder=tree.folder, expected=1).out
-    assert f"  - {before}\n  + {after}\n  2 files differ, 1 alike\n  changed: main.tf, 6 → 16 bytes\n" in said
+    assert f"  - {before}\n  + {after}\n  2 files differ, 1 unchanged\n  changed: main.tf, 6 → 16 bytes\n" in said
     assert "    +# <U+001B>[2Jtwo\n" in said
 
     # Nobody gives out the accepted package any more: the installed copy stands for it, and then the digests alone.
@@ -233,8 +232,8 @@ def test_what_is_new_in_a_package_is_shown_file_by_file(sources: Sources, tree: 
     assert oci["files"][0]["lines"]
     (tree.folder / ".terraform" / "modules" / "oci" / "main.tf").write_text("# changed\n")
     (oci,) = run(tree, "--diff", expected=1)["diffs"]
-    assert oci["before"] == f"{before}, by its digests"
-    assert oci["files"][0]["not_shown"] == "its text is not known any more"
+    assert oci["before"] == f"{before}, digests only"
+    assert oci["files"][0]["not_shown"] == "content no longer available"
 
 
 def test_what_git_fetches_runs_nothing_and_leads_nowhere(sources: Sources, tree: PullRequest) -> None:
@@ -248,8 +247,8 @@ def test_what_git_fetches_runs_nothing_and_leads_nowhere(sources: Sources, tree:
     (tree.folder / ".terraform" / "modules" / "git" / ".hidden").unlink()
     assert states(run(tree, "--compare", expected=0)) == {"git": "equal"}
     for files, why in (
-        ({"out.link": "/etc/passwd"}, "a link in it leads out of it"),
-        ({"big.bin": "version https://git-lfs.github.com/spec/v1\noid x\n"}, "git LFS"),
+        ({"out.link": "/etc/passwd"}, "symlink"),
+        ({"big.bin": "version https://git-lfs.github.com/spec/v1\noid x\n"}, "LFS"),
     ):
         sources.git.commit_files({**evil, **files})
         (found,) = run(tree, "--compare", expected=3)["configurations"][0]["calls"]

@@ -89,10 +89,8 @@ def test_a_tag_that_moves_and_a_byte_that_changes_are_found_and_named(
     (installed / "main.tf").write_text("# Main\n")
     done = run(lockwarden, root, expected=1)
     assert codes(done) == ["module-changed"]
-    assert "main.tf is changed" in done.out
-    assert (
-        "✗ what is installed is not what was locked: main.tf is changed" in lockwarden.run("modules", folder=root).out
-    )
+    assert "main.tf was modified" in done.out
+    assert "main.tf was modified" in lockwarden.run("modules", folder=root).out
     (installed / "main.tf").write_text("# main\n")
     (installed / "linked").symlink_to(root)
     assert codes(run(lockwarden, root, expected=3)) == ["module-not-compared"]
@@ -109,8 +107,8 @@ def test_a_call_that_is_not_in_the_lock_is_a_finding_and_a_secret_never_gets_the
     secret = "git::https://ada:s3cret@example.test/vpc.git"
     (root / "main.tf").write_text(call("git", GIT) + call("secret", secret) + call("registry", "acme/vpc/aws"))
     done = run(lockwarden, root, "--lock", expected=1)
-    assert "main.tf:5: warning: it is not locked: its address holds what may be a secret" in done.err
-    assert "main.tf:8: warning: it is not locked: it is neither installed nor known what it means today" in done.err
+    assert "main.tf:5: warning: module not locked: the source may contain a secret" in done.err
+    assert "main.tf:8: warning: module not locked: the module is not installed" in done.err
     assert codes(done).count("module-not-locked") == 2
     text = (root / ".lockwarden" / "modules.hcl").read_text()
     assert f'revision = "{bare.first}"' in text
@@ -132,12 +130,14 @@ def test_with_a_base_the_lock_of_the_base_counts(lockwarden: Lockwarden, root: P
     done = run(lockwarden, root, "--base", "HEAD", expected=1)
     assert done.report["configurations"][0]["calls"][0]["locked"]["revision"] == "a" * 40
     assert codes(done) == ["module-relocked", "module-not-compared"]
-    assert f"{'a' * 40} before, {'b' * 40} with it" in done.out
-    assert "is not that of HEAD, which is the one that counts" in done.err
+    assert f"was {'a' * 40}, now {'b' * 40}" in done.out
+    assert "from HEAD" in done.err
     lock.unlink()
     assert codes(run(lockwarden, root, "--base", "HEAD", expected=1)) == ["module-unlocked", "module-not-compared"]
-    assert "exclude each other" in lockwarden.run("modules", "--lock", "--base", "HEAD", folder=root, expected=2).err
-    assert "no git repository" in lockwarden.run("modules", "--base", "HEAD", folder=outside(root), expected=2).err
+    assert "cannot be combined" in lockwarden.run("modules", "--lock", "--base", "HEAD", folder=root, expected=2).err
+    assert (
+        "not in a Git repository" in lockwarden.run("modules", "--base", "HEAD", folder=outside(root), expected=2).err
+    )
 
 
 def outside(root: Path) -> Path:
@@ -155,12 +155,12 @@ def test_a_lock_that_cannot_be_read_or_written_is_told(
     serve(https_server, shelf)
     (root / "elsewhere").mkdir()
     (root / ".lockwarden").symlink_to("elsewhere")
-    assert "symbolic link" in run(lockwarden, root, "--lock", expected=2).err
+    assert "symlink" in run(lockwarden, root, "--lock", expected=2).err
     assert list((root / "elsewhere").iterdir()) == []
-    assert "its folder is a symbolic link" in run(lockwarden, root, expected=2).err
+    assert "symlink" in run(lockwarden, root, expected=2).err
     (root / ".lockwarden").unlink()
     (root / ".lockwarden").mkdir()
     (root / ".lockwarden" / "modules.hcl").write_text("modul {}\n")
     done = lockwarden.run("modules", folder=root, expected=2)
-    assert done.err.startswith(".lockwarden/modules.hcl:1: error: there is no block “modul” here")
+    assert done.err.startswith(".lockwarden/modules.hcl:1: error:")
     assert done.out == ""

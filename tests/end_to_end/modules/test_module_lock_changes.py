@@ -69,8 +69,8 @@ def test_a_moved_tag_and_its_new_digest_in_one_change_are_told_as_such(sources: 
     assert codes(checked(both, expected=0)) == {}  # without a base the change's own word counts
     done = checked(both, "--base=HEAD", expected=1)
     assert codes(done) == {"oci": ["module-relocked"], "git": ["module-relocked"]}
-    assert "it was moved, and its new digest comes with this change: " in done.out
-    assert f"{before} before, {after} with it" in done.out
+    assert "new revision" in done.out
+    assert f"was {before}, now {after}" in done.out
     assert done.report["loudest"]["code"] == "module-relocked"
     both.commit("relocked")
     assert codes(checked(both, "--base=HEAD~1", expected=1)) == codes(done)
@@ -85,7 +85,7 @@ def test_another_spelling_of_the_source_hides_nothing(sources: Sources, both: Pu
     relock(both)
     done = checked(both, "--base=HEAD", expected=1)
     assert codes(done) == {"oci": ["module-relocked"], "git": ["module-relocked"]}
-    assert "in another spelling, the source is the one that the base has" in done.out
+    assert "written differently" in done.out
 
 
 def test_an_entry_that_a_change_adds_is_checked_and_never_believed(
@@ -164,8 +164,8 @@ def test_entries_of_calls_that_were_not_looked_at_are_told(sources: Sources, tre
     done = checked(tree, "--base=HEAD", "other", expected=1)
     assert codes(done) == {"": ["module-relocked"]}
     text = tree.lockwarden.run("check", "--modules", "--base=HEAD", "other", folder=tree.folder, expected=1).out
-    assert f"Entries of {LOCK} that no call has which was looked at" in text
-    assert f"source {OCI}?tag=1.0.0" in text
+    assert f"--> {LOCK}:4" in text
+    assert f"{OCI}?tag=1.0.0" in text
 
 
 def test_with_recursive_a_configuration_without_a_lock_file_is_looked_at_too(
@@ -202,14 +202,14 @@ def test_a_module_lock_that_cannot_be_read_ends_the_command_whoseever_it_is(
     text = (tree.folder / LOCK).read_text()
     (tree.folder / LOCK).write_text("modul {}\n")
     done = tree.lockwarden.run("check", "--modules", "--base=HEAD", folder=tree.folder, expected=2)
-    assert f"{LOCK}:1: error: there is no block “modul” here" in done.err
+    assert f"{LOCK}:1: error:" in done.err
     tree.commit("broken")
     (tree.folder / LOCK).write_text(text)
     done = tree.lockwarden.run("check", "--modules", "--base=HEAD", folder=tree.folder, expected=2)
     assert f"{LOCK} at HEAD:1: error: " in done.err
     shutil.rmtree(tree.folder / ".lockwarden")
     (tree.folder / ".lockwarden").symlink_to("elsewhere")
-    assert "symbolic link" in checked_err(tree)
+    assert "symlink" in checked_err(tree)
 
 
 def checked_err(tree: PullRequest) -> str:

@@ -51,11 +51,11 @@ def test_over_https_it_tells_what_it_got_and_how_to_pin_it(
     done = got(lockwarden, place, f"oci://{HOST}/mods/vpc//child", expected=0)
     assert f"  manifest {digest}\n" in done.out
     assert f"  package  {digest_of(ZIP)}, {len(ZIP)} bytes, 4 files\n" in done.out
-    assert "  the module lies in m/child\n" in done.out
-    assert f"  the same for ever: oci://{HOST}/mods/vpc//child?digest={digest}\n" in done.out
+    assert "  module directory: m/child\n" in done.out
+    assert f"  pinned source: oci://{HOST}/mods/vpc//child?digest={digest}\n" in done.out
     assert lockwarden.run("hash", "m", folder=place).out.split()[1] in done.out
     again = got(lockwarden, place, f"oci://{HOST}/mods/vpc?digest={digest}", expected=2)
-    assert "m is there already" in again.err
+    assert "m already exists" in again.err
 
 
 def test_the_credentials_of_the_configuration_open_the_registry_and_show_nowhere(
@@ -65,7 +65,7 @@ def test_the_credentials_of_the_configuration_open_the_registry_and_show_nowhere
     module(shelf, ZIP)
     gate = TokenGate(behind=serve(https_server, shelf), realm=f"https://{HOST}/token")
     https_server.serve(gate.respond)
-    assert "gives no token" in got(lockwarden, place, expected=3).err
+    assert "requires credentials" in got(lockwarden, place, expected=3).err
     file = configured(lockwarden, HOST, PASSWORD)
     done = got(lockwarden, place, expected=0)
     assert str(file) in done.out
@@ -75,7 +75,11 @@ def test_the_credentials_of_the_configuration_open_the_registry_and_show_nowhere
 @pytest.mark.parametrize(
     ("change", "code", "says"),
     [
-        (lambda path, it: Response(status=200, body=it.body[:-1]) if "/blobs/" in path else it, 1, "bytes arrived"),
+        (
+            lambda path, it: Response(status=200, body=it.body[:-1]) if "/blobs/" in path else it,
+            1,
+            f"{len(ZIP) - 1} bytes",
+        ),
         (
             lambda path, it: Response(status=200, body=it.body[:-1] + b"!") if "/blobs/" in path else it,
             1,
@@ -94,7 +98,7 @@ def test_the_credentials_of_the_configuration_open_the_registry_and_show_nowhere
         (
             lambda path, it: it if "/blobs/" in path else Response(status=200, headers=it.headers[:1], body=it.body),
             1,
-            "resolving tag: the client cannot resolve the tag latest",
+            "Docker-Content-Digest",
         ),
     ],
     ids=["cut", "changed", "longer", "down", "refused", "a web page", "no digest"],
@@ -114,12 +118,12 @@ def test_whatever_the_registry_does_wrong_nothing_is_left_behind(
 @pytest.mark.parametrize(
     ("content", "says"),
     [
-        (zipped({"a": b"x", "a/b": b"x"}), "it cannot be unpacked: a name is a file and a folder"),
-        (zipped({"a/b": b"x", "a": b"x"}), "it cannot be unpacked: Is a directory"),
+        (zipped({"a": b"x", "a/b": b"x"}), "both a file and a directory"),
+        (zipped({"a/b": b"x", "a": b"x"}), "Is a directory"),
         (zipped({"main.tf": b"x", "a/../../../evil.tf": b"x"}), "entry contains"),
         (zipped({"main.tf": b"x", "..\\evil.tf": b"x"}), "entry contains"),
-        (lambda: zipped({"main.tf": b"x", "zeros": bytes(70 * 1024 * 1024)}), "as only a zip bomb does"),
-        (b"junk" + ZIP, "bytes lie before the archive begins"),
+        (lambda: zipped({"main.tf": b"x", "zeros": bytes(70 * 1024 * 1024)}), "zip bomb"),
+        (b"junk" + ZIP, "4 unexpected bytes"),
         (zipped({"/": b""}) + b"", ""),
     ],
     ids=["file then folder", "folder then file", "climbing inside", "backslash", "bomb", "prefix", "root"],
@@ -176,12 +180,12 @@ def test_links_duplicates_and_special_bits_become_plain_files(
 @pytest.mark.parametrize(
     ("below", "code", "says"),
     [
-        ("child", 0, "the module lies in m/child"),
-        ("ch*d", 0, "the module lies in m/child"),
-        ("c*ld/deep", 0, "the module lies in m/child/deep"),
+        ("child", 0, "module directory: m/child"),
+        ("ch*d", 0, "module directory: m/child"),
+        ("c*ld/deep", 0, "module directory: m/child/deep"),
         ("c*", 1, "matches multiple paths"),
-        ("*.tf", 1, "is no folder"),
-        ("c[h]ild", 1, "is a pattern that is not read here"),
+        ("*.tf", 1, "not a directory"),
+        ("c[h]ild", 1, "unsupported glob"),
         ("main.tf/x", 1, "not found"),
     ],
 )
@@ -209,13 +213,13 @@ def test_a_place_that_is_taken_or_cannot_be_had_is_told_before_anything_is_asked
     (place / "link").symlink_to("nowhere")
     source = f"oci://{HOST}/mods/vpc"
     for target, why in (
-        ("full", "full is there already"),
-        ("file", "file is there already"),
-        ("link", "link is there already"),
-        (".", "is there already"),
-        ("gone/m", "nothing can be written to"),
-        ("file/m", "nothing can be written to"),
-        ("", "a folder is needed"),
+        ("full", "full already exists"),
+        ("file", "file already exists"),
+        ("link", "link already exists"),
+        (".", "already exists"),
+        ("gone/m", "cannot write"),
+        ("file/m", "cannot write"),
+        ("", "required"),
     ):
         done = lockwarden.run("get", source, target, folder=place, expected=2)
         assert why in done.err
@@ -223,7 +227,7 @@ def test_a_place_that_is_taken_or_cannot_be_had_is_told_before_anything_is_asked
     (place / "inside").mkdir()
     (place / "modules").symlink_to("inside")
     done = lockwarden.run("get", source, "modules/vpc", folder=place, expected=2)
-    assert "is a symbolic link in the working tree" in done.err
+    assert "symlink" in done.err
     assert list((place / "inside").iterdir()) == []
     assert https_server.journal.requests == ()
 

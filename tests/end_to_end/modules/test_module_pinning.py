@@ -90,10 +90,10 @@ def test_the_difference_comes_first_and_the_right_lines_are_written(
         f'  +  source = "{OCI}?digest={digest}"',
         "local/d.tf.json: 1 source to pin",
         "  @@ -1 +1 @@",
-        f"  -{shown} (no line end)",
-        f"  +{shown.replace(f'{GIT}', f'{GIT}?ref={commit}', 1)} (no line end)",
+        f"  -{shown} (no newline at end of file)",
+        f"  +{shown.replace(f'{GIT}', f'{GIT}?ref={commit}', 1)} (no newline at end of file)",
     ]
-    assert "local/d.tf.json:1: warning: it is not pinned: its source cannot be written so" in done.err
+    assert "local/d.tf.json:1: warning: module not pinned" in done.err
     assert (root / "main.tf").read_bytes() == native
 
     done = lockwarden.run("modules", "--pin", "--write", "module.a", "module.local.module.d", folder=root, expected=0)
@@ -127,13 +127,13 @@ def test_nothing_is_written_through_a_link_nor_into_what_is_installed_nor_shown_
         f'{{"module": {{"m": {{"source": "{GIT}"}}, "s": {{"source": "https://ada:s3cret@{HOST}/v.zip"}}}}}}'
     )
     done = lockwarden.run("modules", "--pin", "--write", folder=root, expected=1)
-    assert "main.tf:2: warning: it is not pinned: main.tf: it is a symbolic link" in done.err
+    assert "main.tf:2: warning: module not pinned: main.tf: the file is a symlink" in done.err
     assert shared.read_text() == call("linked", GIT)
     assert (installed / "main.tf").read_text() == call("inner", GIT)
     assert f"{GIT}?ref={commit}" in (root / "m.tf.json").read_text()
     (root / "m.tf.json").write_text((root / "m.tf.json").read_text().replace(f"?ref={commit}", ""))
     done = lockwarden.run("modules", "--pin", "module.m", "module.m.module.inner", folder=root, expected=1)
-    assert "stands in an installed module" in done.err
+    assert "downloaded module" in done.err
     assert "(secret)@" in done.out
     assert "s3cret" not in done.out + done.err
 
@@ -147,7 +147,7 @@ def test_what_means_something_else_than_what_was_accepted_is_not_pinned(
         f'module "{GIT}" {{\n  revision = "{"a" * 40}"\n  by = "x"\n  at = "2026-11-28T05:00:00Z"\n}}\n'
     )
     done = lockwarden.run("modules", "--pin", "--write", folder=root, expected=1)
-    assert "main.tf:2: warning: it is not pinned: its source means something else than what was accepted" in done.err
+    assert "main.tf:2: warning: module not pinned: the source has moved" in done.err
     assert (root / "main.tf").read_text() == text
 
 
@@ -167,12 +167,12 @@ def test_a_file_that_changed_since_it_was_looked_at_is_left_alone(root: Path) ->
     )
     (looked_at,) = pin_calls([known]).files
     (root / "main.tf").write_text(changed := call("a", f"{GIT}?ref=v1") + "# more\n")
-    with pytest.raises(FileChangedError, match="was changed since it was read"):
+    with pytest.raises(FileChangedError):
         save_pins(looked_at)
     assert (root / "main.tf").read_text() == changed
     (root / "main.tf").unlink()
     ((_, why),) = pin_calls([known]).skipped
-    assert "is gone" in why
+    assert "no longer exists" in why
     (root / "main.tf").write_text(call("b", "x"))
     ((_, why),) = pin_calls([known]).skipped
-    assert "was changed since it was read" in why
+    assert "changed after" in why

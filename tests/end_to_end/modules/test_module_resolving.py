@@ -68,13 +68,13 @@ def test_a_tag_that_moves_means_something_else_and_a_digest_or_commit_does_not(
     assert before["oci"]["resolved"] == {
         "revision": first,
         "package": digest_of(ZIP),
-        "how": "its tag 1.0.0",
+        "how": "tag 1.0.0",
         "pinned": f"{OCI}//child?digest={first}",
     }
     assert before["git"]["resolved"] == {
         "revision": bare.first,
         "package": None,
-        "how": "its tag v1.0.0",
+        "how": "tag v1.0.0",
         "pinned": f"{GIT}//child?ref={bare.first}",
     }
     assert before["pinned"]["resolved"]["pinned"] is None
@@ -95,8 +95,8 @@ def test_a_tag_that_moves_means_something_else_and_a_digest_or_commit_does_not(
         "local": None,
     }
     text = lockwarden.run("modules", "--resolve", folder=root, expected=0).out
-    assert f"      today {moved}: its branch" not in text
-    assert f"      today {moved}: its default branch\n        pinned: {GIT}?ref={moved}\n" in text
+    assert f"      resolves to {moved}: branch" not in text
+    assert f"      resolves to {moved}: the default branch\n        pinned: {GIT}?ref={moved}\n" in text
 
 
 def test_what_is_not_there_is_a_finding_and_what_did_not_answer_or_was_not_asked_is_open(
@@ -167,7 +167,7 @@ def test_offline_the_screen_asks_nobody(https_server: HttpsServer, lockwarden: L
         files.resolve(files.read(root, base="").listing, lambda answered, of: counts.append((answered, of)))
     )
     said = [listed_call.resolution for listed_call in listing.calls]
-    assert [isinstance(each, Unresolved) and "because of --offline" in each.reason for each in said] == [True] * 3
+    assert [isinstance(each, Unresolved) and "--offline" in each.reason for each in said] == [True] * 3
     assert counts == [(0, 3), (1, 3), (2, 3), (3, 3)]
     assert https_server.journal.requests == ()
 
@@ -276,18 +276,18 @@ def test_registries_and_pages_are_followed_to_what_they_lead_to(
     nothing = dict.fromkeys(("none", "unknown", "loop", "html", "nothing", "gone", "bucket"))
     found = {"git": bare.first, "page": archive, "direct": digest_of(b"direct"), "plain": archive}
     assert resolved == found | nothing
-    assert calls["git"]["resolved"]["how"] == f"version 1.2.0, which leads to {GIT}//child?ref=v1.0.0: its tag v1.0.0"
-    assert calls["page"]["resolved"]["how"].startswith("version 2.0.0, which leads to ")
+    assert calls["git"]["resolved"]["how"] == f"version 1.2.0, which points to {GIT}//child?ref=v1.0.0: tag v1.0.0"
+    assert calls["page"]["resolved"]["how"].startswith("version 2.0.0, which points to ")
     assert calls["page"]["resolved"]["pinned"] is None
     said = {key: [(each["code"], each["message"]) for each in call["problems"]] for key, call in calls.items()}
     for key, code, words in (
-        ("none", "module-absent", "has no version that fits “> 3”"),
-        ("unknown", "module-absent", "does not have a module"),
-        ("loop", "module-unresolved", "servers led on more than 10 times"),
-        ("html", "module-unresolved", "the list of versions of"),
-        ("nothing", "module-unresolved", "does not say where the package is"),
-        ("gone", "module-absent", "answered 404"),
-        ("bucket", "module-unresolved", "it cannot be resolved here: buckets are asked"),
+        ("none", "module-absent", "“> 3”"),
+        ("unknown", "module-absent", "not found"),
+        ("loop", "module-unresolved", "10"),
+        ("html", "module-unresolved", "version list"),
+        ("nothing", "module-unresolved", "location"),
+        ("gone", "module-absent", "404"),
+        ("bucket", "module-unresolved", "S3"),
     ):
         assert [each for each, message in said[key] if words in message] == [code], said[key]
     assert "t0ken" not in done.out + done.err
@@ -328,14 +328,14 @@ def test_a_module_that_a_registry_may_hide_without_credentials_is_open_and_its_w
         "public": "module-absent",
         "filtered": "module-unresolved",
     }
-    assert "; it may hide it" in found["hidden"][1]
-    assert "since no credentials were sent: add a credentials block" in found["hidden"][2]
-    assert "the server says “not for you”" in found["shut"][1]
-    assert found["shut"][2].startswith("add a credentials block for")
+    assert "private" in found["hidden"][1]
+    assert "TF_TOKEN_" in found["hidden"][2]
+    assert "“not for you”" in found["shut"][1]
+    assert found["shut"][2].startswith("add a `credentials` block for")
     assert found["filtered"][2].startswith("this registry needs no credentials")
     found = told(**{f"TF_TOKEN_{HOST.replace('.', '_')}": "t0ken"})
     assert found["hidden"][0] == "module-absent"
-    assert found["shut"][2] == f"renew the token for {HOST}, or check what it may read"
+    assert found["shut"][2] == f"renew the token for {HOST}, or check its permissions"
 
 
 def test_the_beginning_of_a_commit_is_found_at_the_end_of_a_branch_and_pinned(
@@ -347,4 +347,4 @@ def test_the_beginning_of_a_commit_is_found_at_the_end_of_a_branch_and_pinned(
     found = resolved(lockwarden, root, expected=3)
     assert found["short"]["class"] == "named, mutable"
     assert found["short"]["resolved"]["pinned"] == f"{GIT}?ref={bare.first}"
-    assert "the beginning of the ID of no commit" in found["other"]["problems"][0]["message"]
+    assert "“0123abc” does not match" in found["other"]["problems"][0]["message"]

@@ -99,7 +99,7 @@ def test_it_accepts_refuses_and_unpacks_as_the_client_did(
     if client["exit"] == 0:
         assert done.code == 0, done.err
         assert tree(tmp_path / "m") == {name: (mode, contents(name, source)) for name, mode in client["files"].items()}
-        lies_in = f"  the module lies in m/{client['folder']}\n"
+        lies_in = f"  module directory: m/{client['folder']}\n"
         assert (lies_in in done.out) is bool(client["folder"])
     else:
         assert done.code in {1, 2}

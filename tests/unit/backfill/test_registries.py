@@ -91,7 +91,7 @@ def test_a_file_that_is_gone_or_a_link_is_not_written(tmp_path: Path) -> None:
     with pytest.raises(FileChangedError):
         replace_metadata_file(path, b"{}", expected=data)
     assert elsewhere.read_bytes() == data
-    with pytest.raises(MetadataError, match="is a symbolic link, and was not followed"):
+    with pytest.raises(MetadataError, match="symlink"):
         read_metadata_bytes(path)
 
 
@@ -180,11 +180,11 @@ def test_a_worker_is_believed_only_what_it_was_asked_for() -> None:
     good = line_of(made_target)
     assert _validate_response(asked, msgspec.json.encode([good])) == (good,)
     for answer, words in (
-        (b"[]", "0 lines for 1 packages"),
-        (b"{", "no line of a journal"),
-        (msgspec.json.encode([good, good]), "nobody asked for it"),
-        (msgspec.json.encode([line_of(two)]), "nobody asked for it"),
-        (msgspec.json.encode([msgspec.structs.replace(good, size=0)]), "lacks a size or an h1"),
+        (b"[]", "0 results"),
+        (b"{", "malformed"),
+        (msgspec.json.encode([good, good]), "not requested"),
+        (msgspec.json.encode([line_of(two)]), "not requested"),
+        (msgspec.json.encode([msgspec.structs.replace(good, size=0)]), "size or h1"),
     ):
         with pytest.raises(ToolError, match=words):
             _validate_response(asked, answer)
@@ -193,11 +193,11 @@ def test_a_worker_is_believed_only_what_it_was_asked_for() -> None:
 def test_what_is_no_journal_is_told_at_once_and_one_that_came_with_a_checkout_is_refused(tmp_path: Path) -> None:
     path = tmp_path / "j.jsonl"
     os.mkfifo(path)
-    with pytest.raises(InputError, match="is no file"):
+    with pytest.raises(InputError, match="not a regular file"):
         read_journals([path])
     path.unlink()
     path.mkdir()
-    with pytest.raises(InputError, match="cannot be read"):
+    with pytest.raises(InputError, match="cannot read"):
         read_journals([path])
     path.rmdir()
     environ = {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
@@ -211,10 +211,10 @@ def test_what_is_no_journal_is_told_at_once_and_one_that_came_with_a_checkout_is
     git("init", "--quiet")
     reject_tracked_journal(path, environ)
     git("add", "j.jsonl")
-    with pytest.raises(InputError, match="is one that git tracks"):
+    with pytest.raises(InputError, match="tracked by Git"):
         reject_tracked_journal(path, environ)
     (tmp_path / ".git" / "HEAD").write_text("nonsense")
-    with pytest.raises(InputError, match="nobody knows who wrote the journal"):
+    with pytest.raises(InputError, match="cannot determine"):
         reject_tracked_journal(path, environ)
 
 
@@ -227,7 +227,7 @@ def test_a_size_that_the_registrys_tools_cannot_read_is_refused(number: str) -> 
     with pytest.raises(MetadataError):
         read_metadata(data.replace(b'"size": 0', b'"size": ' + number.encode()), "x")
     line = encode_journal_line(line_of(target("w"))).replace(b'"size":', b'"size":' + number.encode() + b',"x":', 1)
-    with pytest.raises(MetadataError, match="the journal is damaged"):
+    with pytest.raises(MetadataError, match="j:1: corrupt"):
         read_journal(line, "j")
 
 
@@ -235,15 +235,15 @@ DEEP = b'{"x":' + b"[" * 100_000 + b"]" * 100_000 + b"}"
 
 
 def test_what_nests_without_end_is_refused_wherever_it_comes_from(tmp_path: Path) -> None:
-    with pytest.raises(MetadataError, match="the journal is damaged"):
+    with pytest.raises(MetadataError, match="j:1: corrupt"):
         read_journal(DEEP + b"\n", "j")
     Registry([target("w")]).write(tmp_path)
     (tmp_path / "versions_blacklist.json").write_bytes(DEEP)
     audit = MetadataAudit(tmp_path, display_path="x", now=datetime(2026, 1, 1, tzinfo=UTC))
-    with pytest.raises(MetadataError, match="not a list of versions"):
+    with pytest.raises(MetadataError, match="invalid version blacklist"):
         audit.check(None)
     with pytest.raises(MetadataError):
         read_metadata(DEEP, "x")
     for answer in (b"[" + DEEP + b"]", b"\xff"):
-        with pytest.raises(ToolError, match="no line of a journal"):
+        with pytest.raises(ToolError, match="malformed"):
             _validate_response(_Batch(packages=()), answer)

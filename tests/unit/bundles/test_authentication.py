@@ -33,9 +33,10 @@ def of(
     return authenticate_bundle(DATA, text, signers, name="evidence.tar", now=NOW)
 
 
-def test_nobody_has_signed_it() -> None:
+def test_unsigned_bundle_is_untrusted() -> None:
     told = authenticate_bundle(DATA, None, names(), name="evidence.tar", now=NOW)
-    assert (told.fingerprint, told.signer, told.untrusted_reason) == ("", "", "nobody has signed it")
+    assert (told.fingerprint, told.signer) == ("", "")
+    assert "not signed" in told.untrusted_reason
 
 
 @pytest.mark.parametrize("signer", [ALICE, ecdsa("nistp256"), security_key("sk-ssh-ed25519@openssh.com")])
@@ -52,12 +53,12 @@ def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
 @table(
     ("line", "doubt"),
     [
-        ("", "whom signers does not name for evidence@lockwarden"),
-        (f"alice {ALICE.public}", "whom signers does not name for evidence@lockwarden"),
-        (f'alice namespaces="git" {ALICE.public}', "whom signers does not name for evidence@lockwarden"),
-        (f'bob namespaces="{NAMESPACE}" {ed25519(b"x" * 32).public}', "whom signers does not name for"),
-        (f'alice namespaces="{NAMESPACE}",valid-before="20260531Z" {ALICE.public}', "does not name for this time"),
-        (f'alice namespaces="{NAMESPACE}",valid-after="20260602Z" {ALICE.public}', "does not name for this time"),
+        ("", "not allow for evidence@lockwarden"),
+        (f"alice {ALICE.public}", "not allow for evidence@lockwarden"),
+        (f'alice namespaces="git" {ALICE.public}', "not allow for evidence@lockwarden"),
+        (f'bob namespaces="{NAMESPACE}" {ed25519(b"x" * 32).public}', "not allow for"),
+        (f'alice namespaces="{NAMESPACE}",valid-before="20260531Z" {ALICE.public}', "expired or is not yet valid"),
+        (f'alice namespaces="{NAMESPACE}",valid-after="20260602Z" {ALICE.public}', "expired or is not yet valid"),
     ],
 )
 def test_whom_it_does_not_name_does_not_vouch_and_is_told(line: str, doubt: str) -> None:
@@ -70,25 +71,25 @@ def test_whom_it_does_not_name_does_not_vouch_and_is_told(line: str, doubt: str)
 def test_without_a_list_nobody_vouches_and_the_key_is_told() -> None:
     told = of(ALICE, None)
     assert (told.fingerprint, told.signer) == (ALICE.fingerprint, "")
-    assert "you named nobody" in told.untrusted_reason
+    assert "no allowed signers" in told.untrusted_reason
 
 
 def test_a_security_key_that_nobody_touched_does_not_vouch_at_all() -> None:
     signer = security_key("sk-ssh-ed25519@openssh.com", flags=0)
     told = of(signer, names(f'alice namespaces="{NAMESPACE}" {signer.public}'))
     assert (told.fingerprint, told.signer) == ("", "")
-    assert "nobody touched" in told.untrusted_reason
+    assert "user presence" in told.untrusted_reason
 
 
 def test_a_signature_for_something_else_or_over_something_else_is_refused() -> None:
     signers = names(f'alice namespaces="*" {ALICE.public}')
     for namespace in ("git", "approved-hashes@lockwarden", "file"):
-        with pytest.raises(InputError, match="and not for evidence"):
+        with pytest.raises(InputError, match=f"namespace “{namespace}”"):
             of(ALICE, signers, namespace=namespace)
-    with pytest.raises(InputError, match=r"evidence\.tar\.sig is not over evidence\.tar"):
+    with pytest.raises(InputError, match=r"evidence\.tar\.sig does not match evidence\.tar"):
         of(ALICE, signers, over=DATA + b"!")
     for broken in (b"", b"\xff\xfe", b"-----BEGIN SSH SIGNATURE-----\n"):
-        with pytest.raises(InputError, match="no whole armor"):
+        with pytest.raises(InputError, match="armor"):
             authenticate_bundle(DATA, broken, signers, name="evidence.tar", now=NOW)
 
 
@@ -97,7 +98,7 @@ def test_a_signature_for_something_else_or_over_something_else_is_refused() -> N
     [
         (timedelta(days=900), None, ""),
         (timedelta(days=7), 7, ""),
-        (timedelta(days=7, seconds=1), 7, "older than 7 days"),
+        (timedelta(days=7, seconds=1), 7, "7 days"),
         (timedelta(minutes=-5), 7, ""),
         (timedelta(minutes=-6), None, "in the future"),
     ],

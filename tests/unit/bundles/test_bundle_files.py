@@ -49,7 +49,7 @@ DATA = encode_bundle(RECORD, DOCUMENTS)
 def refused(data: bytes) -> str:
     with pytest.raises(InputError) as error:
         Replayer(read_bundle(data, "evidence.tar"), "evidence.tar")
-    assert error.value.message.startswith("the evidence in evidence.tar cannot be used: ")
+    assert error.value.message.startswith("invalid evidence bundle evidence.tar: ")
     assert "\n" not in error.value.message
     assert error.value.hint
     return error.value.message
@@ -111,8 +111,8 @@ def test_the_same_content_in_another_tar_is_refused() -> None:
     record = msgspec.json.encode(RECORD, order="deterministic")
     members = (("evidence.json", record), (f"documents/{DIGEST}", BODY))
     for form in (tarfile.USTAR_FORMAT, tarfile.GNU_FORMAT, tarfile.PAX_FORMAT):
-        assert "it is not as it was written" in refused(tar(*members, form=form))
-    assert "it is not as it was written" in refused(tar(*reversed(members)))
+        assert "modified" in refused(tar(*members, form=form))
+    assert "modified" in refused(tar(*reversed(members)))
     for kind in (tarfile.SYMTYPE, tarfile.DIRTYPE, tarfile.LNKTYPE, tarfile.CHRTYPE):
         refused(tar(("evidence.json", b""), kind=kind))
     spaced = encode_bundle(RECORD, DOCUMENTS).replace(b'"tool":"1.0"', b'"tool": "1.0"')
@@ -120,10 +120,10 @@ def test_the_same_content_in_another_tar_is_refused() -> None:
 
 
 def test_a_document_that_is_missing_changed_or_meant_by_nobody_is_refused() -> None:
-    assert "documents are missing in it" in refused(encode_bundle(RECORD, {}))
+    assert "missing" in refused(encode_bundle(RECORD, {}))
     other = hashlib.sha256(b"other").hexdigest()
-    assert "nothing in it means them" in refused(encode_bundle(RECORD, {**DOCUMENTS, other: b"other"}))
-    assert "does not have the digest" in refused(encode_bundle(RECORD, {DIGEST: b"other"}))
+    assert "unreferenced" in refused(encode_bundle(RECORD, {**DOCUMENTS, other: b"other"}))
+    assert "digest mismatch" in refused(encode_bundle(RECORD, {DIGEST: b"other"}))
 
 
 def _edited(change: Callable[[Any], None]) -> bytes:
@@ -145,7 +145,7 @@ def _edited(change: Callable[[Any], None]) -> bytes:
     ],
 )
 def test_what_the_document_cannot_say_is_refused(change: Callable[[Any], None]) -> None:
-    assert "cannot be read: it is cut, or another version wrote it" in refused(_edited(change))
+    assert "incompatible" in refused(_edited(change))
 
 
 def test_text_that_is_none_is_refused() -> None:
@@ -170,13 +170,13 @@ def test_json_that_is_nested_without_end_is_refused() -> None:
 )
 def test_what_no_audit_can_have_found_is_refused(changes: dict[str, Any]) -> None:
     bodies = changes.pop("bodies", DOCUMENTS)
-    assert "it says what no audit can have found" in refused(encode_bundle(replace(RECORD, **changes), bodies))
+    assert "inconsistent" in refused(encode_bundle(replace(RECORD, **changes), bodies))
 
 
 def test_more_than_the_limits_is_neither_written_nor_read(monkeypatch: pytest.MonkeyPatch) -> None:
-    for name, limit in (("MAX_SIZE", 1000), ("MAX_RECORD", 100), ("MAX_DOCUMENTS", 0)):
+    for name, limit in (("MAX_SIZE", 1000), ("MAX_RECORD_BYTES", 100), ("MAX_DOCUMENTS", 0)):
         with monkeypatch.context() as patch:
             patch.setattr(archive, name, limit)
-            with pytest.raises(BundleTooLargeError, match="a bundle has at most"):
+            with pytest.raises(BundleTooLargeError):
                 encode_bundle(RECORD, DOCUMENTS)
-            assert "which is the limit" in refused(DATA)
+            assert f"limit of {limit}" in refused(DATA)

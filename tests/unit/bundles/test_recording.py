@@ -92,7 +92,7 @@ def test_what_holds_a_secret_or_would_lose_bytes_that_count_is_withheld(stage: S
     data = made(record)
     assert SECRET.encode() not in data
     assert b"token=1" not in data
-    with pytest.raises(NoAnswerError, match="must not leave the machine") as error:
+    with pytest.raises(NoAnswerError, match="sensitive") as error:
         replayed(data, question(stage=stage))
     assert error.value.code is ProblemCode.NOT_IN_EVIDENCE
 
@@ -108,7 +108,7 @@ def test_where_a_secret_cannot_be_left_out_nothing_is_written() -> None:
     record = recorder()
     record.register_secret(SECRET)
     record.sources["mirror"] = SourceRecord(id="mirror", kind=SourceKind.NETWORK_MIRROR, location=f"https://{SECRET}/")
-    with pytest.raises(InputError, match="would hold a secret"):
+    with pytest.raises(InputError, match="secret"):
         made(record)
 
 

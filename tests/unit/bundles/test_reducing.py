@@ -88,7 +88,7 @@ def test_errors_lose_the_paths_of_the_machine_and_keep_what_servers_said() -> No
     assert redact_local_paths("https://h.example.test/home/ann/x of file:/home/ann/y", roots) == (
         "https://h.example.test/home/ann/x of file:(a local path)"
     )
-    said = "https://h.example.test/v2/ answered 404; the server says “no /v2/x here”"
+    said = "https://h.example.test/v2/ returned 404 (server message: “no /v2/x here”)"
     assert redact_local_paths(said, roots, "no /v2/x here") == said
     assert redact_local_paths(f"{said} in /home/ann/x", roots, "no /v2/x here") == f"{said} in (a local path)"
 

@@ -53,7 +53,7 @@ def test_an_override_replaces_what_it_says_and_nothing_else() -> None:
 def test_an_override_of_nothing_is_refused_by_the_client() -> None:
     call = one(native('module "m" {\n  source = "./a"\n}\n', override=True))
     assert call.classify(REGISTRY).pinning is Pinning.REFUSED
-    assert "no file has" in call.classify(REGISTRY).reason
+    assert "override" in call.classify(REGISTRY).reason
 
 
 def test_a_call_without_a_source_is_refused_by_the_client() -> None:
@@ -64,9 +64,9 @@ def test_a_call_without_a_source_is_refused_by_the_client() -> None:
 
 def test_what_only_a_run_knows_is_unknown_with_the_reason() -> None:
     for value, why in (
-        ("var.where", "its source goes by var.where, whose value"),
-        ('"./${var.x}"', "its source is an expression"),
-        ("null", "its source goes by null"),
+        ("var.where", "`source` depends on var.where"),
+        ('"./${var.x}"', "`source` is an expression"),
+        ("null", "`source` depends on null"),
     ):
         found = one(native(f'module "m" {{\n  source = {value}\n}}\n')).classify(REGISTRY)
         assert found.pinning is Pinning.UNKNOWN
@@ -74,7 +74,7 @@ def test_what_only_a_run_knows_is_unknown_with_the_reason() -> None:
     version = 'module "m" {\n  source = "SOURCE"\n  version = var.v\n}\n'
     found = one(native(version.replace("SOURCE", "a/b/c"))).classify(REGISTRY)
     assert (found.kind, found.pinning) == ("registry", Pinning.UNKNOWN)
-    assert "its version goes by var.v" in found.reason
+    assert "var.v" in found.reason
     assert one(native(version.replace("SOURCE", "./a"))).classify(REGISTRY).pinning is Pinning.REFUSED
 
 
@@ -83,7 +83,7 @@ def test_the_runs_of_tests_call_modules_and_their_files_no_others() -> None:
     text += "run {\n  module {\n  }\n}\n"
     first, second = extract_module_calls([native(text, "a.tftest.hcl", test=True)])
     assert (first.name, first.source, first.test, first.line) == ("r", "./yes", True, 6)
-    assert (second.name, second.invalid_reason) == ("", "the call says no source")
+    assert (second.name, second.invalid_reason) == ("", "`source` is missing")
 
 
 def test_a_secret_in_a_source_is_not_in_what_a_traceback_shows() -> None:

@@ -32,7 +32,7 @@ def test_a_copy_is_equal_or_how_it_differs_is_told_as_far_as_it_is_known(
     assert found.state is state
     assert (found.differences == ()) is (state is CopyState.EQUAL)
     assert (found.installed == found.package) is (state is CopyState.EQUAL)
-    assert ("other is installed, and today" in found.reason) is (state is CopyState.OTHER_REVISION)
+    assert ("other" in found.reason and "today" in found.reason) is (state is CopyState.OTHER_REVISION)
 
 
 def test_the_one_number_is_the_h1_of_the_tree_and_what_is_unknown_has_none() -> None:

@@ -75,9 +75,9 @@ def test_the_difference_is_told_by_what_differs() -> None:
         assert change.entry in {before, after}
         return change.difference
 
-    assert told(ONE, TWO) == f"{'a' * 40} before, {'b' * 40} with it"
-    assert told(ONE, replace(ONE, revision="")) == f"{'a' * 40} before, no revision with it"
-    assert told(replace(ONE, revision=""), ONE) == f"no revision before, {'a' * 40} with it"
-    assert told(ONE, FILES) == f"no files before, {FILES.h1} with it"
-    assert told(FILES, ONE) == f"{FILES.h1} before, no files with it"
+    assert told(ONE, TWO) == f"was {'a' * 40}, now {'b' * 40}"
+    assert told(ONE, replace(ONE, revision="")) == f"was {'a' * 40}, now no revision"
+    assert told(replace(ONE, revision=""), ONE) == f"was no revision, now {'a' * 40}"
+    assert told(ONE, FILES) == f"was no files, now {FILES.h1}"
+    assert told(FILES, ONE) == f"was {FILES.h1}, now no files"
     assert (told(None, ONE), told(ONE, None)) == ("", "")

@@ -63,19 +63,19 @@ GOOD = update_module_lock(ModuleLock(), [ENTRY]).decode()
 @table(
     ("before", "after", "says"),
     [
-        (ENTRY.h1, "h1:x", "the h1 is not that of the files"),
-        (f"{EMPTY}  main.tf", f"{OTHER}  main.tf", "the h1 is not that of the files"),
-        (f"{EMPTY}  main.tf", "main.tf", "is not a SHA-256, two blanks and a path"),
-        (f"{EMPTY}  main.tf", f"{EMPTY}  a\\nb", "is not a SHA-256, two blanks and a path"),
+        (ENTRY.h1, "h1:x", "`h1` does not match"),
+        (f"{EMPTY}  main.tf", f"{OTHER}  main.tf", "`h1` does not match"),
+        (f"{EMPTY}  main.tf", "main.tf", "invalid file entry"),
+        (f"{EMPTY}  main.tf", f"{EMPTY}  a\\nb", "invalid file entry"),
         ("0" * 40, "v1", "is neither a commit nor a digest"),
-        ("2026-11-28T05:00:00Z", "yesterday", "is not a time"),
-        ("  by ", "  boy ", "has no setting"),
-        ("  at ", "  by ", "this setting is on line"),
-        ("module ", "modul ", "there is no block"),
-        (GOOD, GOOD + GOOD, "the source has an entry already"),
+        ("2026-11-28T05:00:00Z", "yesterday", "“yesterday”"),
+        ("  by ", "  boy ", "“boy”"),
+        ("  at ", "  by ", "already set"),
+        ("module ", "modul ", "“modul”"),
+        (GOOD, GOOD + GOOD, "duplicate"),
         (GOOD, "x" * (MAX_BYTES + 1), "larger than the limit"),
-        (GOOD, "x {}\n" * 200, "mistakes the rest of the file was not judged"),
-        (GOOD, 'module "m" {\n}\n', "needs the setting “by”"),
+        (GOOD, "x {}\n" * 200, "stopped after"),
+        (GOOD, 'module "m" {\n}\n', "required argument “by”"),
     ],
 )
 def test_whatever_is_wrong_is_refused(before: str, after: str, says: str) -> None:
@@ -86,9 +86,9 @@ def test_whatever_is_wrong_is_refused(before: str, after: str, says: str) -> Non
 
 
 def test_an_entry_that_could_not_be_read_is_not_written() -> None:
-    with pytest.raises(OwnFileEditError, match="cannot say it"):
+    with pytest.raises(OwnFileEditError, match="duplicate"):
         update_module_lock(ModuleLock(), [ENTRY, ENTRY])
-    with pytest.raises(OwnFileEditError, match="would not say exactly"):
+    with pytest.raises(OwnFileEditError, match="intended entries"):
         update_module_lock(ModuleLock(), [LockedModule(source="s", by="a\udcffb", at=AT)])
 
 
@@ -96,12 +96,12 @@ def test_a_tree_is_what_was_locked_or_the_differences_are_told() -> None:
     assert compare_with_lock_entry(ENTRY, WHOLE).differences == ()
     assert compare_with_lock_entry(ENTRY, PLAIN).differences == ()  # a second copy has no dots
     assert compare_with_lock_entry(ENTRY, {"main.tf": OTHER, "new.tf": EMPTY}).differences == (
-        "new.tf is new",
-        "main.tf is changed",
+        "new.tf was added",
+        "main.tf was modified",
     )
     assert compare_with_lock_entry(ENTRY, {".hidden/x": OTHER, "main.tf": EMPTY}).differences == (
-        "a/.x is gone",
-        ".hidden/x is changed",
+        "a/.x was removed",
+        ".hidden/x was modified",
     )
     many = compare_with_lock_entry(ENTRY, {f"{place}.tf": EMPTY for place in range(9)}).differences
     assert (len(many), many[-1]) == (6, "and 5 more")
@@ -112,7 +112,7 @@ def test_what_cannot_be_compared_is_open_and_no_difference() -> None:
     assert compare_with_lock_entry(ENTRY, None) == compare_with_lock_entry(ENTRY, PLAIN)
     assert compare_with_lock_entry(ENTRY, "it is damaged").unchecked_reason == "it is damaged"
     without = LockedModule(source="s", revision="0" * 40, by="x", at=AT)
-    assert "nothing was installed" in compare_with_lock_entry(without, PLAIN).unchecked_reason
+    assert "not installed" in compare_with_lock_entry(without, PLAIN).unchecked_reason
 
 
 @pytest.mark.parametrize("line_end", ["\n", "\r\n"], ids=["lf", "crlf"])
@@ -130,5 +130,5 @@ def test_an_entry_takes_the_place_of_the_one_that_its_source_has(line_end: str) 
 
 def test_a_block_whose_end_cannot_be_told_is_not_replaced() -> None:
     lock = read_module_lock(b'module "x" {\n by = "Ada"\n at = "2026-11-28T05:00:00Z"\n}# end\n')
-    with pytest.raises(OwnFileEditError, match="where the block ends"):
+    with pytest.raises(OwnFileEditError, match="end of this block"):
         update_module_lock(lock, lock.modules)

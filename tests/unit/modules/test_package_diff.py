@@ -36,21 +36,21 @@ def test_files_come_go_and_change_and_the_same_are_counted() -> None:
 
 
 def test_a_missing_line_feed_at_the_end_is_a_difference_that_nothing_can_imitate() -> None:
-    (file,) = diff({"a": b"x"}, {"a": b"x (no line feed at the end)\n"}).files
-    assert file.lines == ("@@ -1 +1 @@", "-x (no line feed at the end)", "+x (no line feed at the end)")
+    (file,) = diff({"a": b"x"}, {"a": b"x (no newline at end of file)\n"}).files
+    assert file.lines == ("@@ -1 +1 @@", "-x (no newline at end of file)", "+x (no newline at end of file)")
 
 
 def test_what_is_no_text_or_too_large_has_its_sizes_and_digests_and_a_reason() -> None:
     large = b"x" * (MAX_TEXT_BYTES + 1)
     found = diff({"a": b"\0", "b": b"\xff", "c": b"x"}, {"a": b"x", "b": b"x", "c": large})
-    assert [file_diff.omission for file_diff in found.files] == ["it is no text", "it is no text", "it is too large"]
+    assert [file_diff.omission for file_diff in found.files] == ["binary file", "binary file", "file too large"]
     assert all(file_diff.lines == () for file_diff in found.files)
     after = found.files[2].after
     assert after is not None
     assert (after.size, after.content, len(after.digest)) == (MAX_TEXT_BYTES + 1, None, 64)
     known = PackageTree(name="old", files={"a": PackageFile(digest="a" * 64)})
     (file,) = diff_packages(known, PackageTree(name="new", files={"a": PackageFile.from_content(b"x")})).files
-    assert file.omission == "its text is not known any more"
+    assert file.omission == "content no longer available"
 
 
 def test_there_are_limits_and_what_goes_beyond_is_counted() -> None:
@@ -61,7 +61,7 @@ def test_there_are_limits_and_what_goes_beyond_is_counted() -> None:
     many = diff({}, {f"{place:04}": b"x\n" * 600 for place in range(MAX_FILES + 2)})
     assert (len(many.files), many.omitted) == (MAX_FILES, 2)
     assert sum(len(file_diff.lines) for file_diff in many.files) == MAX_TOTAL_LINES
-    assert many.files[-1].omission == "there are more lines than are shown"
+    assert many.files[-1].omission == "diff size limit reached"
 
 
 def test_two_files_that_are_made_to_be_slow_to_compare_are_not_compared_line_by_line() -> None:

@@ -71,5 +71,5 @@ def test_people_are_shown_no_secret_of_any_source_and_the_file_keeps_it() -> Non
 )
 def test_a_file_that_is_another_by_now_is_refused(now: bytes) -> None:
     (call,) = listed('module "a" {\n  source = "x.test/m"\n}\n')
-    with pytest.raises(FileChangedError, match=r"main\.tf was changed since it was read"):
+    with pytest.raises(FileChangedError, match=r"main\.tf"):
         pin_file_sources(now, [(call, "x.test/n")])

@@ -141,7 +141,7 @@ def test_installed_modules_are_read_where_the_client_says_that_they_lie(top: Pat
         "odd": InstalledState.OTHER_SOURCE,
     }
     assert (by_key["r"].version, by_key["r"].directory) == ("1.2.3", "root/.terraform/modules/r/sub/x")
-    assert told(found) == [f"{modules}/r/sub/x/main.tf:5: the module “out” lies outside of the package: {modules}/g"]
+    assert told(found) == [f"{modules}/r/sub/x/main.tf:5: module “out” is outside its package: {modules}/g"]
 
 
 def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_directory(top: Path) -> None:
@@ -171,9 +171,9 @@ def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_direct
 @pytest.mark.parametrize(
     ("text", "why"),
     [
-        ("[]", "it is not the JSON"),
-        ('{"Modules": [{"Key": "a"}, {"Key": "a"}]}', "it has two entries for “a”"),
-        ("", "it is empty"),
+        ("[]", "JSON"),
+        ('{"Modules": [{"Key": "a"}, {"Key": "a"}]}', "two entries for “a”"),
+        ("", "empty"),
     ],
 )
 def test_a_list_of_installed_modules_that_cannot_be_read_is_told(top: Path, text: str, why: str) -> None:
@@ -182,7 +182,7 @@ def test_a_list_of_installed_modules_that_cannot_be_read_is_told(top: Path, text
     assert keys(found) == ["m"]
     (problem,) = found.problems
     assert problem.path == "root/.terraform/modules/modules.json"
-    assert problem.message.startswith(why)
+    assert why in problem.message
 
 
 def test_a_data_folder_of_the_operator_counts_inside_of_the_repository(top: Path, tmp_path: Path) -> None:
@@ -197,10 +197,10 @@ def test_a_data_folder_of_the_operator_counts_inside_of_the_repository(top: Path
     assert listed(top, "../data").calls[0].installed is InstalledState.INSTALLED
     put(tmp_path, {"beside/modules/modules.json": manifest()})
     assert told(listed(top, str(tmp_path / "beside"))) == [
-        "../beside/modules/modules.json:0: it lies outside of the repository, and is not read"
+        "../beside/modules/modules.json:0: the file is outside the repository and was not read"
     ]
     (top / "linked").symlink_to(tmp_path / "beside")
-    assert "a link that leads out" in told(listed(top, "../linked"))[0]
+    assert "symlink" in told(listed(top, "../linked"))[0]
 
 
 def test_what_leads_out_or_round_or_nowhere_is_told_with_its_line_and_the_others_are_listed(
@@ -228,21 +228,24 @@ def test_what_leads_out_or_round_or_nowhere_is_told_with_its_line_and_the_others
     found = listed(top)
     assert "last.round" in keys(found)
     assert not any("secret" in key for key in keys(found))
-    assert told(found) == [
-        "root/broken.tf:3: it cannot be read: a brace closes nothing",
-        "root/main.tf:2: the module “out” lies outside of the repository: ../beside",
-        "root/main.tf:8: the module “self” calls a folder that leads here, which has no end",
-        "root/main.tf:11: the module “gone” is missing, or has no configuration: root/gone",
-        "root/a\x00b:0: a\x00b cannot be looked into: embedded null byte",
-        "root/main.tf:17: the module “linked” lies outside of the repository: ../beside",
-        "root/loop/main.tf:2: the module “back” calls a folder that leads here, which has no end",
+    expected = [
+        ("root/broken.tf", 3, "brace"),
+        ("root/main.tf", 2, "outside"),
+        ("root/main.tf", 8, "cycle"),
+        ("root/main.tf", 11, "root/gone"),
+        ("root/a\x00b", 0, "null byte"),
+        ("root/main.tf", 17, "outside"),
+        ("root/loop/main.tf", 2, "cycle"),
     ]
+    for problem, (path, line, term) in zip(found.problems, expected, strict=True):
+        assert (problem.path, problem.line) == (path, line)
+        assert term in problem.message
 
 
 def test_a_link_to_its_own_folder_ends_at_once(top: Path) -> None:
     put(top, {"root/main.tf": call("m", "./again")})
     (top / "root" / "again").symlink_to(".")
-    assert told(listed(top)) == ["root/main.tf:2: the module “m” calls a folder that leads here, which has no end"]
+    assert told(listed(top)) == ["root/main.tf:2: module “m” creates a cycle of module calls"]
 
 
 def test_an_installed_module_outside_of_the_repository_is_not_read(top: Path, tmp_path: Path) -> None:
@@ -258,17 +261,17 @@ def test_an_installed_module_outside_of_the_repository_is_not_read(top: Path, tm
     )
     found = listed(top)
     assert keys(found) == ["m"]
-    assert told(found) == ["root/main.tf:2: the module “m” lies outside of the repository: ../beside"]
+    assert told(found) == ["root/main.tf:2: module “m” is outside the repository: ../beside"]
 
 
 def test_tests_of_called_modules_and_names_beyond_the_limit_are_not_read(top: Path) -> None:
     put(top, {"root/main.tf": call("m", "./m"), "root/m/a.tf": "", "root/m/a.tftest.hcl": "x", "root/m/b.tf": ""})
     found = listed(top, limits=ConfigurationLimits(names=2))
-    assert told(found) == ["root/m:0: it has more names than are read"]
+    assert told(found) == ["root/m:0: the directory has too many entries to read completely"]
 
 
 def test_a_folder_without_configuration_is_told(top: Path) -> None:
-    assert told(listed(top)) == ["root:0: there is no configuration in it"]
+    assert told(listed(top)) == ["root:0: no configuration files found"]
 
 
 def test_more_calls_than_the_limit_are_told_and_the_first_are_listed(
@@ -279,7 +282,7 @@ def test_more_calls_than_the_limit_are_told_and_the_first_are_listed(
     put(top, {f"root/{'x/' * depth}main.tf": call("a", "./x") + call("b", "./x") for depth in range(10)})
     found = listed(top)
     assert len(found.calls) == 10
-    assert told(found) == ["root:0: it has more than 10 module calls, which is the limit"]
+    assert told(found) == ["root:0: the configuration exceeds the limit of 10 module calls"]
 
 
 def test_more_problems_than_the_limit_are_left_out(top: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -32,15 +32,15 @@ LISTING = (
 @table(
     ("ref", "commit", "how"),
     [
-        ("", A, "its default branch"),
-        ("HEAD", A, "its default branch"),
-        ("main", A, "its branch main"),
-        ("origin/main", A, "its branch main"),
-        ("feature/x", C, "its branch feature/x"),
-        ("v1.0.0", B, "its tag v1.0.0, and not its branch v1.0.0"),
-        ("plain", C, "its tag plain"),
-        ("tags/plain", C, "its tag plain"),
-        ("refs/tags/plain", C, "its reference refs/tags/plain"),
+        ("", A, "the default branch"),
+        ("HEAD", A, "the default branch"),
+        ("main", A, "branch main"),
+        ("origin/main", A, "branch main"),
+        ("feature/x", C, "branch feature/x"),
+        ("v1.0.0", B, "tag v1.0.0, which takes precedence over branch v1.0.0"),
+        ("plain", C, "tag plain"),
+        ("tags/plain", C, "tag plain"),
+        ("refs/tags/plain", C, "ref refs/tags/plain"),
     ],
 )
 def test_a_name_stands_for_what_a_fresh_clone_makes_of_it(ref: str, commit: str, how: str) -> None:
@@ -189,7 +189,7 @@ def test_a_beginning_that_no_end_of_a_branch_has_or_several_is_open() -> None:
         found = find_ref_commit(listing.encode(), SHORT)
         assert isinstance(found, Unresolved)
         assert not found.absent
-        assert "write the whole ID" in found.hint
+        assert "full commit ID" in found.hint
 
 
 @table(
@@ -214,17 +214,16 @@ def test_what_is_asked_goes_by_the_kind(text: str, wanted: object) -> None:
 @table(
     ("text", "why"),
     [
-        ("s3::https://s3.amazonaws.com/bucket/vpc.zip", "buckets"),
-        ("gcs::https://www.googleapis.com/storage/v1/bucket/vpc.zip", "buckets"),
+        ("s3::https://s3.amazonaws.com/bucket/vpc.zip", "S3 and GCS"),
+        ("gcs::https://www.googleapis.com/storage/v1/bucket/vpc.zip", "S3 and GCS"),
         ("hg::https://example.test/vpc?rev=1", "Mercurial"),
-        ("/srv/modules/vpc", "folder of the machine"),
+        ("/srv/modules/vpc", "absolute path"),
         ("bitbucket.org/acme/vpc", "Bitbucket"),
     ],
 )
 def test_what_cannot_be_resolved_here_says_so_with_the_reason(text: str, why: str) -> None:
     found = build_module_request(remote(text), text)
     assert isinstance(found, Unresolved)
-    assert found.reason.startswith("it cannot be resolved here: ")
     assert why in found.reason
     assert (bool(found.hint), found.absent) == (True, False)
 

@@ -90,7 +90,7 @@ def test_a_detector_puts_its_sub_directory_before_the_given_one() -> None:
     found = parse_module_source("github.com/acme/vpc/a//b")
     assert isinstance(found, RemoteSource)
     assert found.subdirectory == "a/b"
-    with pytest.raises(ModuleSourceError, match="leads outside"):
+    with pytest.raises(ModuleSourceError, match="outside"):
         parse_module_source("github.com/acme/vpc/..//b")
 
 
@@ -112,12 +112,12 @@ def test_a_source_in_an_oci_registry_is_a_tag_or_a_digest() -> None:
     ("text", "says", "hint"),
     [
         ("?tag=a&tag=b", "too many “tag” arguments", ""),
-        ("?x=1&y=2", "unsupported arguments “x”, “y”", "“tag” or “digest”"),
-        ("?ref=main", "unsupported argument “ref”", "“tag” or “digest”"),
-        (f"?tag=a&digest=sha256:{SHA}", "cannot set both “tag” and “digest” arguments", "digest alone"),
+        ("?x=1&y=2", "unsupported arguments “x”, “y”", "`tag` or `digest`"),
+        ("?ref=main", "unsupported argument “ref”", "`tag` or `digest`"),
+        (f"?tag=a&digest=sha256:{SHA}", "cannot set both “tag” and “digest” arguments", "remove `tag`"),
         ("?digest=md5:12", "invalid digest: unsupported digest algorithm “md5”", ""),
-        (":1.2.0", "invalid reference: invalid repository “vpc:1.2.0”", "write …/vpc?tag=1.2.0"),
-        (f"@sha256:{SHA}", "invalid reference: invalid repository", f"write …/vpc?digest=sha256:{SHA}"),
+        (":1.2.0", "invalid reference: invalid repository “vpc:1.2.0”", "…/vpc?tag=1.2.0"),
+        (f"@sha256:{SHA}", "invalid reference: invalid repository", f"…/vpc?digest=sha256:{SHA}"),
         ("/Upper", "invalid reference: invalid repository “vpc/Upper”", "lower-case"),
     ],
 )

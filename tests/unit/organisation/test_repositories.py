@@ -105,7 +105,7 @@ def test_a_list_names_clones_elsewhere_bare_ones_and_what_is_not_there(tmp_path:
 @pytest.mark.parametrize("line", ["@main", "a\x1b[2Jb", "a\0b"])
 def test_a_line_that_names_no_repository_is_told_with_its_number(tmp_path: Path, line: str) -> None:
     (tmp_path / "own.txt").write_text(f"one\n{line}\n")
-    with pytest.raises(InputError, match=r"own\.txt:2: “.*” names no repository"):
+    with pytest.raises(InputError, match=r"own\.txt:2: “.*”"):
         find_repositories(["own.txt"], directory=tmp_path)
 
 

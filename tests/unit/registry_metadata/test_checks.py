@@ -61,42 +61,46 @@ FILE = "terraform-provider-widget_1.1.0_linux_amd64.zip"
 @table(
     ("edit", "code", "words"),
     [
-        (lambda document: document.update(versions=None), "metadata-rule", "it has no version"),
-        (of_version(version="one"), "metadata-rule", "no semantic version"),
-        (of_version(version="1.1"), "metadata-rule", "no semantic version"),
+        (lambda document: document.update(versions=None), "metadata-rule", "no versions"),
+        (of_version(version="one"), "metadata-rule", "not a semantic version"),
+        (of_version(version="1.1"), "metadata-rule", "not a semantic version"),
         (of_version(protocols=["5.0", "7.0"]), "metadata-rule", "unknown protocol “7.0”"),
         (of_version(targets=[]), "metadata-rule", "has no target"),
-        (of_version(discovered="yesterday"), "metadata-discovered", "is no time in UTC"),
-        (of_version(discovered="2026-13-01T00:00:00Z"), "metadata-discovered", "is no time in UTC"),
-        (of_version(discovered="2027-01-01T00:00:00Z"), "metadata-discovered", "lies ahead"),
-        (of_target(os="darwin", arch="arm64"), "metadata-rule", "has darwin_arm64 twice"),
-        (of_target(arch="riscv64"), "metadata-rule", "indexes no such platform"),
-        (of_target(os="plan9"), "metadata-rule", "indexes no such platform"),
-        (of_target(filename=""), "metadata-rule", "does not end with its file name"),
-        (of_target(filename="x.zip"), "metadata-path", "is not named like this provider"),
-        (of_target(download_url=URL + FILE), "metadata-path", "another repository than acme/terraform-provider-widget"),
+        (of_version(discovered="yesterday"), "metadata-discovered", "UTC"),
+        (of_version(discovered="2026-13-01T00:00:00Z"), "metadata-discovered", "UTC"),
+        (of_version(discovered="2027-01-01T00:00:00Z"), "metadata-discovered", "future"),
+        (of_target(os="darwin", arch="arm64"), "metadata-rule", "darwin_arm64 more than once"),
+        (of_target(arch="riscv64"), "metadata-rule", "not support"),
+        (of_target(os="plan9"), "metadata-rule", "not support"),
+        (of_target(filename=""), "metadata-rule", "`filename`"),
+        (of_target(filename="x.zip"), "metadata-path", "x.zip"),
+        (of_target(download_url=URL + FILE), "metadata-path", "acme/terraform-provider-widget"),
         (of_target(shasum="A" * 64), "metadata-hash", "is not lower-case hexadecimal digits"),
         (of_target(shasum="a"), "metadata-hash", "is not 64 characters"),
-        (of_target(shasum=EMPTY_DIGEST), "metadata-empty", "no content at all"),
-        (of_target(h1=EMPTY_H1), "metadata-empty", "no content at all"),
-        (of_target(h1="h1:x"), "metadata-hash", "“h1:x” is none"),
-        (of_target(h1="zh:" + "a" * 64), "metadata-hash", "is none"),
-        (of_target(size=-1), "metadata-hash", "its size is -1"),
-        (of_target(size=0), "metadata-hash", "it has an h1 and no size"),
-        (of_target(h1=""), "metadata-hash", "it has a size and no h1"),
-        (of_target(h1="", size=0), "metadata-unfilled", "of 1 versions 0 have no h1 and size, 1 have some"),
+        (of_target(shasum=EMPTY_DIGEST), "metadata-empty", "empty"),
+        (of_target(h1=EMPTY_H1), "metadata-empty", "empty"),
+        (of_target(h1="h1:x"), "metadata-hash", "“h1:x”"),
+        (of_target(h1="zh:" + "a" * 64), "metadata-hash", "not a valid h1"),
+        (of_target(size=-1), "metadata-hash", "size -1"),
+        (of_target(size=0), "metadata-hash", "`size` is missing"),
+        (of_target(h1=""), "metadata-hash", "`h1` is missing"),
+        (of_target(h1="", size=0), "metadata-unfilled", "incomplete for 1"),
         (
             of_target(shasum="90054e1ebe40f6031baad6922e0ac46995fc3ed82577844eb6051a95b2afb0ca"),
             "metadata-repeated",
-            "two targets of 1.1.0 have the shasum",
+            "same shasum",
         ),
         (
             of_target(h1="h1:AvKi3v2bzP/EAVIqUjdefk7Xk7/ET/2OQ9Jvg+ZLs0Q="),
             "metadata-repeated",
-            "two targets of 1.1.0 have the h1",
+            "same h1",
         ),
-        (lambda document: first(document)["targets"].reverse(), "metadata-order", "another order"),
-        (of_version(shasums_url="https://dl.example.test/else/1.1.0/SHA256SUMS"), "metadata-release", "to 2 folders"),
+        (lambda document: first(document)["targets"].reverse(), "metadata-order", "order"),
+        (
+            of_version(shasums_url="https://dl.example.test/else/1.1.0/SHA256SUMS"),
+            "metadata-release",
+            "2 different directories",
+        ),
     ],
 )
 def test_each_rule_has_its_finding(edit: Edit, code: str, words: str) -> None:
@@ -124,11 +128,13 @@ def test_the_order_of_versions_and_the_trace_of_a_backfill_that_ended_are_told()
     metadata = read_metadata(Registry(made).file("acme", "w"), "x")
     rules = MetadataChecker(metadata, namespace="acme", name="w", now=NOW)
     told = [each.message for each in rules.check()]
-    assert told[0] == "version 1.4.0 stands below 1.3.0, and the newest comes first"
-    assert "of 5 versions 3 have no h1 and size, 0 have some; none is from 1.2.0 down" in told[1]
+    assert "1.4.0 is listed after 1.3.0" in told[0]
+    assert "3 of 5 versions" in told[1]
+    assert "stopped at 1.2.0" in told[1]
     fresh = read_metadata(Registry([target("w", "1.1.0"), target("w", "1.0.0")]).file("acme", "w"), "x")
     (only, *_) = MetadataChecker(fresh, namespace="acme", name="w", now=NOW).check()
-    assert only.message == "of 2 versions 2 have no h1 and size, 0 have some"
+    assert "2 of 2 versions" in only.message
+    assert "stopped" not in only.message
 
 
 def test_lists_of_failed_and_unwanted_versions_are_held_against_those_that_are_there() -> None:
@@ -151,12 +157,12 @@ def test_files_are_held_against_each_other() -> None:
     differing["versions"][0]["targets"][1] |= {"h1": EMPTY_H1, "size": 0}
     told = list(across.check("providers/a/Acme/widget.json", read_metadata(json.dumps(differing).encode(), "x")))
     assert [each.code.value for each in told] == ["metadata-twin", *["metadata-contradiction"] * 2]
-    assert "its shasum has another size than in providers/a/acme/widget.json" in told[1].message
-    assert "its shasum has another h1" in told[2].message
+    assert "different size in providers/a/acme/widget.json" in told[1].message
+    assert "different h1" in told[2].message
     remade = complete()
     remade["versions"][0]["targets"][0] |= {"shasum": "b" * 64, "h1": None, "size": None}
     (only,) = across.check("providers/n/new/widget.json", read_metadata(json.dumps(remade).encode(), "x"))
-    assert "its URL has another shasum" in only.message
+    assert "different shasum" in only.message
 
 
 def sampler(number: int, seed: str) -> Sampler:

@@ -80,7 +80,7 @@ def test_a_file_in_another_form_keeps_every_other_byte(old: str) -> None:
     right["versions"][0]["targets"][1] |= {"h1": SAMPLE_H1, "size": SAMPLE_SIZE}
     assert document == right
     assert FIELDS.sub("", new.decode()) == FIELDS.sub("", old)
-    with pytest.raises(MetadataEditError, match="not in the form"):
+    with pytest.raises(MetadataEditError, match="canonical"):
         fill(old.encode(), FILL, every_target=True)
 
 
@@ -111,7 +111,7 @@ def test_what_must_not_be_written_is_refused(old: str, made: Fill, words: str) -
     ],
 )
 def test_a_file_that_readers_may_understand_differently_is_refused_with_its_line(old: str) -> None:
-    with pytest.raises(MetadataError, match=r"widget.json:\d+: .* stands twice in one object"):
+    with pytest.raises(MetadataError, match=r"widget.json:\d+: .* twice"):
         fill(old.encode(), FILL)
 
 
@@ -121,19 +121,19 @@ def test_a_name_that_only_the_registrys_tools_take_for_theirs_is_refused(name: s
     known = name.casefold()
     old = SAMPLE.replace(f'"{known}":', f'"{name}":')
     assert old != SAMPLE
-    with pytest.raises(MetadataError, match=f"“{name}” is “{known}” to the registry's tools, which mind no case"):
+    with pytest.raises(MetadataError, match=f"“{name}”.*“{known}”"):
         fill(old.encode(), FILL)
 
 
 def test_an_edit_that_would_say_more_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     module = "lockwarden.core.registry_metadata.editing"
-    monkeypatch.setattr(f"{module}._applied", lambda data, edits: data)
-    with pytest.raises(MetadataEditError, match="would not say"):
+    monkeypatch.setattr(f"{module}._apply_edits", lambda data, edits: data)
+    with pytest.raises(MetadataEditError, match="new values"):
         fill(DATA, FILL)
     right = SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', f'"size": {SAMPLE_SIZE}')
     for more in (right.replace("acme/gadget", "acme/other"), right + "\n"):
-        monkeypatch.setattr(f"{module}._applied", lambda data, edits, more=more: more.encode())
-        with pytest.raises(MetadataEditError, match="would say more"):
+        monkeypatch.setattr(f"{module}._apply_edits", lambda data, edits, more=more: more.encode())
+        with pytest.raises(MetadataEditError, match="unintended"):
             fill(DATA, FILL)
 
 
@@ -142,7 +142,7 @@ def test_spans_of_files_without_versions_or_targets_are_empty() -> None:
     assert locate_metadata_spans(b"{}", "x") == ()
     (version,) = locate_metadata_spans(b'{"versions":\n [\n{"targets": null}]}', "x")
     assert (version.line, version.targets) == (3, ())
-    with pytest.raises(MetadataError, match="ends within"):
+    with pytest.raises(MetadataError, match="end of file"):
         locate_metadata_spans(b'{"versions": [', "x")
     assert [(each.line, [target.line for target in each.targets]) for each in locate_metadata_spans(DATA, "x")] == [
         (3, [11, 20])
@@ -168,9 +168,9 @@ def test_odd_keys_are_told_once_each() -> None:
     document["versions"][0]["targets"][1] = {"arch": target.pop("arch"), **target, "sha1": ""}
     document["versions_errors"][0]["why"] = "x"
     assert find_key_anomalies(json.dumps(document).encode()) == (
-        "a target has a key “sha1”, which the registry does not know",
-        "a target has its keys in another order than the registry writes",
-        "an error of a version has a key “why”, which the registry does not know",
+        "a target has an unknown key “sha1”",
+        "a target has keys in a non-standard order",
+        "a `versions_errors` entry has an unknown key “why”",
     )
 
 
@@ -178,7 +178,7 @@ def test_what_is_no_metadata_file_is_told() -> None:
     for data in (b"[]", b'{"versions": [{"version": 1}]}', b"\xff", b'{"versions": [{"targets": [{"size": "1"}]}]}'):
         with pytest.raises(MetadataError, match="is not a metadata file"):
             read_metadata(data, "widget.json")
-    with pytest.raises(MetadataError, match="the limit is"):
+    with pytest.raises(MetadataError, match="too large"):
         read_metadata(bytes(MAX_SIZE + 1), "widget.json")
 
 

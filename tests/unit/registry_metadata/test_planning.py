@@ -141,7 +141,7 @@ def test_shards_are_disjoint_and_whole() -> None:
 
 @table("text", ["", "1", "0/2", "3/2", "1/", "/2", "a/b", "1/999999", "１/2"])
 def test_what_is_no_shard_is_told(text: str) -> None:
-    with pytest.raises(InputError, match="is not NUMBER/OF"):
+    with pytest.raises(InputError, match="--shard"):
         parse_shard(text)
 
 
@@ -158,19 +158,19 @@ def test_a_torn_last_line_is_ignored_and_any_other_damage_is_told_with_its_line(
     assert strip_partial_line(b"torn") == b""
     assert read_journal(b"", "j") == ()
     for broken in (b"{}\n", b"\xff\n", b"\n"):
-        with pytest.raises(MetadataError, match="j:3: the journal is damaged here"):
+        with pytest.raises(MetadataError, match="j:3: corrupt"):
             read_journal(data + broken + data, "j")
 
 
 @table(
     ("wrong", "words"),
     [
-        ({"key": "0" * 64}, "its key is not that"),
-        ({"zh": "b" * 64}, "not those that were expected"),
-        ({"size": 0}, "lacks a size or an h1"),
-        ({"h1_archive": ""}, "lacks a size or an h1"),
-        ({"h1_archive": "zh:" + "a" * 64}, "lacks a size or an h1"),
-        ({"h1_archive": EMPTY_H1}, "its package is empty"),
+        ({"key": "0" * 64}, "key does not match"),
+        ({"zh": "b" * 64}, "recorded checksum"),
+        ({"size": 0}, "size or h1"),
+        ({"h1_archive": ""}, "size or h1"),
+        ({"h1_archive": "zh:" + "a" * 64}, "size or h1"),
+        ({"h1_archive": EMPTY_H1}, "empty"),
     ],
 )
 def test_a_line_that_contradicts_itself_is_damage(wrong: dict[str, Any], words: str) -> None:
@@ -178,7 +178,7 @@ def test_a_line_that_contradicts_itself_is_damage(wrong: dict[str, Any], words: 
     with pytest.raises(MetadataError, match=words):
         read_journal(encode_journal_line(made), "j")
     empty = line("https://a/1", EMPTY_DIGEST)
-    assert "not those" in empty.validation_error
+    assert "recorded checksum" in empty.validation_error
 
 
 def test_states_say_what_is_looked_at_again_and_what_a_person_has_to_see() -> None:
@@ -195,13 +195,13 @@ def test_journals_merge_by_what_is_known_for_ever_and_else_by_the_last_word() ->
     assert merge_journals({"a": [failed, done], "b": [missing]})[done.key] is done
     assert merge_journals({"a": [done], "b": [again]})[done.key] is done
     other = line(url, h1_archive=OTHER_H1, worker="w7", finished="3")
-    with pytest.raises(MetadataError, match="a and b contradict each other about https://a/1") as caught:
+    with pytest.raises(MetadataError, match=r"a and b .* https://a/1") as caught:
         merge_journals({"a": [done], "b": [other]})
     assert f"{OTHER_H1} and 10 bytes by w7, 3" in caught.value.message
     # The same bytes at another URL are the same bytes.
     elsewhere = line("https://b/1", h1_archive=OTHER_H1)
     assert elsewhere.zh == done.zh
-    with pytest.raises(MetadataError, match="about the bytes of https://a/1 and https://b/1, which are the same"):
+    with pytest.raises(MetadataError, match="https://a/1 and https://b/1"):
         merge_journals({"a": [failed, done], "b": [elsewhere]})
     assert len(merge_journals({"a": [done], "b": [line("https://b/1")]})) == 2
 

@@ -39,11 +39,11 @@ def test_each_form_has_what_was_decided(name: str) -> None:
         assert {row["decision"] for row in rows if row["hash"] == SUSPECT.hash} == {"drop"}
     else:
         assert re.search(rf"drop\W+(?:<code>|`){SUSPECT.hash}", text)
-        assert "not in the lock file yet" in text
+        assert "Unsaved decisions" in text
 
 
 def test_what_nobody_decided_is_no_part_of_a_report() -> None:
-    assert "not in the lock file yet" not in markdown_report(run_of(audited()))
+    assert "Unsaved decisions" not in markdown_report(run_of(audited()))
 
 
 def test_another_ending_is_refused_with_those_that_there_are() -> None:
@@ -84,7 +84,7 @@ def test_the_page_is_one_file_in_which_nothing_runs_or_is_fetched() -> None:
     page = Page(text)
     assert page.tags <= {
         *("html", "head", "meta", "title", "style", "body", "h1", "h2", "h3", "p", "ul", "li", "br", "code"),
-        *("table", "tr", "th", "td"),
+        *("table", "tr", "th", "td", "strong", "pre"),
     }
     assert {name for name, _ in page.attributes} <= {"lang", "charset", "http-equiv", "content", "name", "class"}
     digest = b64encode(sha256(page.style.encode()).digest()).decode()
@@ -96,6 +96,6 @@ def test_the_page_is_one_file_in_which_nothing_runs_or_is_fetched() -> None:
 def test_a_page_has_an_end(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(page_module, "MAX_ROWS", 3)
     text = export_review(decided(), PurePath("x.html")).decode()
-    assert text.count('<td class="hash">') == 3
-    assert "more are left out" in text
-    assert "are left out.</p>" in text
+    tables = text.split("<table>")[1:]
+    assert sum(table.count("<tr><td") for table in tables) == 3
+    assert "more omitted.</p>" in text

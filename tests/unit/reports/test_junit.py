@@ -106,8 +106,8 @@ def test_a_suite_is_a_lock_file_and_a_case_a_provider() -> None:
 def test_the_suite_says_the_answer() -> None:
     (suite,) = suites(run_of(swapped()))
     assert outcome(suite, "system-out").text == (
-        "Do not commit yet: hashes swapped in acme/widget 1.2.3: 1 unexplained, 3 confirmed, 1 new, 1 error, 1 warning"
-        "\nheld against: no policy; no approvals"
+        "Failed: hashes swapped in acme/widget 1.2.3: 1 unexplained, 3 confirmed, 1 new, 1 error, 1 warning"
+        "\nchecked with: no policy; no approvals"
     )
 
 
@@ -116,14 +116,14 @@ def test_a_swapped_hash_fails_the_first_case_with_the_whole_reasoning() -> None:
     assert (first.get("name"), second.get("name")) == (of_widget(swapped()), f"{GADGET} {VERSION}")
     failure = outcome(first, "failure")
     assert failure.get("type") == "change-hashes-swapped"
-    assert (failure.get("message") or "").startswith("hashes swapped: version 1.2.3 stays")
+    assert (failure.get("message") or "").startswith("hashes swapped: h1 hashes changed")
     assert (failure.get("message") or "").endswith("(and 1 more)")
     lines = (failure.text or "").splitlines()
     assert lines[0].startswith("error: hashes swapped: ")
     (told,) = [line for line in lines if line.startswith("error: unexplained hash: ")]
     assert STRANGE.text in told
     assert told.endswith("(line 6)")
-    assert any(line.startswith("  → drop it") for line in lines)
+    assert any(line.startswith("  → remove this hash") for line in lines)
     assert second.find("failure") is None
 
 
@@ -146,15 +146,15 @@ def test_what_was_not_checked_is_skipped_with_its_reason() -> None:
     (suite,) = suites(run_of(silent()))
     (case,) = suite.iter("testcase")
     assert counts(suite) == ("1", "0", "0", "1")
-    assert "did not answer: connection refused" in (outcome(case, "skipped").get("message") or "")
-    assert "? direct: no answer: connection refused" in (outcome(case, "skipped").text or "")
+    assert "connection refused" in (outcome(case, "skipped").get("message") or "")
+    assert "? direct: unavailable: connection refused" in (outcome(case, "skipped").text or "")
 
 
 def test_a_case_that_fails_is_not_skipped_and_tells_what_is_open_all_the_same() -> None:
     down = replace(half_answered().providers[0].audit or audit(), address=GADGET)
     (case,) = cases(review_of([locked(zh("made up"), address=GADGET)], down))
     assert [child.tag for child in case] == ["failure", "system-out"]
-    assert "package of darwin_arm64: no answer: status 503" in (outcome(case, "system-out").text or "")
+    assert "darwin_arm64 package: unavailable: status 503" in (outcome(case, "system-out").text or "")
 
 
 def test_a_confirmed_provider_with_a_package_that_did_not_come_is_skipped_too() -> None:
@@ -199,7 +199,7 @@ def test_what_is_known_of_the_file_itself_has_a_case_of_its_own() -> None:
     assert outcome(last, "failure").get("type") == "approvals-changed"
     told = outcome(last, "system-out").text or ""
     assert "it begins with a mark" in told
-    assert f"{GADGET} 1.2.3 is not locked any more" in told
+    assert f"{GADGET} 1.2.3 was removed" in told
 
 
 def test_a_lock_file_without_providers_still_has_a_case() -> None:

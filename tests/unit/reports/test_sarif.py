@@ -88,7 +88,7 @@ def test_the_validator_would_find_a_fault() -> None:
 def test_a_swapped_hash_comes_first_and_points_at_the_line_that_changed() -> None:
     first = results(swapped())[0]
     assert (first["ruleId"], first["level"]) == ("change-hashes-swapped", "error")
-    assert first["message"]["text"].startswith("hashes swapped in acme/widget 1.2.3: version 1.2.3 stays")
+    assert first["message"]["text"].startswith("hashes swapped in acme/widget 1.2.3: h1 hashes changed")
     assert line(first) == 6
     assert first["locations"][0]["physicalLocation"]["artifactLocation"] == {"uri": "a%20b/.terraform.lock.hcl"}
 
@@ -97,7 +97,7 @@ def test_a_verdict_points_at_the_line_of_its_hash() -> None:
     (found,) = [each for each in results(swapped()) if each["ruleId"] == "unexplained"]
     assert line(found) == 6
     assert STRANGE.text in found["message"]["text"]
-    assert "→ drop it" in found["message"]["text"]
+    assert "→ remove this hash" in found["message"]["text"]
 
 
 def test_a_problem_of_an_entry_points_at_its_block() -> None:
@@ -171,14 +171,14 @@ def test_what_was_not_checked_warns_and_the_run_is_no_success() -> None:
     (told,) = invocation["toolExecutionNotifications"]
     assert (told["level"], told["message"]["text"]) == (
         "warning",
-        "acme/widget 1.2.3: direct: no answer: connection refused",
+        "acme/widget 1.2.3: direct: unavailable: connection refused",
     )
 
 
 def test_a_package_that_did_not_come_is_a_result_also_where_every_hash_is_confirmed() -> None:
     (found,) = results(half_answered())
     assert (found["ruleId"], found["level"], line(found)) == ("incomplete", "warning", 1)
-    assert "direct, package of darwin_arm64: no answer: status 503" in found["message"]["text"]
+    assert "direct, darwin_arm64 package: unavailable: status 503" in found["message"]["text"]
 
 
 def test_a_run_that_found_something_was_a_success_and_says_its_exit_code() -> None:
@@ -243,7 +243,7 @@ def test_beyond_the_limit_the_loudest_stay_and_the_rest_is_counted(monkeypatch: 
     found = results(silent(), review_of([locked(*hashes)], audit(origin()), path="other.hcl"))
     assert [each["ruleId"] for each in found] == ["unexplained"] * 3 + ["more-results"]
     assert found[3]["level"] == "error"
-    assert found[3]["message"]["text"].startswith("more results: 7 more results are left out")
+    assert found[3]["message"]["text"].startswith("results omitted: 7 more")
 
 
 def test_the_limit_is_what_is_shown_of_a_run() -> None:

@@ -60,7 +60,7 @@ ASKED = RemotePackageRequest(
 def _looks_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     """Nobody waits a second for the next look at the workers."""
     for module in ("worker_slots", "runner", "remote_packages"):
-        monkeypatch.setattr(f"lockwarden.core.backfill.cluster.{module}.LOOK", 0.0)
+        monkeypatch.setattr(f"lockwarden.core.backfill.cluster.{module}.WORKER_POLL_SECONDS", 0.0)
 
 
 def lines(_: bytes, batch: bytes) -> bytes:
@@ -123,7 +123,7 @@ def test_a_batch_that_workers_die_of_is_done_one_by_one_and_the_deadly_package_i
         return lines(settings, batch)
 
     client.work = dies_of_more
-    with pytest.raises(ToolError, match=f"each worker that looks at {PACKAGES[3].url} dies"):
+    with pytest.raises(ToolError, match=f"crashing .* {PACKAGES[3].url}"):
         backfilled(client)
     keys = [key for key, _ in client.submitted]
     assert len(keys) == len(set(keys))
@@ -144,9 +144,9 @@ def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
         raise NeverError
 
     client = Client(work=nothing, workers={"tcp://a"}, gone=True)
-    with pytest.raises(ToolError, match="the scheduler does not answer any more: closed") as told:
+    with pytest.raises(ToolError, match="scheduler: closed") as told:
         run(client)
-    assert "go on with the same command" in told.value.hint
+    assert "same command" in told.value.hint
     client = Client(work=nothing, workers={"tcp://a"})
     monkeypatch.setattr(seats_module, "_NO_WORKER_TIMEOUT_SECONDS", 0.0)
 
@@ -155,7 +155,7 @@ def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
         raise NeverError
 
     client.work = leave
-    with pytest.raises(ToolError, match="all workers of the cluster have been gone"):
+    with pytest.raises(ToolError, match="no workers"):
         run(client)
     assert client.cancelled == client.futures
 
@@ -232,21 +232,21 @@ FAILURE = ErrorRecord(kind="no answer", message="m", hint="", stage=Stage.PACKAG
 @pytest.mark.parametrize(
     ("work", "words"),
     [
-        (lambda *_: b"{", "it is no answer about a package"),
-        (lambda *_: b"\xff", "it is no answer about a package"),
-        (lambda *_: b'{"x":' + b"[" * 100_000 + b"]" * 100_000 + b"}", "it is no answer about a package"),
-        (lambda *_: "text", "it is no answer about a package"),
-        (lambda *_: None, "it is no answer about a package"),
+        (lambda *_: b"{", "malformed"),
+        (lambda *_: b"\xff", "malformed"),
+        (lambda *_: b'{"x":' + b"[" * 100_000 + b"]" * 100_000 + b"}", "malformed"),
+        (lambda *_: "text", "malformed"),
+        (lambda *_: None, "malformed"),
         (
             said(package=KNOWN, asked=msgspec.structs.replace(ASKED, url="https://other.example.test/")),
-            "another package",
+            "different package",
         ),
-        (said(), "contradicts itself"),
-        (said(package=KNOWN, failure=FAILURE), "contradicts itself"),
-        (said(package=msgspec.structs.replace(KNOWN, error=None)), "contradicts itself"),
-        (said(package=msgspec.structs.replace(KNOWN, zh="A" * 64)), "no package could have"),
-        (said(package=msgspec.structs.replace(KNOWN, size=-1)), "no package could have"),
-        (said(package=msgspec.structs.replace(KNOWN, computed_on=10**30)), "it is no answer about a package"),
+        (said(), "either a package or an error"),
+        (said(package=KNOWN, failure=FAILURE), "either a package or an error"),
+        (said(package=msgspec.structs.replace(KNOWN, error=None)), "either a package or an error"),
+        (said(package=msgspec.structs.replace(KNOWN, zh="A" * 64)), "invalid hash or size"),
+        (said(package=msgspec.structs.replace(KNOWN, size=-1)), "invalid hash or size"),
+        (said(package=msgspec.structs.replace(KNOWN, computed_on=10**30)), "malformed"),
     ],
 )
 def test_a_worker_is_believed_only_an_answer_to_what_it_was_asked(work: Any, words: str) -> None:
@@ -276,7 +276,7 @@ def test_a_package_goes_to_others_when_its_workers_are_gone_or_die_of_it() -> No
         raise KilledWorker
 
     client = Client(work=deadly, workers={"tcp://a"})
-    with pytest.raises(ToolError, match=r"each worker that looks at https://dl\.example\.test/a\.zip dies"):
+    with pytest.raises(ToolError, match=r"crashing .* https://dl\.example\.test/a\.zip"):
         asked(client)
     assert len(client.submitted) == 4
 
@@ -330,9 +330,12 @@ def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
     ours = {"tcp://a": (__version__, "3.11")}
     assert told(cluster("2026.7.1", "2026.7.1", ours)) is None
     for client, words in (
-        (cluster("2025.1.0", "2026.7.1", ours), "the scheduler has distributed 2025.1.0, and this machine 2026.7.1"),
-        (cluster("2026.7.1", "2025.1.0", ours), "tcp://a has distributed 2025.1.0, and this machine 2026.7.1"),
-        (cluster("2026.7.1", "2026.7.1", {"tcp://a": ("0.0.1", "3.11")}), "the worker tcp://a has lockwarden 0.0.1"),
+        (
+            cluster("2025.1.0", "2026.7.1", ours),
+            "the scheduler has distributed 2025.1.0, but this machine has 2026.7.1",
+        ),
+        (cluster("2026.7.1", "2025.1.0", ours), "tcp://a has distributed 2025.1.0, but this machine has 2026.7.1"),
+        (cluster("2026.7.1", "2026.7.1", {"tcp://a": ("0.0.1", "3.11")}), "tcp://a has lockwarden 0.0.1"),
         (cluster("2026.7.1", "2026.7.1", ModuleNotFoundError("lockwarden")), "the workers cannot run lockwarden"),
     ):
         error = told(client)

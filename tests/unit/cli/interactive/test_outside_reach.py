@@ -25,7 +25,7 @@ def test_a_program_that_the_change_could_have_written_is_not_run(
     for editor in ("vi", f"{tree}/bin/vi", f"{own}/../tree/bin/vi"):
         monkeypatch.setenv("PATH", str(tree / "bin"))
         monkeypatch.setenv("EDITOR", editor)
-        with pytest.raises(ToolError, match="the change could have written it"):
+        with pytest.raises(ToolError, match="inside the working tree"):
             programs.build_editor_command(lock_file, 3)
     monkeypatch.setenv("EDITOR", "vi")
     monkeypatch.setenv("PATH", str(own))

@@ -35,9 +35,9 @@ def heard(*events: AuditEvent) -> tuple[SharedProgress, list[float]]:
 def test_the_line_tells_what_is_done_until_somebody_keeps_silent() -> None:
     hearing, times = heard(PLANNED, LOOKUP, SENT)
 
-    assert hearing.format_status() == "corp/edge 2.0.0: asking direct"
+    assert hearing.format_status() == "corp/edge 2.0.0: querying direct"
     times[0] = 4.5
-    assert hearing.format_status() == "4 s · 4 s without an answer from mirror.example.test (package)"
+    assert hearing.format_status() == "4 s · waiting for mirror.example.test (package, 4 s)"
     hearing.report(BytesArrived(number=1, received=2_000, total=None))
     hearing.report(RequestEnded(number=1))
     checked = PackageChecked(
@@ -52,15 +52,13 @@ def test_a_reason_from_outside_acts_on_no_terminal() -> None:
     hearing, times = heard(retry)
     times[0] = 2.0
 
-    assert hearing.format_status() == "2 s · x is asked again in 7 s (attempt 2): 503 <U+001B>]0;x"
+    assert hearing.format_status() == "2 s · retrying x in 7 s (attempt 2): 503 <U+001B>]0;x"
 
 
 def test_a_line_of_a_log_tells_how_far_it_is() -> None:
     hearing, times = heard(PLANNED, SENT)
     times[0] = 40.0
-    assert (
-        format_log_line(hearing) == "0 of 1 providers; 40 s; 40 s without an answer from mirror.example.test (package)"
-    )
+    assert format_log_line(hearing) == "0 of 1 providers; 40 s; waiting for mirror.example.test (package, 40 s)"
 
     audit = next(each for each in every_verdict().audits if each.address == EDGE.address)
     hearing.report(ProviderAudited(audit=audit))

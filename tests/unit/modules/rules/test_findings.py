@@ -133,11 +133,11 @@ RELOCKED = changed(LockChangeKind.RELOCKED, LOCKED, OTHER)
 @table(
     ("today", "says"),
     [
-        (MOVED, "it was moved, and its new digest comes with this change: "),
-        (SAME, "it still means what the base has: "),
-        (Resolved(revision="d" * 40, description="x"), f"neither is what it means today, {'d' * 40}: "),
-        (None, "as something else: aaaa"),
-        (Unresolved(reason="down", hint="x"), "as something else: aaaa"),
+        (MOVED, "new revision"),
+        (SAME, "old revision"),
+        (Resolved(revision="d" * 40, description="x"), "d" * 40),
+        (None, "different content"),
+        (Unresolved(reason="down", hint="x"), "different content"),
     ],
 )
 def test_what_a_change_locks_as_something_else_is_told_once_with_what_it_means_today(
@@ -147,7 +147,7 @@ def test_what_a_change_locks_as_something_else_is_told_once_with_what_it_means_t
     found = [each for each in collect_module_findings(call) if each.code.startswith("module-re")]
     assert [(each.code, each.severity) for each in found] == [("module-relocked", "error")]
     assert says in found[0].message
-    assert f"{'a' * 40} before, {'b' * 40} with it" in found[0].message
+    assert f"was {'a' * 40}, now {'b' * 40}" in found[0].message
     assert "module-moved" not in {each.code for each in collect_module_findings(call)}
     assert compute_module_exit_code([listing(call)]) is ExitCode.FINDINGS
 

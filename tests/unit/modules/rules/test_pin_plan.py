@@ -37,20 +37,20 @@ def test_what_nobody_accepted_as_something_else_is_pinned(held: LockComparison |
 @table(
     ("change", "why"),
     [
-        ({"classified": replace(CALL.classification, pinning=Pinning.LOCAL)}, "part of the package"),
-        ({"classified": replace(CALL.classification, pinning=Pinning.IMMUTABLE)}, "as it is"),
-        ({"classified": replace(CALL.classification, pinning=Pinning.UNKNOWN)}, "a name"),
-        ({"classified": replace(CALL.classification, pinning=Pinning.REFUSED)}, "a name"),
-        ({"own": False}, "installed module"),
-        ({"resolution": None}, "nobody asked"),
-        ({"resolution": Unresolved(reason="it hangs", hint="")}, "not known: it hangs"),
-        ({"held_against": accepted("a" * 40)}, "something else than what was accepted"),
-        ({"resolution": replace(TODAY, pinned="")}, "cannot be written"),
+        ({"classification": replace(CALL.classification, pinning=Pinning.LOCAL)}, "calling package"),
+        ({"classification": replace(CALL.classification, pinning=Pinning.IMMUTABLE)}, "already pinned"),
+        ({"classification": replace(CALL.classification, pinning=Pinning.UNKNOWN)}, "a name"),
+        ({"classification": replace(CALL.classification, pinning=Pinning.REFUSED)}, "a name"),
+        ({"is_editable": False}, "downloaded module"),
+        ({"resolution": None}, "not been resolved"),
+        ({"resolution": Unresolved(reason="it hangs", hint="")}, "it hangs"),
+        ({"lock_comparison": accepted("a" * 40)}, "has moved"),
+        ({"resolution": replace(TODAY, pinned="")}, "no immutable form"),
         (
-            {"resolution": replace(TODAY, pinned=""), "classified": replace(CALL.classification, kind="registry")},
-            "only a name",
+            {"resolution": replace(TODAY, pinned=""), "classification": replace(CALL.classification, kind="registry")},
+            "registry version",
         ),
-        ({"call": ModuleCall(name="m", path="main.tf", line=2, source="x")}, "no plain text"),
+        ({"call": ModuleCall(name="m", path="main.tf", line=2, source="x")}, "not a literal"),
     ],
 )
 def test_everything_else_stays_with_its_reason(change: dict[str, object], why: str) -> None:

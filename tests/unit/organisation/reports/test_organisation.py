@@ -49,19 +49,19 @@ def page(result: OrganisationResult) -> str:
     return render_organisation_html(tables(result), style="a{}", script="let b;")
 
 
-def test_every_form_tells_the_answer_the_numbers_and_who_holds_what() -> None:
+def test_reports_list_repositories_and_text_ends_with_the_result() -> None:
     text = render_organisation_text(tables(varied()))
-    assert text.startswith(
-        "Not every repository could be read: 7 repositories, 6 lock files, 4 providers, 5 versions, 1 signing key\n"
-        "Cannot be read: 1; Findings: 1; Not everything was checked: 1; Nothing to object to: 3; No lock file: 1\n"
-    )
+    assert text.splitlines()[-2:] == [
+        "Repositories by result (Cannot be read: 1; Failed: 1; Incomplete: 1; Passed: 3; No lock file: 1)",
+        "Not every repository could be read: 7 repositories, 6 lock files, 4 providers, 5 versions, 1 signing key",
+    ]
     told = {line.strip() for line in text.splitlines()}
-    assert "✗ apps/planted: Findings: 1 disowned hash, 2 drifting entries" in told
+    assert "✗ apps/planted: Failed: 1 disowned hash, 2 drifting entries" in told
     assert "✗ apps/gone: Cannot be read" in told
     assert "error: there is no folder" in told
     assert "registry.example.test/acme/bare 1.2.3: apps/bare@main" in told
     assert "registry.example.test/acme/lone 1.2.3: apps/planted" in told
-    assert "1.0.0 with 1 hash, other versions: apps/planted" in told
+    assert "1.0.0 with 1 hash, different versions: apps/planted" in told
     assert f"{KEY.key_id}  Example Releases <releases@example.test>" in told
     assert "apps/web" not in text.partition("Findings\n")[0], "those that are well are only counted"
     markdown = render_organisation_markdown(tables(varied()))
@@ -167,7 +167,7 @@ def test_what_has_no_room_is_left_out_and_counted() -> None:
     assert not room.take(escape_html("123456"))
     report = json.loads(render_organisation_json(tables(varied()), limit=3_000))
     assert report["omitted"] > 0
-    assert "more entries do not fit here" in render_organisation_markdown(tables(varied()), limit=3_000)
+    assert "omitted" in render_organisation_markdown(tables(varied()), limit=3_000)
 
 
 def test_an_element_holds_text_and_a_script_of_ours_cannot_end_early() -> None:
@@ -176,7 +176,7 @@ def test_an_element_holds_text_and_a_script_of_ours_cannot_end_early() -> None:
         == '<a class="x" data-y="&quot;">&lt;b&gt;</a>'
     )
     assert render_untrusted("\u05d0\u202e") == "<bdi>\u05d0&lt;U+202E&gt;</bdi>"
-    with pytest.raises(ValueError, match="end its script"):
+    with pytest.raises(ValueError, match="closing script tag"):
         build_raw_element("script", "let a = '</SCRIPT>';")
     for name, tag in (("organisation.css", "style"), ("organisation.js", "script")):
         build_raw_element(tag, (ASSETS / name).read_text(encoding="utf-8"))

@@ -39,7 +39,7 @@ def test_a_code_is_spelt_as_its_member_is_called() -> None:
 
 def test_names_of_changes_are_those_that_the_review_has_but_for_near_names() -> None:
     named = {kind: describe_problem_code(kind.code).title for kind in ChangeKind if kind is not ChangeKind.NEAR_NAME}
-    assert named == {kind: kind.value for kind in named}
+    assert named == {kind: kind.label for kind in named}
     assert describe_problem_code(ChangeKind.NEAR_NAME.code).title == "look-alike name"
 
 

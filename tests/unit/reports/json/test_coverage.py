@@ -29,7 +29,7 @@ def coverage(*said: SourceResult, hashes: tuple[Hash, ...]) -> list[dict[str, An
 
 def test_a_cell_says_everything_that_is_known_of_it() -> None:
     (said,) = coverage(origin_with(LINUX), hashes=(zh("linux_amd64"),))
-    assert said["reason"].startswith("the locked zh matches; a run compares the unpacked folder's h1")
+    assert "-lockfile=readonly" in said["reason"]
     assert said["remedy"].startswith("review the package")
     assert said | {"reason": "", "remedy": ""} == {
         "platform": "linux_amd64",

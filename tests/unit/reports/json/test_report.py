@@ -184,7 +184,7 @@ def test_a_finding_carries_its_reasons_and_its_line() -> None:
     rows = of(whole())["lock_files"][0]["providers"][0]["hashes"]
     row = next(each for each in rows if each["hash"] == STRANGE.text)
     assert (row["verdict"], row["locked"], row["line"], row["decision"]) == ("disowned", True, 7, "undecided")
-    assert "this is not one of them" in row["reasons"][0]
+    assert "signed checksum" in row["reasons"][0]
 
 
 def test_the_evidence_of_a_disowned_hash_is_in_the_report() -> None:

@@ -1,4 +1,4 @@
-"""The Markdown report answers in its first line, tells what changed and why, stays short, and is only ever text."""
+"""The Markdown report ends with the result, fits in a pull request comment and escapes untrusted text."""
 
 from __future__ import annotations
 
@@ -52,57 +52,36 @@ def tokens(text: str) -> Iterator[Token]:
         yield from token.children or ()
 
 
-def folded(found: list[str], title: str) -> list[str]:
-    """The lines inside the part with this title."""
-    start = found.index(f"<summary>{title}</summary>")
-    return found[start + 2 : found.index("</details>", start) - 1]
+def render(*reviews: Review) -> str:
+    return markdown_report(run_of(*reviews))
 
 
-def rows(found: list[str]) -> list[list[str]]:
-    return [[cell.strip() for cell in line.strip("|").split("|")] for line in found if line.startswith("|")]
-
-
-def test_when_all_is_well_one_line_is_not_folded_away() -> None:
-    found = lines(well())
-    assert found[0] == f"**Nothing to object to**: 2 confirmed (`{PATH}`)"
-    assert found[1:4] == ["", "<details>", "<summary>All providers: 1</summary>"]
-    assert found[-1] == "</details>"
-    assert found.count("<details>") == 2
-    assert "- no policy; no approvals" in found
-
-
-def test_the_first_line_is_the_answer_with_the_loudest_class() -> None:
-    assert lines(swapped())[0] == (
-        "**Do not commit yet**: hashes swapped in `acme/widget 1.2.3`:"
-        " 1 unexplained, 3 confirmed, 1 new, 1 error, 1 warning (`a b/.terraform.lock.hcl`)"
-    )
-
-
-def test_of_several_files_the_one_with_the_loudest_comes_first() -> None:
-    found = lines(well(), silent(), swapped())
-    assert found[0].startswith("**Do not commit yet**: hashes swapped")
-    starts = [line for line in found if line.startswith("**")]
-    assert [line.split("**")[1] for line in starts] == [
-        "Do not commit yet",
-        "Not everything was checked",
-        "Nothing to object to",
+def test_clean_report_has_the_provider_and_the_result() -> None:
+    assert lines(well()) == [
+        "- ✓ `registry.example.test/acme/widget` `1.2.3`, 2 hashes, signed by `89ABCDEF01234567`",
+        "",
+        "**Passed**: 2 hashes confirmed against `registry.example.test` (no policy).",
     ]
+
+
+def test_last_line_is_the_result() -> None:
+    assert lines(swapped())[-1].startswith("**Failed**: 2 errors")
+
+
+def test_several_files_have_one_result_and_unreadable_files_come_first() -> None:
+    assert [line.split("**")[1] for line in lines(well(), silent(), swapped()) if line.startswith("**")] == ["Failed"]
     text = markdown_report(RunResult(sources=(), files=(*run_of(swapped()).files, unreadable())))
-    assert text.startswith("**Cannot be read**: no such thing (`broken/.terraform.lock.hcl`)\n")
+    assert re.findall(r"error\[(.*?)\]", text) == ["unsupported-argument", "change-hashes-swapped", "unexplained"]
 
 
-def test_what_speaks_against_it_comes_loudest_first_with_reasons_and_what_to_do() -> None:
-    found = lines(swapped())
-    start = found.index("#### What speaks against committing")
-    items = [line for line in found[start : found.index("#### What to look at")] if line.startswith("- ")]
-    assert items[0].startswith("- ✗ **hashes swapped** in `registry.example.test/acme/widget 1.2.3`, line 6: version")
-    assert items[1].startswith(
-        f"- ✗ **unexplained hash** in `registry.example.test/acme/widget 1.2.3`, line 6: `{STRANGE}`:"
-    )
-    assert any(line.startswith("  - → drop it") for line in found[start:])
+def test_errors_have_a_location_and_help() -> None:
+    errors = render(swapped()).partition("#### Errors")[2].partition("####")[0]
+    assert errors.count("  - `a b/.terraform.lock.hcl:6`") == 2
+    assert f"hash: `{STRANGE}`" in errors
+    assert "**help**: remove this hash" in errors
 
 
-def test_the_table_has_versions_changes_signers_and_verdicts_of_what_changed() -> None:
+def test_overview_lists_versions_signers_and_hash_counts() -> None:
     gone = ProviderAddress.parse("registry.example.test/acme/gone")
     before = side(locked(zh("old"), version=OLD), locked(*RIGHT, address=GADGET), locked(*RIGHT, address=gone))
     review = review_of(
@@ -111,20 +90,17 @@ def test_the_table_has_versions_changes_signers_and_verdicts_of_what_changed() -
         audit(origin(), address=GADGET),
         standards=standards(before, policy=trusting()),
     )
-    found = lines(review)
-    assert rows(folded(found, "Changed: 2"))[2:] == [
-        [
-            "✓",
-            "`registry.example.test/acme/widget`",
-            "`1.2.2` → `1.2.3`",
-            "version up",
-            f"`{FINGERPRINT[-16:]}`, trusted by `.lockwarden.hcl` line 3",
-            "2 confirmed",
-        ],
-        ["·", "`registry.example.test/acme/gone`", "was `1.2.3`", "removed", "-", "-"],
+    assert lines(review)[:8] == [
+        f"#### `{PATH}` compared with `origin/main` (`c0ffee012345`)",
+        "",
+        "- ✓ `registry.example.test/acme/widget` `1.2.2` → `1.2.3`",
+        f"  - signed by `{FINGERPRINT[-16:]}` (trusted by `.lockwarden.hcl` line 3),"
+        " no verified signature on `1.2.2` to compare with",
+        "  - 2 hashes added (all confirmed), 1 removed",
+        "  - platforms: `linux_amd64`",
+        "- · `registry.example.test/acme/gone` `1.2.3` (removed)",
+        "- 1 provider unchanged",
     ]
-    assert [row[1] for row in rows(folded(found, "Unchanged: 1"))[2:]] == ["`registry.example.test/acme/gadget`"]
-    assert "Against `origin/main` (`c0ffee012345`)" in found
 
 
 def test_a_provider_that_moved_between_registries_is_not_new_in_the_table() -> None:
@@ -133,56 +109,50 @@ def test_a_provider_that_moved_between_registries_is_not_new_in_the_table() -> N
     assert any("`1.2.2` → `1.2.3`" in line for line in found)
 
 
-def test_the_table_stands_open_when_something_speaks_against_it() -> None:
-    found = lines(swapped())
-    head = found.index("|  | Provider | Version | Change | Signed by | Hashes |")
-    assert found[head - 1] == ""
-    assert "hashes swapped" in found[head + 2]
-    assert head < found.index("#### What speaks against committing")
+def test_failing_change_is_not_collapsed() -> None:
+    overview = render(swapped()).partition("#### Errors")[0]
+    assert "1 hash added (0 confirmed), 1 removed" in overview
+    assert "<details>" not in overview
 
 
-def test_a_new_lock_file_and_a_renamed_one_are_told() -> None:
-    new = lines(well(standards(side(present=False))))
-    assert "there is no lock file at `origin/main`: everything in it is new" in new
-    assert any("new: `1.2.3`" in line for line in new)
-    renamed = lines(well(standards(side(locked(*RIGHT), renamed_from="old/.terraform.lock.hcl"))))
-    assert "Against `origin/main` (`c0ffee012345`): nothing changed  " in renamed
-    assert "at `origin/main` the lock file was `old/.terraform.lock.hcl`" in renamed
+def test_new_and_renamed_lock_files_are_reported() -> None:
+    assert "`1.2.3` (new)" in render(well(standards(side(present=False))))
+    note = Problem(code=ProblemCode.LOCK_FILE_RENAMED, severity=Severity.NOTE, message="was old/lock.hcl")
+    renamed = render(well(standards(side(locked(*RIGHT)), problems=[note])))
+    assert "1 provider unchanged" in renamed
+    assert "was `old/lock.hcl`" in renamed
 
 
-def test_a_key_that_the_policy_does_not_name_is_told_in_the_table() -> None:
+def test_unpinned_key_is_named_in_the_overview() -> None:
     found = lines(well(standards(policy=trusting("F" * 40))))
-    assert found[0].startswith("**Do not commit yet**: signing key changed in `acme/widget 1.2.3`")
-    assert any("not a key that the policy names for this provider" in line for line in found if line.startswith("|"))
+    assert "not pinned by the policy" in found[0]
+    assert found[-1].startswith("**Failed**")
 
 
 def test_who_signed_nothing_and_what_is_not_known_yet_are_told_apart() -> None:
     unsigned = lines(review_of([locked(*RIGHT)], audit(origin_with(LINUX, authenticated=False))))
-    assert any("| nobody (signing skipped) |" in line for line in unsigned)
+    assert unsigned[0].endswith("no accepted signature")
     for unknown in (review_of([locked(*RIGHT)]), silent(), review_of([locked(*RIGHT)], audit(answer(MIRROR)))):
-        assert any("| not known |" in line for line in lines(unknown))
+        assert lines(unknown)[0].endswith(("signature not checked", "signature not verified"))
 
 
-def test_what_was_not_checked_is_told_by_reason_and_folded() -> None:
-    found = lines(silent())
-    assert found[0] == f"**Not everything was checked**: 2 unchecked (`{PATH}`)"
-    inside = folded(found, "Not checked: 1")
-    assert inside[0] == "- ? 2 hashes of `registry.example.test/acme/widget 1.2.3`, line 5-6"
-    assert sum("connection refused" in line for line in inside) == 1
-    assert any("did not answer: connection refused" in line for line in inside)
+def test_unchecked_hashes_are_grouped_by_reason() -> None:
+    text = render(silent())
+    assert "2 hashes could not be checked" in text
+    assert text.count("connection refused") == 1
+    assert text.splitlines()[-1].startswith("**Incomplete**")
 
 
 def test_a_package_that_did_not_come_is_among_what_was_not_checked() -> None:
-    (told,) = folded(lines(half_answered()), "Not checked: 1")
-    assert told.endswith("direct, package of `darwin_arm64`: no answer: status 503")
+    assert "direct, `darwin_arm64` package: unavailable: status 503" in render(half_answered())
 
 
 def test_approved_hashes_are_told_with_who_and_until_when() -> None:
     held = standards(approvals=[approval(STRANGE, until=date(2026, 12, 31))])
     found = lines(review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=held))
-    assert found[0] == f"**Nothing to object to**: 1 approved, 2 confirmed (`{PATH}`)"
-    inside = folded(found, "Approved: 1")
-    assert "approved by Ada Example `<ada@example.test>` on `2026-05-20`, until `2026-12-31`" in inside[0]
+    assert found[-1].startswith("**Passed**")
+    assert "1 approved" in found[-1]
+    assert "approved by Ada Example `<ada@example.test>` on `2026-05-20`, until `2026-12-31`" in "\n".join(found)
 
 
 def test_warnings_stand_open_and_notes_are_folded() -> None:
@@ -191,28 +161,29 @@ def test_warnings_stand_open_and_notes_are_folded() -> None:
     )
     note = replace(warning, severity=Severity.NOTE, message="it says hello", hint="")
     found = lines(review_of([locked(*RIGHT)], audit(replace(origin(), problems=(warning, note)))))
-    start = found.index("#### What to look at")
-    assert found[start + 2].endswith("line 1: it moves soon")
-    assert found[start + 3] == "  - → ask them"
-    assert folded(found, "Notes: 1")[0].endswith(": it says hello")
+    expanded, _, collapsed = "\n".join(found).partition("<details>")
+    assert "it moves soon" in expanded
+    assert "**help**: ask them" in expanded
+    assert "it says hello" in collapsed
 
 
 def test_new_hashes_are_a_number_and_the_command_that_adds_them() -> None:
-    (told,) = folded(lines(review_of([locked(RIGHT[0])], audit(origin()))), "To add: 1")
-    assert told.startswith("- 1 new hash of `registry.example.test/acme/widget 1.2.3` that a client would record")
-    (told,) = folded(
-        lines(review_of([locked(RIGHT[0])], audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])), "To add: 1"
-    )
-    assert told.endswith("`lockwarden lock` with the same options adds them")
+    assert "To add 1 hash for" in render(review_of([locked(RIGHT[0])], audit(origin())))
+    review = review_of([locked(RIGHT[0])], audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
+    assert "run `lockwarden lock` with the same options" in render(review)
 
 
 def test_a_file_that_cannot_be_read_has_its_problems() -> None:
     found = markdown_report(RunResult(sources=(), files=(unreadable(),))).splitlines()
-    assert found[2:] == ["- ✗ **unsupported argument**, line 7: no such thing", "  - → go"]
+    assert found[4:7] == [
+        "- ✗ `error[unsupported-argument]`: no such thing",
+        "  - `broken/.terraform.lock.hcl:7`",
+        "  - **help**: go",
+    ]
 
 
 def test_a_run_without_files_has_an_answer_too() -> None:
-    assert markdown_report(RunResult(sources=(), files=())) == "**Nothing to object to**: no lock file was named\n"
+    assert markdown_report(RunResult(sources=(), files=())) == "**Passed**: No lock files were checked.\n"
 
 
 def many(count: int) -> Review:
@@ -223,10 +194,9 @@ def many(count: int) -> Review:
 def test_the_report_stays_below_what_a_comment_can_hold_and_counts_what_it_leaves_out(count: int) -> None:
     text = markdown_report(run_of(many(count)))
     assert len(text.encode()) <= LIMIT < 65_536
-    shown = text.count("**unexplained hash**")
+    shown = text.count("  - hash: ")
     assert 0 < shown < count
-    assert f"… and {count - shown} more, which do not fit here" in text.splitlines()
-    assert "“lockwarden check” lists all of them." in text.splitlines()[-1]
+    assert f"{count} locations in 1 file ({count - shown} more with `-v`)" in text
 
 
 def test_many_changed_providers_leave_room_for_what_speaks_against_committing() -> None:
@@ -238,14 +208,15 @@ def test_many_changed_providers_leave_room_for_what_speaks_against_committing() 
     )
     text = markdown_report(run_of(review))
     assert len(text.encode()) <= LIMIT
-    assert text.count("**disowned hash**") > 20
-    assert text.splitlines()[0].startswith("**Do not commit yet**")
+    assert text.count("error[disowned]") > 20
+    assert text.splitlines()[-1].startswith("**Failed**")
 
 
 def test_many_files_and_long_texts_stay_within_the_limit_too() -> None:
     text = markdown_report(RunResult(sources=(), files=tuple(unreadable(f"{n}/{'x' * 4000}") for n in range(500))))
     assert len(text.encode()) <= LIMIT
-    assert text.splitlines()[-1].endswith("lists all of them.")
+    assert "entries omitted" in text
+    assert text.endswith("500 files could not be read.\n")
 
 
 def test_hostile_text_makes_no_markup_whatsoever() -> None:
@@ -333,24 +304,21 @@ def others(count: int) -> list[LockedProvider]:
 
 def test_the_same_bump_in_many_files_is_told_once_with_the_files() -> None:
     text = markdown_report(run_of(*(bumped(f"stack{number}") for number in range(15))))
-    assert text.count("version up") == 1 + 15  # and in the notes of each file
-    (line,) = (line for line in text.splitlines() if line.startswith("  - in 15 files: "))
-    assert all(f"`stack{number}`" in line for number in range(15))
-    assert text.count("1 change listed above, the same in several files") == 15
-    assert "Changed alike" not in markdown_report(run_of(bumped("stack0")))
+    assert text.count("`1.2.2` → `1.2.3`") == 1
+    assert "  - in `stack0`, `stack1`, `stack2`, `stack3`, `stack4` and 10 more\n" in text
+    assert "  - in " not in render(bumped("stack0"))
 
 
-def test_where_room_is_scarce_what_did_not_change_goes_first_and_is_counted() -> None:
+def test_unchanged_files_are_only_counted() -> None:
     quiet = review_of(others(900), path="quiet", standards=standards(side(*others(900))))
     changed = [bumped(f"stack{number}", *others(number)) for number in range(2, 40)]
     text = markdown_report(run_of(quiet, *changed))
     assert len(text.encode()) <= LIMIT
-    assert all(f"(`stack{number}`)" in text for number in range(2, 40))
-    assert re.search(r"more entries do not fit here \(.*\d+ unchanged providers.*\)", text.splitlines()[-1])
+    assert "`stack6` and 33 more\n- 1 lock file unchanged\n" in text
 
 
 def test_a_finding_of_several_files_is_told_once_wherever_its_line_is() -> None:
     reviews = [review_of([*others(each), locked(zh("odd"))], audit(origin()), path=f"stack{each}") for each in (1, 2)]
     text = markdown_report(run_of(*reviews))
-    assert text.count("**disowned hash**") == 1
-    assert "  - in 2 files: `stack1`, `stack2`" in text
+    assert text.count("error[disowned]") == 1
+    assert "signed checksums\n  - `stack1:5`\n  - `stack2:5`\n" in text

@@ -30,14 +30,13 @@ def test_it_takes_one_line() -> None:
     assert format_configuration_line(UsedConfiguration()) == "Configuration: no CLI configuration file"
     assert format_configuration_line(USED) == (
         f"Configuration: /home/me/.tofurc ({DIGEST}); ci\x1b.tfrc at c0ffeec0ffee ({DIGEST});"
-        " host blocks replace the services of a.test, b.test"
+        " `host` blocks override service discovery for a.test, b.test"
     )
 
 
-def test_the_text_ends_with_it_and_nothing_in_it_acts() -> None:
-    assert render_text_report(replace(run_of(), configuration=USED)).splitlines()[-1] == format_configuration_line(
-        USED
-    ).replace("\x1b", "<U+001B>")
+def test_verbose_text_escapes_the_configuration_line() -> None:
+    text = render_text_report(replace(run_of(), configuration=USED), every_hash=True)
+    assert format_configuration_line(USED).replace("\x1b", "<U+001B>") in text.splitlines()
     assert "Configuration" not in render_text_report(run_of())
 
 

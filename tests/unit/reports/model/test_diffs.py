@@ -30,7 +30,7 @@ def test_the_difference_is_the_one_that_diff_prints(tmp_path: Path) -> None:
     ("before", "after", "lines"),
     [
         (b"a\r\n", b"a\n", [DiffLine(Sign.REMOVED, "a␍␊"), DiffLine(Sign.ADDED, "a")]),
-        (b"a", b"a\n", [DiffLine(Sign.REMOVED, "a (no line end)"), DiffLine(Sign.ADDED, "a")]),
+        (b"a", b"a\n", [DiffLine(Sign.REMOVED, "a (no newline at end of file)"), DiffLine(Sign.ADDED, "a")]),
         (b"a\r", b"b\n", [DiffLine(Sign.REMOVED, "a␍"), DiffLine(Sign.ADDED, "b")]),
         (b"\xff\n", b"x\n", [DiffLine(Sign.REMOVED, "\udcff"), DiffLine(Sign.ADDED, "x")]),
     ],

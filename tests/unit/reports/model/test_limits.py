@@ -87,7 +87,7 @@ def test_what_has_no_room_is_counted_by_its_name() -> None:
 def test_a_text_says_how_many_lines_are_left_out() -> None:
     assert join_within_limit(["one", "two"], 8) == "one\ntwo\n"
     assert join_within_limit(["é" * 500_000, "two", "three"], 1_000_010) == (
-        "é" * 500_000 + "\ntwo\n… 1 more lines are left out: a report has at most 1 MB\n"
+        "é" * 500_000 + "\ntwo\n… 1 more lines omitted (reports are limited to 1 MB)\n"
     )
 
 
@@ -95,7 +95,7 @@ def test_every_form_is_cut_where_there_is_too_much(monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(text_report, "MAX_SIZE", 400)
     monkeypatch.setattr(junit, "_MAX_SIZE", 2_400)
     monkeypatch.setattr(sarif, "MAX_SIZE", 300)
-    assert "more lines are left out" in text_report.render_text_report(crowded(), every_hash=True)
+    assert "more lines omitted" in text_report.render_text_report(crowded(), every_hash=True)
     assert "more characters)" in junit.render_junit(crowded())
     assert "more characters)" in sarif.render_sarif(crowded(), version="1")
 
@@ -106,4 +106,4 @@ def test_a_sarif_log_has_so_many_notifications_and_counts_the_others(monkeypatch
     (run,) = json.loads(sarif.render_sarif(waiting, version="1"))["runs"]
     told = [each["message"]["text"] for each in run["invocations"][0]["toolExecutionNotifications"]]
     assert len(told) == 2
-    assert told[1] == "1 more notifications are left out here"
+    assert told[1] == "1 more notifications omitted"

@@ -74,15 +74,15 @@ def test_as_text_every_call_has_its_place_its_class_and_what_speaks_against_it()
         "infra: 4 module calls; 3 floating; 1 unknown",
         "  ▲ infra/main.tf:3  registry  floating, registry",
         "      acme/vpc/aws  version ~> 1.0",
-        "      the newest version that fits “~> 1.0” is installed",
+        "      the latest version matching “~> 1.0” is installed",
         "      installed 1.4.0 in infra/.terraform/modules/registry",
     ]
     assert "  ▲ infra/main.tf:7  secret  floating, git\n" in text
     assert "      git::http://(secret)@example.test/vpc.git?sshkey=(secret)\n" in text
-    assert "      ✗ its address holds what may be a secret: a user name or password, “sshkey”\n" in text
-    assert "      ? what it installs is not known: its source goes by var.where" in text
+    assert "      ✗ the module source may contain a secret: a user name or password, “sshkey”\n" in text
+    assert "      ? cannot determine which module will be installed: `source` depends on var.where" in text
     assert "  run.r  floating" in text
-    assert "  Not installed: 1. The calls inside of them are not listed; tofu init fetches them" in text
+    assert "  Not installed: 1. Run `tofu init`" in text
     assert text.endswith("\n\nb: 0 module calls")
     assert "s3cret" not in text
 

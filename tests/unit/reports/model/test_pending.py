@@ -59,24 +59,24 @@ def test_a_dead_host_is_told_once_with_the_providers_that_wait_for_it() -> None:
         assert plain.count("refused the connection") == 1
         assert plain.count(HINT) == 1
         names = ", ".join(sorted(f"{address} 1.2.3" for address in ADDRESSES))
-        assert "3 providers affected: " + names in plain
-        assert "6 hashes of 3 providers" in plain
-        assert "registry.example.test/acme/two 1.2.3: 2 hashes, lines 15-16" in plain
-        assert "6 unchecked, 1 warning" in plain
+        assert f"affects 3 providers: {names}" in plain
+        assert "6 hashes left unchecked" in plain
+        assert "infra/.terraform.lock.hcl:11" in plain
+        assert "1 warning. 0 of 6 hashes confirmed" in plain
 
 
 def test_what_one_provider_alone_met_is_told_as_its_own() -> None:
     lines = render_text_report(run(silent(), origin_with(LINUX), origin_with(LINUX))).splitlines()
-    assert f"    warning: {PROBLEM.message}" in lines
+    assert f"warning[connection-refused]: {ADDRESSES[0]} 1.2.3: {PROBLEM.message}" in lines
     assert sum(WHY in line for line in lines) == 1
-    assert not any("affected" in line for line in lines)
+    assert not any("affects" in line for line in lines)
 
 
 def test_offline_nobody_is_said_not_to_have_answered() -> None:
     unasked = silent(Outcome.NOT_ASKED, "with --offline, nobody is asked over the network", "leave --offline out")
     for report in (render_text_report(run(*[unasked] * 3)), markdown_report(run(*[unasked] * 3))):
         assert report.count("nobody is asked over the network") == 1
-        assert "did not answer" not in report
+        assert "could not be checked: " not in report
         assert report.replace("`", "").count("leave --offline out") == 1
 
 
@@ -86,7 +86,7 @@ def test_a_question_that_nobody_asked_for_several_providers_is_told_once() -> No
     result = run_of(review_of(entries, *(audit(origin_with(LINUX), mirror, address=address) for address in ADDRESSES)))
     for report in (render_text_report(result), markdown_report(result)):
         assert report.count("nobody is asked") == 1
-        assert "3 providers affected: " in report
+        assert "affects 3 providers: " in report
 
 
 @pytest.mark.parametrize(("severity", "times"), [(Severity.WARNING, 1), (Severity.ERROR, 3)])
@@ -177,7 +177,7 @@ def test_junit_tells_it_once_and_skips_each_provider_that_waits(result: RunResul
     for case in cases:
         skipped = case.find("skipped")
         assert skipped is not None
-        assert f"it waits for the answer of direct: see “{FILE_CASE}”" in str(skipped.get("message"))
+        assert f"no result from direct. See the test case “{FILE_CASE}”" in str(skipped.get("message"))
 
 
 def test_several_files_that_wait_for_one_host_are_told_once_in_text_and_markdown() -> None:
@@ -185,15 +185,15 @@ def test_several_files_that_wait_for_one_host_are_told_once_in_text_and_markdown
         plain = report.replace("`", "")
         assert plain.count("refused the connection") == 1
         assert plain.count(HINT) == 1
-        assert "3 providers affected: " in plain
-        assert "in 3 files: 0/.terraform.lock.hcl, 1/.terraform.lock.hcl, 2/.terraform.lock.hcl" in plain
+        assert "affects 3 providers: " in plain
+        assert all(f"{number}/.terraform.lock.hcl:{10 * number + 1}\n" in plain for number in range(3))
 
 
 def test_one_provider_of_several_files_is_one_that_waits() -> None:
     entry = locked(zh("x"), address=ADDRESSES[0], line=1)
     known = audit(silent(), address=ADDRESSES[0])
     twice = run_of(*(review_of([entry], known, path=f"{each}.hcl") for each in "ab"))
-    assert "1 provider affected: registry.example.test/acme/one 1.2.3" in render_text_report(twice)
+    assert f"{ADDRESSES[0]} 1.2.3: {PROBLEM.message}\n  --> a.hcl:1\n  --> b.hcl:1\n" in render_text_report(twice)
     (only,) = results_of(twice)
     assert "1 provider affected" in text_of(only)
 

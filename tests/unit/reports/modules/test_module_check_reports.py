@@ -60,13 +60,13 @@ def call(name: str, source: str = SECRET, **changes: Any) -> ListedCall:
 QUIET = call("quiet", "./local")
 MOVED = call(
     "moved",
-    held_against=LockComparison(entry=BEFORE),
+    lock_comparison=LockComparison(entry=BEFORE),
     resolution=Resolved(revision="b" * 40, description="its tag v1", pinned=SECRET),
 )
 NOTED = call(
     "noted",
     f"oci://example.test/vpc?digest=sha256:{'a' * 64}",
-    held_against=LockComparison(entry=None),
+    lock_comparison=LockComparison(entry=None),
     lock_change=replace(ADDED, after=replace(AFTER, revision="c" * 40)),
     resolution=Resolved(revision="c" * 40, description="x"),
     comparison=CopyComparison(state=CopyState.EQUAL, installed="h1:x", package="h1:x"),

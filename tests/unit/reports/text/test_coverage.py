@@ -41,8 +41,8 @@ def test_only_platforms_that_were_asked_for_are_told_of() -> None:
 
 def test_sources_with_one_reason_share_a_line_with_its_remedy() -> None:
     assert lines(origin_with(LINUX, DARWIN), mirror(LINUX, DARWIN), hashes=LINUX_HASHES) == [
-        "✗ darwin_arm64 from direct, mirror: refused: only hashes of other platforms are locked: linux_amd64",
-        "  → review the package and add its hashes with “lockwarden lock --platform darwin_arm64”",
+        "✗ unusable on darwin_arm64 from direct, mirror: hashes are locked only for other platforms: linux_amd64",
+        "  → review the package, then add its hashes with `lockwarden lock --platform darwin_arm64`",
     ]
 
 
@@ -50,15 +50,15 @@ def test_sources_with_different_reasons_have_lines_of_their_own() -> None:
     unpacked = answer(FOLDER, packages=[folder("linux_amd64")], platforms=[LINUX])
     told = lines(origin_with(LINUX), unpacked, hashes=(zh("linux_amd64"),), platforms=(LINUX,))
     assert [line.partition(": ")[0] for line in told if not line.startswith("  ")] == [
-        "▲ linux_amd64 from direct",
-        "▲ linux_amd64 from folder",
+        "▲ on linux_amd64 from direct",
+        "▲ on linux_amd64 from folder",
     ]
-    assert told[0].startswith("▲ linux_amd64 from direct: accepted at install only: the locked zh matches")
-    assert told[2].startswith("▲ linux_amd64 from folder: accepts anything: an unpacked package is not compared")
+    assert told[0].startswith("▲ on linux_amd64 from direct: the locked zh matches")
+    assert told[2].startswith("▲ on linux_amd64 from folder: `init` accepts any package")
 
 
 def test_a_version_that_is_not_there_is_a_failure() -> None:
     gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="1.2.3 was withdrawn", platforms=None)
     told = lines(gone, hashes=LINUX_HASHES, platforms=(LINUX,))
-    assert told[0] == "✗ linux_amd64 from direct: not there: 1.2.3 was withdrawn"
-    assert told[1].startswith("  → install from another source")
+    assert told[0] == "✗ unusable on linux_amd64: 1.2.3 was withdrawn"
+    assert told[1].startswith("  → use another source")

@@ -45,14 +45,14 @@ def section(review: Review, title: str) -> list[str]:
 
 
 def test_it_begins_with_the_provider_and_what_its_exit_code_means() -> None:
-    assert told(well())[0] == "registry.example.test/acme/widget 1.2.3: nothing to object to"
-    assert told(swapped())[0].startswith("registry.example.test/acme/widget 1.2.3: findings")
-    assert told(silent())[0].endswith(": something was not asked or did not answer, and nothing worse was found")
+    assert told(well())[0] == "registry.example.test/acme/widget 1.2.3: passed"
+    assert told(swapped())[0].startswith("registry.example.test/acme/widget 1.2.3: failed")
+    assert ": incomplete: " in told(silent())[0]
 
 
 def test_where_nobody_answered_no_client_has_anything_to_say() -> None:
-    assert section(well(), "Sources")[-1] == "together: signed"
-    assert section(silent(), "Sources") == ["direct no answer: connection refused"]
+    assert section(well(), "Sources")[-1] == "overall: signed"
+    assert section(silent(), "Sources") == ["direct unavailable: connection refused"]
 
 
 def test_another_provider_is_not_mixed_in() -> None:
@@ -70,19 +70,19 @@ def test_the_entry_is_told_with_its_line_and_its_hashes() -> None:
     assert section(review_of([entry], audit(origin())), "Entry") == [
         "line 8, version 1.2.3, constraints none",
         "1 hashes: 1 x9",
-        "none of them is of a scheme that the clients know, so every client accepts any package",
+        "no hash uses a known scheme, so `init` accepts any package",
     ]
     assert section(review_of([locked()], audit(origin())), "Entry")[1] == "0 hashes"
 
 
 def test_the_change_is_told_against_every_side() -> None:
-    title = "Change against origin/main (c0ffee012345)"
+    title = "Changes from origin/main (c0ffee012345)"
     lines = section(swapped(), title)
     assert lines[0] == "version 1.2.3, 2 hashes at origin/main"
     assert lines[1].startswith("error: hashes swapped: ")
     assert section(well(standards(side(locked(*RIGHT)))), title)[1:] == ["nothing changed"]
     assert section(well(standards(side())), title)[0] == "not locked at origin/main"
-    assert not any(line.startswith("Change against") for line in told(well()))
+    assert not any(line.startswith("Changes from") for line in told(well()))
 
 
 def test_the_rules_of_the_policy_that_speak_of_it_are_named() -> None:
@@ -121,24 +121,24 @@ def test_the_rules_of_the_policy_that_speak_of_it_are_named() -> None:
 def test_each_source_says_what_it_answered() -> None:
     folder = answer(MIRROR, (h1("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
     lines = section(review_of([locked(*RIGHT)], audit(origin(), folder)), "Sources")
-    assert lines[0] == "direct answered; linux_amd64 answered"
+    assert lines[0] == "direct available; linux_amd64 available"
     assert lines[1] == "  list of 1 zh hashes, complete, signed by 89ABCDEF01234567"
-    assert lines[2] == "mirror (network mirror) answered"
-    assert lines[-1] == "together: signed"
+    assert lines[2] == "mirror (network mirror) available"
+    assert lines[-1] == "overall: signed"
     unsigned = section(review_of([locked(*RIGHT)], audit(origin_with(LINUX, authenticated=False))), "Sources")
     assert unsigned[1] == "  list of 1 zh hashes, complete, not authenticated"
     (signed_list,) = origin().lists
     partly = replace(origin(), lists=(replace(signed_list, complete=False),))
     assert ", not complete, " in section(review_of([locked(*RIGHT)], audit(partly)), "Sources")[1]
-    assert section(review_of([locked(*RIGHT)]), "Sources") == ["the audit has not ended"]
+    assert section(review_of([locked(*RIGHT)]), "Sources") == ["the audit has not finished"]
 
 
 @pytest.mark.parametrize(
     ("policy", "expected"),
     [
-        (Policy(), "no policy names keys for this provider"),
+        (Policy(), "no keys are pinned for this provider"),
         (trusting(), "trusted by .lockwarden.hcl line 3"),
-        (trusting("F" * 40), "not a key that the policy names for this provider"),
+        (trusting("F" * 40), "not pinned by the policy for this provider"),
     ],
 )
 def test_each_key_says_who_trusts_it_and_what_it_signed(policy: Policy, expected: str) -> None:
@@ -159,7 +159,7 @@ def test_a_signature_that_is_no_keys_is_told_with_its_issuer() -> None:
     said = replace(origin(), signatures=(replace(SIGNATURE, judgements=(bad,)), unknown))
     lines = section(review_of([locked(*RIGHT)], audit(said)), "Keys")
     assert "  SHA256SUMS of direct: bad signature (no), did not sign it" in lines
-    assert lines[-1] == f"other of direct names {'F' * 40} as its signer, which nobody offers"
+    assert lines[-1] == f"other from direct claims to be signed by unknown key {'F' * 40}"
 
 
 def test_every_hash_has_its_verdict_its_reasons_and_its_evidence() -> None:
@@ -185,22 +185,22 @@ def test_problems_stand_with_their_hint_and_changes_only_once() -> None:
 
 def test_where_a_client_would_not_install_it_says_so() -> None:
     review = review_of([locked(RIGHT[0])], audit(origin()))
-    assert any("linux_amd64 from direct" in line for line in section(review, "Would a client install it"))
-    assert "Would a client install it" not in told(well())
+    assert any("on linux_amd64" in line for line in section(review, "Installation"))
+    assert "Installation" not in told(well())
 
 
 def test_the_exit_code_is_explained() -> None:
     lines = section(swapped(), "Exit code")
-    assert lines[0] == "of this provider alone 1: findings: something speaks against committing the lock file"
+    assert lines[0] == "1 for this provider: failed: the lock file has findings"
     assert lines[1].startswith("  ✗ hashes swapped: ")
     assert lines[2].startswith("  ✗ unexplained hash: ")
-    assert lines[-1] == "of the whole lock file 1: findings: something speaks against committing the lock file"
+    assert lines[-1] == "1 for the lock file: failed: the lock file has findings"
     assert section(well(), "Exit code") == [
-        "of this provider alone 0: nothing to object to",
-        "of the whole lock file 0: nothing to object to",
+        "0 for this provider: passed",
+        "0 for the lock file: passed",
     ]
     (open_question,) = [line for line in section(half_answered(), "Exit code") if line.startswith("  ? ")]
-    assert open_question.endswith(": direct, package of darwin_arm64: no answer: status 503")
+    assert open_question.endswith(": direct, darwin_arm64 package: unavailable: status 503")
 
 
 def test_the_exit_code_of_the_file_may_be_worse_than_that_of_the_provider() -> None:
@@ -208,7 +208,8 @@ def test_the_exit_code_of_the_file_may_be_worse_than_that_of_the_provider() -> N
         [locked(*RIGHT), locked(STRANGE, address=GADGET, line=20)], audit(origin()), audit(origin(), address=GADGET)
     )
     lines = section(review, "Exit code")
-    assert (lines[0][:27], lines[-1][:26]) == ("of this provider alone 0: n", "of the whole lock file 1: ")
+    assert lines[0].startswith("0 for this provider")
+    assert lines[-1].startswith("1 for the lock file")
 
 
 @pytest.mark.parametrize(
@@ -217,7 +218,7 @@ def test_the_exit_code_of_the_file_may_be_worse_than_that_of_the_provider() -> N
 def test_approved_hashes_are_a_reason_too(hashes: tuple[Hash, ...], expected: str) -> None:
     held = standards(approvals=[approval(*hashes)])
     review = review_of([locked(*RIGHT, *hashes)], audit(origin()), standards=held)
-    assert f"  ✓ {expected} approved on record" in section(review, "Exit code")
+    assert f"  ✓ {expected} approved" in section(review, "Exit code")
 
 
 def test_hostile_text_does_nothing_once_it_is_shown() -> None:

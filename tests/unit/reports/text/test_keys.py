@@ -45,10 +45,10 @@ def test_the_lines_have_fingerprint_owner_dates_and_what_was_signed() -> None:
     assert lines == [
         "Key 0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567",
         "  ID 89ABCDEF01234567, rsa4096, created 2024-01-02, never expires, valid now",
-        "  claims to be Example Releases <releases@example.test>",
+        "  user ID (unverified): Example Releases <releases@example.test>",
         (
             "  signed registry.example.test/acme/widget 1.2.3: SHA256SUMS of direct, on 2026-05-01: good"
-            ", valid when it signed"
+            ", key valid at signing time"
         ),
         "    covers 2 hashes",
     ]
@@ -56,14 +56,14 @@ def test_the_lines_have_fingerprint_owner_dates_and_what_was_signed() -> None:
 
 def test_a_subkey_that_signed_is_named() -> None:
     lines = list(format_keys(used(judged(signing_fingerprint=SUBKEY))))
-    assert "    made by the subkey " + " ".join(["FFFF"] * 10) in lines
+    assert "    using subkey " + " ".join(["FFFF"] * 10) in lines
 
 
 def test_a_key_that_expired_after_it_signed_says_both() -> None:
     key = replace(KEY, expires=datetime(2026, 6, 1, tzinfo=UTC), state=KeyState.EXPIRED)
     text = "\n".join(format_keys(used(judged(state=SignatureState.EXPIRED_KEY), key)))
     assert "expires 2026-06-01, expired now" in text
-    assert "expired key, valid when it signed" in text
+    assert "expired key, key valid at signing time" in text
 
 
 def test_a_signature_that_does_not_count_covers_nothing() -> None:
@@ -77,7 +77,7 @@ def test_a_signature_that_does_not_count_covers_nothing() -> None:
     )
     (use,) = collect_key_uses([audit(answer)])
     assert use.signed_hashes == frozenset()
-    assert "bad signature, not valid when it signed" in "\n".join(format_keys([use]))
+    assert "bad signature, key not valid at signing time" in "\n".join(format_keys([use]))
 
 
 def test_a_key_that_was_offered_in_vain_is_listed_too() -> None:
@@ -86,8 +86,8 @@ def test_a_key_that_was_offered_in_vain_is_listed_too() -> None:
     uses = used(signature, KEY, OTHER)
     assert [use.key.fingerprint for use in uses] == [FINGERPRINT, "9" * 40]
     text = "\n".join(format_keys(uses[1:]))
-    assert "signed nothing that was looked at" in text
-    assert "but: unknown issuer" in text
+    assert "signed none of the checked releases" in text
+    assert "(unknown issuer)" in text
 
 
 def test_a_key_of_several_audits_is_listed_once_with_all_it_signed() -> None:
@@ -121,17 +121,17 @@ def test_one_key_on_one_line_has_its_owner_and_its_state() -> None:
 def test_what_the_policy_says_of_a_key_is_told_where_it_says_anything() -> None:
     named = list(format_keys(used(), lambda _use: ".lockwarden.hcl line 3"))
     assert named[2:4] == [
-        "  claims to be Example Releases <releases@example.test>",
+        "  user ID (unverified): Example Releases <releases@example.test>",
         "  trusted by .lockwarden.hcl line 3",
     ]
-    assert "  not a key that the policy names for this provider" in format_keys(used(), lambda _use: False)
+    assert "  not pinned by the policy for this provider" in format_keys(used(), lambda _use: False)
     assert not any("polic" in line or "trusted" in line for line in format_keys(used()))
 
 
 def test_the_reason_of_a_revocation_is_told_with_both_facts_about_its_validity() -> None:
     revoked = judged(state=SignatureState.REVOKED, detail="superseded", valid_when_signed=True)
     (line,) = [each for each in format_keys(used(revoked)) if each.startswith("  signed")]
-    assert line.endswith("on 2026-05-01: revoked key, superseded, valid when it signed")
+    assert line.endswith("on 2026-05-01: revoked key, superseded, key valid at signing time")
 
 
 UNKNOWN = replace(
@@ -149,8 +149,8 @@ def test_a_signature_by_a_key_that_nobody_offered_stands_beside_the_keys_that_we
         "",
         "Unknown issuer: SHA256SUMS of registry.example.test/acme/widget 1.2.3 at direct",
         "  signed by " + " ".join(["FFFF"] * 10),
-        "  offered is 0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567",
-        "  offered is " + " ".join(["9999"] * 10),
+        "  published key: 0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567",
+        "  published key: " + " ".join(["9999"] * 10),
     ]
 
 

@@ -41,74 +41,74 @@ def told(*hashes: Hash, origin: SourceResult, every_hash: bool = False) -> list[
 
 def test_where_nobody_answered_no_report_says_what_a_client_would_say() -> None:
     table = render_text_report(run_of(silent()), every_hash=True)
-    assert f"  {ADDRESS} 1.2.3\n" in table
+    assert f"  {ADDRESS} 1.2.3 (>= 1.0.0)\n" in table
     (provider,) = json.loads(render_json_report(run_of(silent())))["lock_files"][0]["providers"]
     assert provider["summary"] is None
 
 
-NOTHING = "Held against: no policy; no approvals"
+def test_clean_report_has_the_provider_and_the_result() -> None:
+    assert render_text_report(run_of(GOOD)).splitlines() == [
+        f"✓ {ADDRESS}  1.2.3  2 hashes  signed by 89ABCDEF01234567",
+        "",
+        "Passed: 2 hashes confirmed against registry.example.test (no policy).",
+    ]
 
 
-def test_a_file_that_is_well_takes_one_line_and_what_it_was_held_against_another() -> None:
-    assert render_text_report(run_of(GOOD)) == f"{PATH}: Nothing to object to: 2 confirmed\n{NOTHING}\n"
-
-
-def test_the_answer_comes_first_and_the_confirmed_are_a_count_only() -> None:
+def test_result_comes_last_and_only_counts_confirmed_hashes() -> None:
     lines = told(STRANGE, zh("linux_amd64"), origin=origin_with(LINUX))
-    assert lines[0] == f"{PATH}: Do not commit yet: 1 disowned, 1 confirmed, 1 new"
+    assert lines[-1].startswith("Failed: 1 error")
+    assert "1 of 2 hashes confirmed" in lines[-1]
     assert zh("linux_amd64").text not in "\n".join(lines)
 
 
-def test_a_finding_stands_in_full_with_its_line_and_its_reasons_in_order() -> None:
-    lines = told(STRANGE, origin=origin_with(LINUX))
-    start = lines.index("Findings")
-    assert lines[start + 1] == f"  {ADDRESS} 1.2.3"
-    assert lines[start + 2] == f"    ✗ disowned {STRANGE} (line 5, platform unknown)"
-    assert lines[start + 3].startswith(
-        "      ✗ registry.example.test lists 1 zh hashes for acme/widget 1.2.3, all signed"
-    )
-    assert lines[start + 4].strip().startswith("SHA256SUMS sha256 5555")
-    assert any(line.startswith("      → drop it") for line in lines[start:])
+def test_verbose_diagnostic_has_the_location_reason_and_evidence() -> None:
+    lines = told(STRANGE, origin=origin_with(LINUX), every_hash=True)
+    assert lines[2:5] == [
+        f"error[disowned]: {ADDRESS} 1.2.3: 1 hash not in the signed checksums",
+        f"  --> {PATH}:5",
+        f"   = note: hash: {STRANGE}",
+    ]
+    assert "registry.example.test publishes" in lines[5]
+    assert "SHA256SUMS sha256 5555" in lines[6]
+    assert any(line.startswith("   = help: remove this hash") for line in lines)
 
 
 def test_problems_come_with_their_hint_and_the_source_that_they_begin_with() -> None:
     mirror = answer(MIRROR, (h1("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
     review = review_of([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin_with(LINUX), mirror))
     text = render_text_report(run_of(review))
-    assert "error: mirror gives out another linux_amd64 package of acme/widget 1.2.3 than" in text
+    assert "error[other-bytes]: package mismatch: acme/widget 1.2.3 (linux_amd64) on mirror" in text
     assert "(mirror)" not in text
-    assert "→ ask who runs it" in text
+    assert "= help: ask the source's operator" in text
 
 
 def test_what_was_not_checked_says_why() -> None:
     down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
     lines = told(h1("linux_amd64"), origin=down)
-    assert lines[0] == f"{PATH}: Not everything was checked: 1 unchecked"
-    assert "Not checked" in lines
-    assert any("registry.example.test did not answer: connection refused" in line for line in lines)
+    assert lines[-1].startswith("Incomplete: ")
+    assert "   = note: registry.example.test could not be checked: connection refused" in lines
 
 
 def test_hashes_that_stay_open_for_the_same_reason_are_told_together() -> None:
     down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
     lines = told(*(h1(str(number)) for number in range(5)), origin=down)
-    assert "    ? unchecked: 5 hashes (lines 5-9)" in lines
-    assert sum("did not answer" in line for line in lines) == 1
+    assert f"warning[unchecked]: {ADDRESS} 1.2.3: 5 hashes could not be checked" in lines
+    assert sum("connection refused" in line for line in lines) == 1
 
 
 def test_a_package_that_did_not_come_is_named_with_its_platform() -> None:
     origin = answer(ORIGIN, packages=[package(DARWIN, outcome=Outcome.NO_ANSWER, detail="503")], platforms=[DARWIN])
-    assert "    ? direct, package of darwin_arm64: no answer: 503" in told(zh("a"), origin=origin)
+    assert any("direct, darwin_arm64 package: unavailable: 503" in line for line in told(zh("a"), origin=origin))
 
 
 def test_new_hashes_are_a_count_and_the_command_that_adds_them() -> None:
     lines = told(zh("linux_amd64"), origin=origin_with(LINUX))
-    assert f"  {ADDRESS} 1.2.3: 1 new hash that a client would record" in lines
-    assert lines[-3].startswith("  → “lockwarden lock”")
+    assert f"  To add 1 hash for {ADDRESS} 1.2.3, run `lockwarden lock` with the same options." in lines
 
 
 def test_every_hash_is_a_table_with_whole_values() -> None:
     text = "\n".join(told(zh("linux_amd64"), h1("linux_amd64"), STRANGE, origin=origin_with(LINUX), every_hash=True))
-    table = text[text.index("Every hash") :].splitlines()
+    table = text[text.index("All hashes") :].splitlines()
     assert table[1] == f"  {ADDRESS} 1.2.3 (>= 1.0.0), signed"
     rows = {line.split()[2]: line.split() for line in table if ":" in line and line.split()[2:3]}
     assert rows[zh("linux_amd64").text] == [
@@ -124,29 +124,33 @@ def test_every_hash_is_a_table_with_whole_values() -> None:
     assert rows[STRANGE.text][0] == "disowned"
 
 
-def test_several_files_have_their_answers_first_and_their_names_above_the_details() -> None:
+def test_several_files_get_one_line_each() -> None:
     bad = review_of([locked(STRANGE)], audit(origin_with(LINUX)), path="b.hcl")
     lines = render_text_report(run_of(GOOD, bad)).splitlines()
-    assert lines[:2] == [
-        f"{PATH}: Nothing to object to: 2 confirmed",
-        "b.hcl: Do not commit yet: 1 disowned, 2 new",
-    ]
-    assert "== b.hcl ==" in lines
-    assert f"== {PATH} ==" not in lines
+    assert lines[0].startswith(f"✓ {PATH} ")
+    assert lines[1].startswith("✗ b.hcl ")
+    assert "  --> b.hcl:5" in lines
+    assert not any(f"--> {PATH}" in line for line in lines)
 
 
-def test_a_file_that_cannot_be_read_has_one_line() -> None:
+def test_load_problems_are_shown_unless_already_printed() -> None:
     problem = FileProblem(
         code=ProblemCode.UNSUPPORTED_ARGUMENT,
         severity=Severity.ERROR,
         message="a brace is missing",
         hint="add it",
         line=4,
+        source_line="  hashes = [",
     )
     file = FileResult(path="x.hcl", problems=(problem,))
     two = FileResult(path="y.hcl", problems=(problem, problem))
-    text = render_text_report(RunResult(sources=(), files=(file, two)))
-    assert text == "x.hcl: Cannot be read: a brace is missing\ny.hcl: Cannot be read: 2 errors\n"
+    result = RunResult(sources=(), files=(file, two))
+    text = render_text_report(result)
+    assert text.count("a brace is missing") == 1
+    assert "  --> x.hcl:4\n 4 |   hashes = [\n  --> y.hcl:4\n" in text
+    summary = render_text_report(result, omit_load_problems=True)
+    assert "a brace is missing" not in summary
+    assert summary.endswith("2 files could not be read.\n")
 
 
 def test_what_is_odd_about_a_file_that_can_be_read_is_a_problem_with_its_line() -> None:
@@ -159,7 +163,7 @@ def test_what_is_odd_about_a_file_that_can_be_read_is_a_problem_with_its_line() 
     )
     files = (FileResult(path=PATH, review=GOOD, problems=(note,)),)
     lines = render_text_report(RunResult(sources=(), files=files)).splitlines()
-    assert lines[2:] == ["Problems", "  line 4: warning: it has a module", "    → remove it", "", NOTHING]
+    assert lines[2:5] == ["warning[unsupported-argument]: it has a module", f"  --> {PATH}:4", "   = help: remove it"]
 
 
 def test_hostile_text_does_nothing_to_the_terminal() -> None:
@@ -167,21 +171,19 @@ def test_hostile_text_does_nothing_to_the_terminal() -> None:
         code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.ERROR, message="\x1b[31m\u202e\nfake line", line=4
     )
     text = render_text_report(RunResult(sources=(), files=(FileResult(path="a\x07b", problems=(problem,)),)))
-    assert text.startswith("a<U+0007>b: Cannot be read: ")
+    assert text.startswith("✗ a<U+0007>b ")
     assert "<U+001B>[31m<U+202E><U+000A>fake line" in text
     assert all(line.isprintable() for line in text.splitlines())
 
 
 def test_an_empty_file_says_that_it_locks_nothing() -> None:
-    assert (
-        render_text_report(run_of(review_of([]))) == f"{PATH}: Nothing to object to: it locks no provider\n{NOTHING}\n"
-    )
+    assert render_text_report(run_of(review_of([]))).endswith("Passed: No providers are locked.\n")
 
 
 def test_a_table_of_what_is_not_audited_yet_has_the_locked_hashes() -> None:
     text = render_text_report(run_of(review_of([locked(STRANGE)])), every_hash=True)
-    assert f"{PATH}: Still checking" in text
-    assert f"unchecked            {STRANGE}  -          -    -    keep      5" in text
+    assert text.splitlines()[-1].startswith("Incomplete: ")
+    assert f"waiting {STRANGE} - - - keep 5" in " ".join(text.split())
 
 
 def test_a_table_tells_which_keys_were_offered() -> None:
@@ -189,10 +191,11 @@ def test_a_table_tells_which_keys_were_offered() -> None:
     assert "    key 0123 4567" in "\n".join(told(zh("linux_amd64"), origin=origin, every_hash=True))
 
 
-def test_lines_of_hashes_that_stay_open_are_joined_where_they_follow_each_other() -> None:
+def test_grouped_locations_are_in_line_order() -> None:
     down = answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="connection refused", platforms=None)
     hashes = [h1("a"), h1("b"), Hash("x9:odd"), h1("c"), h1("d")]
-    assert any("4 hashes (lines 5-6, 8-9)" in line for line in told(*hashes, origin=down))
+    text = "\n".join(told(*hashes, origin=down, every_hash=True))
+    assert "".join(f"  --> {PATH}:{line}\n" for line in (5, 6, 8, 9)) in text
 
 
 def test_what_a_problem_says_already_is_not_said_again() -> None:
@@ -213,20 +216,21 @@ def test_what_a_problem_says_already_is_not_said_again() -> None:
     )
     lines = told(zh("a"), origin=down)
     assert sum("refused" in line for line in lines) == 1
-    assert "      ? see the problems" in lines
+    assert "   = note: 1 hash left unchecked" in lines
 
 
-def test_a_problem_without_a_hint_takes_one_line() -> None:
+def test_problem_without_a_hint_has_no_help_line() -> None:
     odd = Problem(code=ProblemCode.NO_ANSWER, severity=Severity.NOTE, message="the registry says hello")
     origin = replace(origin_with(LINUX), problems=(odd,))
     review = review_of([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin))
     note = FileProblem(code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark")
     files = (FileResult(path=PATH, review=review, problems=(note,)),)
     assert render_text_report(RunResult(sources=(), files=files)).splitlines()[2:-2] == [
-        "Problems",
-        "  note: it begins with a mark",
-        f"  {ADDRESS} 1.2.3",
-        "    note: the registry says hello",
+        f"note[no-answer]: {ADDRESS} 1.2.3: the registry says hello",
+        f"  --> {PATH}:1",
+        "",
+        "note[byte-order-mark]: it begins with a mark",
+        f"  --> {PATH}",
     ]
 
 
@@ -236,6 +240,6 @@ def test_a_file_that_could_not_be_written_is_never_told_as_well() -> None:
     )
     result = RunResult(sources=(), files=(FileResult(path=PATH, review=GOOD, problems=(problem,)),))
     lines = render_text_report(result).splitlines()
-    assert lines[0].startswith(f"{PATH}: Could not be written: ")
-    assert "  error: the disk is full" in lines
+    assert lines[-1].startswith("Failed: ")
+    assert "error[not-written]: the disk is full" in lines
     assert json.loads(render_json_report(result))["answer"] == "Could not be written"

@@ -8,7 +8,7 @@ import pytest
 from rich.cells import cell_len
 
 from lockwarden.cli.shared.output import measure_width
-from lockwarden.core.reports.text.styling import PLAIN, LineWidth, Page, severity_inked, style_for_terminal
+from lockwarden.core.reports.text.styling import PLAIN, LineWidth, Page, style_severity_prefix, style_for_terminal
 from lockwarden.core.reports.text.wrapping import wrapped
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.values.terminals import GlyphSet
@@ -147,6 +147,6 @@ def test_without_unicode_signs_are_ascii_and_colours_stay() -> None:
 
 
 def test_the_word_of_a_complaint_is_coloured() -> None:
-    assert severity_inked("lockwarden: error: ") == "lockwarden: \x1b[31merror:\x1b[0m "
-    assert severity_inked("a:3: warning: ") == "a:3: \x1b[33mwarning:\x1b[0m "
-    assert severity_inked("lockwarden: note: ") == "lockwarden: note: "
+    assert style_severity_prefix("lockwarden: error: ") == "lockwarden: \x1b[31merror:\x1b[0m "
+    assert style_severity_prefix("a:3: warning: ") == "a:3: \x1b[33mwarning:\x1b[0m "
+    assert style_severity_prefix("lockwarden: note: ") == "lockwarden: note: "
