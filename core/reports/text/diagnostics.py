@@ -115,8 +115,10 @@ class _DiagnosticBuilder:
 
     def build(self, group: Sequence[LocatedFinding]) -> ReportDiagnostic:
         """Merge a group of problems, of hashes, or of one failure and the hashes that it left unchecked."""
-        hashes = [located for located in group if located.finding.all_reasons]
-        problems = [located for located in group if not located.finding.all_reasons]
+        file_order = {path: index for index, path in enumerate(dict.fromkeys(located.path for located in group))}
+        ordered = sorted(group, key=lambda located: (file_order[located.path], located.finding.line or 0))
+        hashes = [located for located in ordered if located.finding.all_reasons]
+        problems = [located for located in ordered if not located.finding.all_reasons]
         members = problems or hashes
         first, finding = members[0], members[0].finding
         limit = None if self._verbose else MAX_LISTED_PATHS if finding.severity is Severity.ERROR else _MAX_EXAMPLES

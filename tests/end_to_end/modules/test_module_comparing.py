@@ -69,7 +69,7 @@ def head(tree: PullRequest, text: str) -> None:
 
 def test_installed_copies_are_held_against_the_packages_of_their_sources(sources: Sources, tree: PullRequest) -> None:
     text = tree.lockwarden.run("modules", "--compare", folder=tree.folder, expected=0).out
-    assert sum("matches" in line and "h1:" in line for line in text.splitlines()) == 3
+    assert text.count("upstream package: h1:") == 3
 
     modules = tree.folder / ".terraform" / "modules"
     for key in SOURCES:

@@ -89,7 +89,7 @@ def test_a_signature_for_something_else_or_over_something_else_is_refused() -> N
     with pytest.raises(InputError, match=r"evidence\.tar\.sig does not match evidence\.tar"):
         of(ALICE, signers, over=DATA + b"!")
     for broken in (b"", b"\xff\xfe", b"-----BEGIN SSH SIGNATURE-----\n"):
-        with pytest.raises(InputError, match="armor"):
+        with pytest.raises(InputError, match="ASCII armo"):
             authenticate_bundle(DATA, broken, signers, name="evidence.tar", now=NOW)
 
 

@@ -283,7 +283,7 @@ def test_a_package_goes_to_others_when_its_workers_are_gone_or_die_of_it() -> No
     def broken(*_: bytes) -> bytes:
         raise RuntimeError("no module")
 
-    with pytest.raises(ToolError, match="the cluster did not do its work: RuntimeError: no module"):
+    with pytest.raises(ToolError, match="RuntimeError: no module"):
         asked(Client(work=broken, workers={"tcp://a"}))
 
 

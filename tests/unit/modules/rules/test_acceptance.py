@@ -37,15 +37,15 @@ def held(revision: str, **more: object) -> LockComparison:
     ("change", "bulk"),
     [
         ({}, True),
-        ({"held_against": LockComparison(entry=None)}, True),
-        ({"held_against": LockComparison(entry=None), "resolution": OPEN, "installed": InstalledState.INSTALLED}, True),
-        ({"held_against": held("")}, True),
-        ({"held_against": held(NEW, open="nothing was installed")}, True),
-        ({"held_against": held(OLD)}, False),
-        ({"held_against": held(NEW, differences=("main.tf is changed",))}, False),
+        ({"lock_comparison": LockComparison(entry=None)}, True),
+        ({"lock_comparison": LockComparison(entry=None), "resolution": OPEN, "installed": InstalledState.INSTALLED}, True),
+        ({"lock_comparison": held("")}, True),
+        ({"lock_comparison": held(NEW, unchecked_reason="nothing was installed")}, True),
+        ({"lock_comparison": held(OLD)}, False),
+        ({"lock_comparison": held(NEW, differences=("main.tf is changed",))}, False),
         (
             {
-                "held_against": held("", differences=("main.tf is changed",)),
+                "lock_comparison": held("", differences=("main.tf is changed",)),
                 "resolution": OPEN,
                 "installed": InstalledState.INSTALLED,
             },
@@ -62,20 +62,20 @@ def test_what_is_not_accepted_as_it_is_can_be(change: dict[str, object], bulk: b
 @table(
     ("change", "why"),
     [
-        ({"classified": replace(CALL.classification, pinning=Pinning.LOCAL)}, "nothing to accept"),
-        ({"classified": replace(CALL.classification, pinning=Pinning.UNKNOWN)}, "nothing to accept"),
-        ({"classified": replace(CALL.classification, secrets=("“token”",))}, "may be a secret"),
-        ({"installed": InstalledState.MISSING}, "no acceptance changes that"),
-        ({"installed": InstalledState.OTHER_SOURCE}, "no acceptance changes that"),
-        ({"resolution": Unresolved(reason="no tag", hint="", absent=True)}, "no acceptance changes that"),
-        ({"resolution": None}, "nobody asked"),
-        ({"resolution": OPEN, "installed": InstalledState.NOT_INSTALLED}, "neither installed nor known"),
+        ({"classification": replace(CALL.classification, pinning=Pinning.LOCAL)}, "nothing to accept"),
+        ({"classification": replace(CALL.classification, pinning=Pinning.UNKNOWN)}, "nothing to accept"),
+        ({"classification": replace(CALL.classification, secrets=("“token”",))}, "secret"),
+        ({"installed": InstalledState.MISSING}, "would not fix"),
+        ({"installed": InstalledState.OTHER_SOURCE}, "would not fix"),
+        ({"resolution": Unresolved(reason="no tag", hint="", absent=True)}, "would not fix"),
+        ({"resolution": None}, "not been resolved"),
+        ({"resolution": OPEN, "installed": InstalledState.NOT_INSTALLED}, "not installed"),
         (
-            {"held_against": held(OLD), "resolution": OPEN, "installed": InstalledState.INSTALLED},
-            "its entry has a revision",
+            {"lock_comparison": held(OLD), "resolution": OPEN, "installed": InstalledState.INSTALLED},
+            "locked revision",
         ),
-        ({"held_against": held(NEW)}, "accepted as it is"),
-        ({"held_against": held(""), "resolution": OPEN, "installed": InstalledState.INSTALLED}, "accepted as it is"),
+        ({"lock_comparison": held(NEW)}, "already accepted"),
+        ({"lock_comparison": held(""), "resolution": OPEN, "installed": InstalledState.INSTALLED}, "already accepted"),
     ],
 )
 def test_everything_else_has_its_reason(change: dict[str, object], why: str) -> None:
@@ -89,8 +89,8 @@ def test_everything_else_has_its_reason(change: dict[str, object], why: str) -> 
     [
         ({}, {"main.tf": OLD}, "", ""),
         ({}, None, NEW, ""),
-        ({}, None, "", "neither installed nor known"),
-        ({}, "a link", NEW, "cannot be hashed: a link"),
+        ({}, None, "", "not installed"),
+        ({}, "a link", NEW, "a link"),
         ({}, {str(each): OLD for each in range(MAX_FILES + 1)}, NEW, "more than"),
     ],
 )
@@ -106,4 +106,4 @@ def test_no_secret_and_no_invisible_character_gets_into_the_module_lock() -> Non
     secret = replace(CALL, classification=replace(CALL.classification, secrets=("“token”",)))
     assert "secret" in find_lock_blocker(secret, None, NEW)
     hidden = replace(CALL, call=ModuleCall(name="m", path="main.tf", line=2, source="x\u202e"))
-    assert "nobody can see" in find_lock_blocker(hidden, None, NEW)
+    assert "non-printable" in find_lock_blocker(hidden, None, NEW)

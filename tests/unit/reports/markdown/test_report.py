@@ -151,20 +151,20 @@ def test_approved_hashes_are_told_with_who_and_until_when() -> None:
     held = standards(approvals=[approval(STRANGE, until=date(2026, 12, 31))])
     found = lines(review_of([locked(*RIGHT, STRANGE)], audit(origin()), standards=held))
     assert found[-1].startswith("**Passed**")
-    assert "1 approved" in found[-1]
-    assert "approved by Ada Example `<ada@example.test>` on `2026-05-20`, until `2026-12-31`" in "\n".join(found)
+    assert "1 unexplained hash accepted by approval" in found[-1]
+    assert "approved by Ada Example `<ada@example.test>` on `2026-05-20`, valid until `2026-12-31`" in "\n".join(found)
 
 
-def test_warnings_stand_open_and_notes_are_folded() -> None:
+def test_warnings_come_before_notes() -> None:
     warning = Problem(
         code=ProblemCode.REGISTRY_WARNING, severity=Severity.WARNING, message="it moves soon", hint="ask them"
     )
     note = replace(warning, severity=Severity.NOTE, message="it says hello", hint="")
     found = lines(review_of([locked(*RIGHT)], audit(replace(origin(), problems=(warning, note)))))
-    expanded, _, collapsed = "\n".join(found).partition("<details>")
-    assert "it moves soon" in expanded
-    assert "**help**: ask them" in expanded
-    assert "it says hello" in collapsed
+    warnings, _, notes = "\n".join(found).partition("#### Notes")
+    assert "it moves soon" in warnings
+    assert "**help**: ask them" in warnings
+    assert "it says hello" in notes
 
 
 def test_new_hashes_are_a_number_and_the_command_that_adds_them() -> None:
@@ -194,7 +194,7 @@ def many(count: int) -> Review:
 def test_the_report_stays_below_what_a_comment_can_hold_and_counts_what_it_leaves_out(count: int) -> None:
     text = markdown_report(run_of(many(count)))
     assert len(text.encode()) <= LIMIT < 65_536
-    shown = text.count("  - hash: ")
+    shown = text.partition("#### Warnings")[0].count(f"  - `{PATH}:")
     assert 0 < shown < count
     assert f"{count} locations in 1 file ({count - shown} more with `-v`)" in text
 

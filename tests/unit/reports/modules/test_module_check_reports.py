@@ -150,18 +150,19 @@ def test_the_loudest_comes_first_and_its_place_is_that_of_the_call() -> None:
     assert document["loudest"]["address"] is None
     assert json.loads(render_json_report(result("open")))["loudest"] is None
     lines = render_text_report(result("moved")).splitlines()
-    assert lines[1].startswith("modules of infra: Do not commit yet: module locked as something else in #<U+0023>")
-    found = [line for line in lines if line.startswith("  infra/main.tf:3")]
-    assert "module locked as something else" in found[0]
-    assert "secret in a module's address" in "\n".join(found)
-    assert lines[-1].startswith("Held against: ")
+    assert "module relocked in #<U+0023>" in lines[1]
+    errors = [line.partition(":")[0] for line in lines if line.startswith("error[")]
+    assert errors == ["error[module-relocked]", "error[module-moved]", "error[module-secret]"]
+    assert "  --> infra/main.tf:3" in lines
+    assert ' 3 |   source = "git::https://(secret)@example.test/vpc.git?ref=v1&sshkey=(secret)"' in lines
+    assert lines[-1].startswith("Failed: ")
     text = render_text_report(result("uncalled"), every_hash=True)
-    assert "  .lockwarden/modules.hcl:9  error: module locked as something else: " in text
-    assert "    source git::https://(secret)@example.test/vpc.git?ref=v1&sshkey=(secret)\n" in text
-    assert text.endswith("Module lock: .lockwarden/modules.hcl (main, eeeeeeeeeeee, sha256 dddddddddddd)\n")
-    assert "Every module call\n  infra: 1 module call; 1 local\n" in text
-    assert "modules: there is no configuration" in render_text_report(result("nothing"))
-    assert "Module lock: x (working tree, there is none)" in render_text_report(result("open"))
+    assert "  --> .lockwarden/modules.hcl:9\n" in text
+    assert "= note: source: git::https://(secret)@example.test/vpc.git?ref=v1&sshkey=(secret)\n" in text
+    assert "Module lock: .lockwarden/modules.hcl (main, eeeeeeeeeeee, sha256 dddddddddddd)\n" in text
+    assert "  infra: 1 module call; 1 local\n" in text
+    assert "0 module calls examined" in render_text_report(result("nothing"))
+    assert "Module lock: x (working tree, not found)" in render_text_report(result("open"))
 
 
 def test_sarif_points_at_the_call_from_the_repositorys_root() -> None:
@@ -176,9 +177,9 @@ def test_sarif_points_at_the_call_from_the_repositorys_root() -> None:
 
 def test_that_modules_were_not_looked_into_is_told_in_every_form() -> None:
     run = result("unreadable", alone=True)
-    assert "4 module calls, 1 not installed, and not looked into" in render_text_report(run)
+    assert "4 module calls, 1 not installed (nested calls not checked)" in render_text_report(run)
     for form in ("markdown", "junit", "sarif"):
-        assert "1 not installed, and not looked into" in FORMS[form](run), form
+        assert "1 not installed (nested calls not checked)" in FORMS[form](run), form
 
 
 def test_junit_has_a_case_for_every_call() -> None:
@@ -196,14 +197,14 @@ def test_junit_has_a_case_for_every_call() -> None:
     assert [element.get("name") for element in lock.iter("testcase")] == ["the configuration and the module lock"]
 
 
-def test_markdown_folds_notes_away_and_shows_what_objects() -> None:
+def test_markdown_shows_module_findings_and_the_result() -> None:
     text = markdown_report(result("well", alone=True))
-    assert text.startswith("**Nothing to object to**: 1 note, 2 module calls (`modules of infra`)\n")
-    assert "<summary>Notes: 1</summary>" in text
+    assert text.splitlines()[-1].startswith("**Passed**")
+    assert "note[module-lock-added]" in text
     text = markdown_report(result("uncalled", alone=True))
-    assert text.startswith("**Do not commit yet**: entries that no call has (`.lockwarden/modules.hcl`)\n")
-    assert "- ✗ **module locked as something else**, `.lockwarden/modules.hcl:9`" in text
-    assert "no configuration, and so no module, was looked at" in markdown_report(result("nothing", alone=True))
+    assert text.splitlines()[-1].startswith("**Failed**")
+    assert re.search(r"error\[module-relocked\].*\n  - `.lockwarden/modules.hcl:9`", text)
+    assert "0 module calls examined" in markdown_report(result("nothing", alone=True))
 
 
 def test_the_difference_of_packages_is_shown_with_its_bounds_and_without_secrets() -> None:
@@ -220,10 +221,10 @@ def test_the_difference_of_packages_is_shown_with_its_bounds_and_without_secrets
     text = join_escaped(render_module_diffs(diffs))
     assert "s3cret" not in text
     assert "\x1b" not in text
-    assert f"  - {'a' * 40}\n  + {'b' * 40}\n  5 files differ, 1 alike\n  changed: main, 2 → 3 bytes\n" in text
-    assert "    -1\n    +<U+001B>2\n  added: new, 1 bytes\n    … it is no text\n    + sha256 6e34" in text
+    assert f"  - {'a' * 40}\n  + {'b' * 40}\n  5 files differ, 1 unchanged\n  changed: main, 2 → 3 bytes\n" in text
+    assert "    -1\n    +<U+001B>2\n  added: new, 1 bytes\n    … binary file\n    + sha256 6e34" in text
     assert "  … 3 more files differ\n" in text
-    assert "  ? what is new in it is not known: it is down\n    → later\n" in text
+    assert "  ? diff unavailable: it is down\n    → later\n" in text
     assert list(render_module_diffs(None)) == []
     document = json.loads(render_modules_json([configuration(MOVED)], ExitCode.FINDINGS, diffs=diffs))
     assert list(violations(document, MODULES_SCHEMA)) == []
@@ -231,4 +232,4 @@ def test_the_difference_of_packages_is_shown_with_its_bounds_and_without_secrets
     assert document["diffs"][0]["files"][1]["before"] is None
     unsized = diff_packages(PackageTree(name="x", files={"a": PackageFile(digest="a" * 64)}), tree("y"))
     assert "  removed: a\n" in join_escaped(render_module_diffs([DiffedCall(listed=MOVED, diff=unsized)]))
-    assert "is its package, file by file: h1:x" in join_escaped(format_module_listings([configuration(NOTED)]))
+    assert "match the upstream package: h1:x" in join_escaped(format_module_listings([configuration(NOTED)]))

@@ -37,7 +37,7 @@ def test_first_line_names_the_base() -> None:
 
 def test_findings_of_every_file_are_reported() -> None:
     lines = told(swapped(), well(standards(policy=trusting(OTHER_KEY))), silent())
-    assert {"error[change-hashes-swapped]", "error[signing-key-changed]", "warning[unchecked]"} <= {*list_labels(lines)}
+    assert {"error[change-hashes-swapped]", "error[key-changed]", "warning[unchecked]"} <= {*list_labels(lines)}
 
 
 def test_changed_signing_key_comes_before_other_errors() -> None:
@@ -47,7 +47,7 @@ def test_changed_signing_key_comes_before_other_errors() -> None:
         audit(origin(), address=GADGET),
         standards=standards(side(locked(RIGHT[0], STRANGE, version=OLD)), policy=trusting(OTHER_KEY)),
     )
-    assert list_labels(told(review))[0] == "error[signing-key-changed]"
+    assert list_labels(told(review))[0] == "error[key-changed]"
 
 
 def test_a_change_that_only_warns_is_named_where_nothing_is_worse() -> None:
@@ -121,7 +121,7 @@ def test_an_approved_finding_is_told_with_who_and_until_when_and_is_none_any_mor
     text = render_text_report(result)
     assert list_labels(text.splitlines()) == ["note[unexplained]"]
     assert "1 hash accepted by an approval" in text
-    assert "approved by Ada Example <ada@example.test> on 2026-05-20, until 2026-12-31" in text
+    assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31" in text
     assert ".lockwarden/approvals.hcl line 2" in render_text_report(result, every_hash=True)
 
 
