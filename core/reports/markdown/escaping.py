@@ -35,7 +35,7 @@ def escape_markdown(text: str) -> str:
                 before=token["before"], core=token["quoted"], after=token["after"], is_code=True, quoted=True
             )
         else:
-            piece = _parse_token(token[0])
+            piece = _parse_token(token[0], first=not pieces)
         if pieces and pieces[-1].can_merge(piece):
             pieces[-1] = replace(piece, before=pieces[-1].before, core=f"{pieces[-1].core} {piece.core}")
         else:
@@ -72,14 +72,14 @@ class _Piece(Struct, frozen=True, kw_only=True):
         return f"{self.before}{_wrap_in_backticks(self.core) if self.is_code else self.core}{self.after}"
 
 
-def _parse_token(token: str) -> _Piece:
+def _parse_token(token: str, *, first: bool) -> _Piece:
     match = _PARTS.fullmatch(token)
     assert match is not None  # noqa: S101 - every part may be empty
     before, core, after = match["before"], match["core"], match["after"]
     if token == _UNCHECKED_SIGN:
         return _Piece(core=token, is_code=False)
-    # Punctuation alone, or a number with a full stop, could begin a list or underline a heading.
-    if not core or (core.isdigit() and after[:1] in {".", ")"}):
+    # Punctuation alone, "1." or a leading "1)" could begin a list or underline a heading.
+    if not core or (core.isdigit() and (after[:1] == "." or (first and after[:1] == ")"))):
         return _Piece(core=token, is_code=True)
     return _Piece(before=before, core=core, after=after, is_code=not _is_plain(core))
 

@@ -65,9 +65,11 @@ def _render_diagnostic(diagnostic: ReportDiagnostic) -> list[str]:
         + (f": {format_code_span(location.source_line.strip())}" if location.source_line else "")
         for location in diagnostic.locations
     ]
+    # Each location may have a note that names its hash, which must not push out the reasons.
+    max_notes = _MAX_DETAILS + min(len(locations), _MAX_LOCATIONS)
     details = (
         *truncate_lines(locations, _MAX_LOCATIONS),
-        *map(escape_markdown, truncate_lines(diagnostic.notes, _MAX_DETAILS)),
+        *map(escape_markdown, truncate_lines(diagnostic.notes, max_notes)),
         *(f"**help**: {escape_markdown(hint)}" for hint in diagnostic.hints),
     )
     title = (

@@ -87,13 +87,13 @@ def test_a_file_in_another_form_keeps_every_other_byte(old: str) -> None:
 @table(
     ("old", "made", "words"),
     [
-        (SAMPLE, Fill(version=0, target=0, h1=SAMPLE_H1, size=296), "its h1 is filled already"),
-        (SAMPLE.replace('"size": 0', '"size": 7'), FILL, "its size is filled already"),
-        (SAMPLE, Fill(version=0, target=1, h1=EMPTY_H1, size=22), "no value of a package"),
-        (SAMPLE, Fill(version=0, target=1, h1="h1:short", size=22), "no value of a package"),
-        (SAMPLE, Fill(version=0, target=1, h1=SAMPLE_H1, size=0), "no value of a package"),
-        (SAMPLE, Fill(version=0, target=2, h1=SAMPLE_H1, size=1), "has no target for 1"),
-        (SAMPLE.replace('"shasum": "2d', '"sha": "2d'), FILL, "has no shasum"),
+        (SAMPLE, Fill(version=0, target=0, h1=SAMPLE_H1, size=296), "`h1` already"),
+        (SAMPLE.replace('"size": 0', '"size": 7'), FILL, "`size` already"),
+        (SAMPLE, Fill(version=0, target=1, h1=EMPTY_H1, size=22), "invalid h1 hash or size"),
+        (SAMPLE, Fill(version=0, target=1, h1="h1:short", size=22), "invalid h1 hash or size"),
+        (SAMPLE, Fill(version=0, target=1, h1=SAMPLE_H1, size=0), "invalid h1 hash or size"),
+        (SAMPLE, Fill(version=0, target=2, h1=SAMPLE_H1, size=1), "no matching target for 1"),
+        (SAMPLE.replace('"shasum": "2d', '"sha": "2d'), FILL, "no `shasum`"),
     ],
 )
 def test_what_must_not_be_written_is_refused(old: str, made: Fill, words: str) -> None:

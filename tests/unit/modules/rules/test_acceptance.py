@@ -38,7 +38,10 @@ def held(revision: str, **more: object) -> LockComparison:
     [
         ({}, True),
         ({"lock_comparison": LockComparison(entry=None)}, True),
-        ({"lock_comparison": LockComparison(entry=None), "resolution": OPEN, "installed": InstalledState.INSTALLED}, True),
+        (
+            {"lock_comparison": LockComparison(entry=None), "resolution": OPEN, "installed": InstalledState.INSTALLED},
+            True,
+        ),
         ({"lock_comparison": held("")}, True),
         ({"lock_comparison": held(NEW, unchecked_reason="nothing was installed")}, True),
         ({"lock_comparison": held(OLD)}, False),

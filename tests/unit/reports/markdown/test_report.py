@@ -94,8 +94,10 @@ def test_overview_lists_versions_signers_and_hash_counts() -> None:
         f"#### `{PATH}` compared with `origin/main` (`c0ffee012345`)",
         "",
         "- ✓ `registry.example.test/acme/widget` `1.2.2` → `1.2.3`",
-        f"  - signed by `{FINGERPRINT[-16:]}` (trusted by `.lockwarden.hcl` line 3),"
-        " no verified signature on `1.2.2` to compare with",
+        (
+            f"  - signed by `{FINGERPRINT[-16:]}` (trusted by `.lockwarden.hcl` line 3),"
+            " no verified signature on `1.2.2` to compare with"
+        ),
         "  - 2 hashes added (all confirmed), 1 removed",
         "  - platforms: `linux_amd64`",
         "- · `registry.example.test/acme/gone` `1.2.3` (removed)",

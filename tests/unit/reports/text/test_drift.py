@@ -56,11 +56,10 @@ def test_it_objects_to_nothing() -> None:
     assert run().exit_code is ExitCode.INCOMPLETE  # as of files that nobody has audited
 
 
-def test_markdown_folds_it_away() -> None:
+def test_markdown_lists_drift() -> None:
     page = markdown_report(run())
-    section = page[page.index("<summary>Drift between lock files: 1</summary>") :]
+    section = page[page.index("#### Drift between lock files") :]
     assert "`1.0.0` with 1 hash: old" in section
-    assert "</details>" in section
 
 
 def test_json_names_every_file_and_every_hash() -> None:
@@ -89,7 +88,7 @@ def test_what_differs_on_other_platforms_only_comes_last_and_is_called_ordinary(
         review_of([locked(zh("a"), h1("b")), locked(zh("b"), address=other)], path="two"),
     )
     text = render_text_report(files)
-    assert text.index(f"  {other}: different zh hashes for the same version") < text.index(
+    assert text.index("  zeta/last: different zh hashes for the same version") < text.index(
         f"  {ADDRESS}: different h1 hashes"
     )
     assert [each["kinds"] for each in json.loads(render_json_report(files))["drift"]] == [["zh"], ["h1"]]
