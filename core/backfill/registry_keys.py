@@ -10,6 +10,7 @@ from lockwarden.core.registry_metadata.findings import MetadataFinding
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.system.walking import walk_directory
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import NoAnswerError, ToolError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -52,8 +53,8 @@ def check_registry_keys(
             None,
             _create_finding(
                 Severity.NOTE,
-                f"{len(without_keys)} providers have no signing key, so their signatures cannot be verified: "
-                f"{examples}{more}",
+                f"{format_count(len(without_keys), 'provider has', 'providers have')} no signing key, "
+                f"so signatures cannot be verified: {examples}{more}",
             ),
         )
 

@@ -39,6 +39,10 @@ class _WorkerResponse(Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     asked: RemotePackageRequest
     package: PackageRecord | None = None
     failure: ErrorRecord | None = None
+    # Details of the failed HTTP response. Reports group failures by them.
+    host: str = ""
+    status: int | None = None
+    server_message: str = ""
 
 
 _SETTINGS_DECODER: Final = msgspec.json.Decoder(AuditWorkerSettings)
@@ -95,7 +99,15 @@ async def _hash_package(resources: _Resources, request: RemotePackageRequest) ->
         evidence = await fetch_package_evidence(http, resources.store, work, keep=False)
     except SourceError as error:
         failure = ErrorRecord.from_error(error, error.message, error.hint)
-        return msgspec.json.encode(_WorkerResponse(asked=request, failure=failure))
+        return msgspec.json.encode(
+            _WorkerResponse(
+                asked=request,
+                failure=failure,
+                host=error.host,
+                status=error.status,
+                server_message=error.server_message,
+            )
+        )
     return msgspec.json.encode(_WorkerResponse(asked=request, package=PackageRecord.from_package(evidence.package)))
 
 
@@ -113,7 +125,9 @@ def decode_worker_response(data: bytes, request: RemotePackageRequest) -> Inspec
         raise _build_response_error("it describes a different package")
     failure = response.failure
     if failure is not None and response.package is None:
-        raise failure.to_error()
+        raise failure.to_error().with_response(
+            status=response.status, host=response.host, server_message=response.server_message
+        )
     if package is None or failure is not None:
         raise _build_response_error("expected either a package or an error")
     claimed = () if package.facts is None else (package.facts.h1_archive, package.facts.h1_directory)

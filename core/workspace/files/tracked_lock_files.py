@@ -195,7 +195,10 @@ class _Search:
 
     def _build_empty_error(self, ignored: bool) -> LockFileError:
         location = f"in {self._top} or its subdirectories"
-        message = f"Git ignores every lock file {location}" if ignored else f"no lock file found {location}"
-        if ignored and not any(plural == _IGNORED for _, plural in self._counts):
-            message = f"no tracked lock file found {location}"
-        return LockFileError(message, path=str(self._top), hint="run `terraform init` or `tofu init` to create one")
+        if ignored and any(plural == _IGNORED for _, plural in self._counts):
+            message = f"Git ignores every lock file {location}"
+            hint = "pass the path of a lock file without `--recursive`, or track it with `git add --force`"
+        else:
+            message = f"no {'tracked ' if ignored else ''}lock file found {location}"
+            hint = "run `terraform init` or `tofu init` to create one"
+        return LockFileError(message, path=str(self._top), hint=hint)

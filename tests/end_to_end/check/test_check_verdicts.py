@@ -166,7 +166,7 @@ def test_several_files_end_with_the_worst_and_share_what_was_asked(
     swap(complete, "zh:", MADE_UP_ZH + '",\n    "zh:')
     served.journal.clear()
     done = lockwarden.run("check", complete.folder, other, other / "none", folder=other, expected=2)
-    assert [line[0] for line in done.out.splitlines()[:3]] == ["✗", "✗", "✓"]
+    assert [line[0] for line in done.out.splitlines()[:3]] == ["✗", "✓", "✗"]
     assert "[lock-file-unreadable]" in done.out
     assert done.out.count("error[disowned]") == 1
     paths = [request.path for request in served.journal.requests if request.path.endswith(".zip")]

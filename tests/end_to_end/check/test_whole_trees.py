@@ -107,3 +107,4 @@ def test_a_tree_without_a_lock_file_says_so_with_a_hint(lockwarden: Lockwarden, 
 def test_a_tree_of_which_git_ignores_every_lock_file_says_that(lockwarden: Lockwarden, tree: Path) -> None:
     done = lockwarden.run("lock", "-r", "scratch", folder=tree, expected=2)
     assert "Git ignores every lock file in scratch" in done.err
+    assert "git add --force" in done.err

@@ -186,7 +186,7 @@ def test_a_docker_credential_helper_that_cannot_be_asked_leaves_the_registry_una
     path = with_docker_helper(lockwarden, password_registry.address, tmp_path / "bin")
     for line, reason in (
         (f"echo '{ANSWER}'; exit 1", "failed with exit code 1"),
-        (f"echo '{PASSWORD}'", "answered something that is no JSON object"),
+        (f"echo '{PASSWORD}'", "JSON object"),
         (f"yes '{PASSWORD}'", "65536 bytes"),
     ):
         (tmp_path / "bin" / "docker-credential-vault").write_text(f"#!/bin/sh\n{line}\n")

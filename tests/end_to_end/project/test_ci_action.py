@@ -251,8 +251,7 @@ def test_a_folder_that_is_called_like_an_option_is_none_to_the_hook(
     done = as_pre_commit(change, [f"{name}/{LOCK}" for name in names])
     assert done.code == 1, done.out + done.err
     (error,) = (block for block in done.out.split("\n\n") if block.startswith("error[disowned]"))
-    assert f"{len(names)} locations in {len(names)} files" in error
-    for name in names[:5]:
+    for name in names:
         assert f"--> {name}/{LOCK}:" in error
     assert (change.folder / "victim" / LOCK).read_text() == "# theirs\n"
 

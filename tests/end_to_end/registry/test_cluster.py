@@ -71,8 +71,7 @@ def test_organisations_are_told_the_same_to_the_byte_whoever_fetched(
 
     here, asked_here = told()
     there, asked_there = told("--scheduler", cluster.address)
-    for remote_report, local_report in zip(there, here, strict=True):
-        assert remote_report == local_report
+    assert there == here
     assert asked_there == asked_here
     assert "410" in here[0]
     assert lockwarden.leftovers() == []
@@ -85,8 +84,7 @@ def test_a_backfill_on_a_scheduler_has_the_journal_of_one_in_this_process_and_go
     backfilled.backfill("--step", "run", "--journal", "here.jsonl", expected=0)
     backfilled.backfill("--step", "run", "--journal", "there.jsonl", "--scheduler", cluster.address, expected=0)
     here, there = (without_times(backfilled.folder / f"{name}.jsonl") for name in ("here", "there"))
-    for remote_report, local_report in zip(there, here, strict=True):
-        assert remote_report == local_report
+    assert there == here
     assert len(here) == 4
     # The scheduler goes away with two packages done: they are kept, and the others are done by the next run.
     (tmp_path / "dying").mkdir()

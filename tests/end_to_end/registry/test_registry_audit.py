@@ -117,10 +117,10 @@ def test_what_a_link_or_a_folder_that_cannot_be_read_hides_is_told_and_never_pas
         ended = audit(backfilled, expected=1 if "keys" in place.parts else 2)
         assert told in ended.out + ended.err
         if "providers" in place.parts:
-            assert told in backfilled.backfill(expected=2).err
+            assert backfilled.backfill(expected=2).err.count(told) == 1
         place.unlink()
     _too_deep(top / "other")
-    assert "File name too long" in audit(backfilled, expected=2).err
+    assert "File name too long" in audit(backfilled, expected=2).out
     assert backfilled.files == before
     assert backfilled.asked == 0
 

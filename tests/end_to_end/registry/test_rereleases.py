@@ -139,7 +139,7 @@ def test_package_diff_compares_two_packages(lockwarden: Lockwarden, replaced: Re
     ).report
     assert (report["relation"], report["files"]) == ("the same bytes", [])
     for wrong, why in (
-        (f"zh:{'0' * 64}", "cache"),
+        (f"zh:{'0' * 64}", "not in the package cache"),
         ("none.zip", "cannot read none.zip"),
         (LOCK, f"{LOCK}: the file is not a zip archive"),
     ):
