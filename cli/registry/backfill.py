@@ -112,6 +112,7 @@ def run_backfill_command(directory: str, options: BackfillOptions) -> int:
         reject_tracked_journal(Path(DEFAULT_JOURNAL), get_environ())
     journal = read_journals(options.journals)
     codes: list[ExitCode] = []
+    unreadable: set[str] = set()
     if "plan" in steps or "run" in steps:
         plan, unreadable = _plan(files, journal, options)
         codes.append(select_exit_code(unusable=bool(unreadable)))
@@ -130,7 +131,8 @@ def run_backfill_command(directory: str, options: BackfillOptions) -> int:
             dry_run=options.dry_run,
         )
         for error in applied.errors:
-            print_diagnostic(error.message, hint=error.hint)
+            if error.message not in unreadable:  # already printed while planning
+                print_diagnostic(error.message, hint=error.hint)
         write_stdout(join_escaped(format_apply_summary(applied, _count_targets(files), dry_run=options.dry_run)))
         codes.append(applied.exit_code)
     failures = [line for line in journal.values() if line.state.needs_attention] if "run" in steps else []
@@ -140,16 +142,17 @@ def run_backfill_command(directory: str, options: BackfillOptions) -> int:
 
 def _plan(
     files: Iterable[MetadataPath], journal: Mapping[str, JournalLine], options: BackfillOptions
-) -> tuple[Plan, int]:
+) -> tuple[Plan, set[str]]:
+    """Return the plan and the errors printed for unreadable files."""
     planner = Planner(
         journal, reopened=_parse_states(options.reopen), allowed_hosts=options.hosts, shard=parse_shard(options.shard)
     )
-    unreadable = 0
+    unreadable: set[str] = set()
     for file in files:
         try:
             planner.add(file.provider, read_metadata(read_metadata_bytes(file.path), file.display_path))
         except MetadataError as error:
-            unreadable += 1
+            unreadable.add(error.message)
             print_diagnostic(error.message, hint=error.hint)
     return planner.plan(), unreadable
 
