@@ -18,8 +18,6 @@ from servers.terminal import Terminal, in_terminal
 from servers.warm import Forked, started
 
 PROGRAM = Path(sys.executable).with_name("lockwarden")
-HELD_AGAINST_NOTHING = "Held against: no policy; no approvals"
-"""The last line of a text report where nobody has written any standards."""
 PATIENCE = 300
 """Seconds after which a run counts as hanging."""
 
