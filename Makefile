@@ -158,9 +158,10 @@ reference: $(VENV)/.installed ## regenerate docs/reference.md and the man page
 	$(BIN)/python scripts/man_page.py docs/lockwarden.1
 	$(BIN)/python scripts/reference_page.py docs/reference.md
 
+# Do not add --quiet: it hides the warnings that make strict mode fail.
 docs: $(VENV)/.installed ## build the documentation site in build/site and check its links
 	$(BIN)/python scripts/site_pages.py build/site-pages
-	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --quiet
+	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build
 
 # The repository URL for links in the packaged README, and the SSH signing key.
 HOME_PAGE ?=
