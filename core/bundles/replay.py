@@ -132,7 +132,7 @@ class Replayer:
         self._next_index[key] = min(index + 1, len(outcomes) - 1)
         outcome = outcomes[index]
         if isinstance(outcome, SourceError):
-            raise outcome
+            raise _attach_host(outcome, request.url)
         return self._build_document(outcome, request)
 
     def _build_document(self, response: ResponseRecord, request: DocumentRequest) -> HttpDocument:
@@ -168,11 +168,18 @@ class Replayer:
         if outcome is None:
             raise _build_missing_error(url, stage)
         if isinstance(outcome, SourceError):
-            raise outcome
+            raise _attach_host(outcome, url)
         return outcome
 
     def register_secret(self, secret: str) -> None:
         """Do nothing, since a replay sends no credentials."""
+
+
+def _attach_host(error: SourceError, url: str) -> SourceError:
+    """Attribute a failed request to the requested host, because bundles do not store an error's host."""
+    if isinstance(error, NoAnswerError) and _is_allowed_url(url):
+        error.host = get_url_host(parse_http_url(url))
+    return error
 
 
 def _decode_outcomes(records: list[OutcomeRecord]) -> tuple[ResponseRecord | SourceError, ...]:
