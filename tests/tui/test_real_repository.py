@@ -99,7 +99,7 @@ def test_a_base_is_chosen_an_approval_is_recorded_and_the_record_holds_once_the_
         assert 'by        = "Ada Example <ada@example.test>"' in text
         assert d.review.get_provider(ANVIL.address).approved_count == 0
         await d.press("i")
-        await d.until_shown("this change adds the approvals .lockwarden/approvals.hcl")
+        await d.until_shown("this change adds the approvals file .lockwarden/approvals.hcl")
 
     drive(real_app(lock_file), scenario)
     git(tmp_path, "add", "--all")
@@ -132,7 +132,7 @@ def test_a_trusted_key_is_on_the_disk_and_what_was_written_meanwhile_is_not_over
         policy.write_bytes(POLICY)
         await d.press("right", "enter")
         await d.settle()
-        assert "changed after it was read" in d.prose
+        assert "has changed since it was read" in d.prose
         assert policy.read_bytes() == POLICY
 
     drive(real_app(lock_file), scenario, size=(100, 36))
@@ -185,7 +185,7 @@ def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base
         await d.settle()
         await d.press("enter")
         await d.settle()
-        tie = f"also of {GAUGE.version}, as locked in {lock_file}: only one version can be correct"
+        tie = f"also recorded for {GAUGE.version}, as locked in {lock_file} (only one version can be correct)"
         for chosen, told in (("", tie), ("HEAD", f"belongs to {GAUGE.version}, as locked in the history of HEAD")):
             assert d.review.context.has_base is bool(chosen)
             provider = d.review.get_provider(GAUGE.address)
