@@ -44,6 +44,8 @@ def describe_used_settings(settings: UsedSettings, *, short: bool = False) -> st
 
 
 class ConfigurationFileJson(Struct, frozen=True, kw_only=True):
+    """A CLI configuration file."""
+
     path: str
     digest: Annotated[str, Meta(pattern="^sha256:[0-9a-f]{64}$")]
     revision: str | UnsetType = UNSET
