@@ -274,7 +274,7 @@ def _build_acceptance_notes(
         *moved,
         *changed,
         *((expand_keys("To see the changed files, go back and press ⟨module diff⟩"),) if moved else ()),
-        "This records the installed files. They have not been compared with the upstream source",
+        "Any installed files are recorded as they are. They have not been compared with the upstream source",
         *base_notes,
     )
 
