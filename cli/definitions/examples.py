@@ -23,7 +23,7 @@ _EXAMPLES: Final = {
     "demo": {"demo": "Explore the TUI", "demo | less": "Read a summary instead"},
     "init": {"init --write": "Create .lockwarden.hcl"},
     "approve-sign": {"approve-sign --key ~/.ssh/id_ed25519": "Review and sign the approvals"},
-    "bundle": {"bundle -o evidence.json --sign-key ~/.ssh/id_ed25519": "Create a signed bundle"},
+    "bundle": {"bundle -o evidence.tar --sign-key ~/.ssh/id_ed25519": "Create a signed bundle"},
     "modules": {
         "modules --lock": "Create or extend the module lock",
         "modules --pin module.network": "Preview pinning one call",

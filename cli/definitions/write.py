@@ -112,7 +112,7 @@ def approve_sign(path: str, key: str, signer: str, serial: int, yes: bool) -> in
     """Sign the approvals file with an SSH key.
 
     PATH is a lock file or its directory. The signature covers every approval, so all are shown first. `lockwarden check
-    --base` accepts newly signed approvals if the base revision's policy lists the key.
+    --base REV` accepts newly signed approvals if the base revision's policy lists the key.
     """
     from lockwarden.cli.commands.approve_sign import approve_sign
 

@@ -1,4 +1,4 @@
-"""What is released comes from one commit alone, is the same wherever it is made, and has one version."""
+"""Releases are complete, reproducible and consistently versioned."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-def test_the_source_archive_has_every_file_of_the_commit_at_its_time_and_nothing_else(released: Path) -> None:
+def test_source_archive_matches_the_commit(released: Path) -> None:
     (archive,) = released.glob("*.tar.gz")
     with tarfile.open(archive) as packed:
         members = packed.getmembers()
@@ -43,7 +43,7 @@ def test_the_source_archive_has_every_file_of_the_commit_at_its_time_and_nothing
     assert {(member.uid, member.gid, member.uname, member.gname) for member in members} == {(0, 0, "", "")}
 
 
-def test_the_wheel_has_the_command_the_man_page_and_one_time(released: Path) -> None:
+def test_wheel_has_the_command_man_page_and_fixed_timestamps(released: Path) -> None:
     (wheel,) = released.glob("*.whl")
     with zipfile.ZipFile(wheel) as packed:
         names = packed.namelist()
@@ -53,17 +53,17 @@ def test_the_wheel_has_the_command_the_man_page_and_one_time(released: Path) -> 
     assert not any(name.startswith("tests/") for name in names)
 
 
-def test_the_digests_are_those_of_the_files(released: Path) -> None:
+def test_checksums_match_the_files(released: Path) -> None:
     lines = (released / "SHA256SUMS").read_text(encoding="ascii").splitlines()
-    told = {name: digest for digest, name in (line.split("  ") for line in lines)}
-    assert told == {
+    checksums = {name: digest for digest, name in (line.split("  ") for line in lines)}
+    assert checksums == {
         path.name: hashlib.sha256(path.read_bytes()).hexdigest()
         for path in released.iterdir()
         if path.name != "SHA256SUMS"
     }
 
 
-def test_the_same_files_are_packed_to_the_same_bytes_whenever_and_by_whomever(tmp_path: Path) -> None:
+def test_archive_is_independent_of_time_owner_and_order(tmp_path: Path) -> None:
     packed = []
     for time, owner in ((1, "ann"), (2_000_000_000, "ben")):
         archive = tmp_path / f"{owner}.tar.gz"
@@ -78,7 +78,7 @@ def test_the_same_files_are_packed_to_the_same_bytes_whenever_and_by_whomever(tm
     assert packed[0] == packed[1]
 
 
-def test_a_version_is_one_of_the_changelog_or_of_what_comes_next() -> None:
+def test_version_matches_the_changelog() -> None:
     changelog = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
     sections = re.findall(r"^## (\S+)", changelog, re.MULTILINE)
     if __version__.endswith(".dev0"):
@@ -88,7 +88,7 @@ def test_a_version_is_one_of_the_changelog_or_of_what_comes_next() -> None:
         assert next(section for section in sections if section != "Unreleased") == __version__
 
 
-def test_the_readme_of_a_package_leads_home() -> None:
+def test_packaged_readme_has_absolute_links() -> None:
     text = "![A](screenshots/a.svg) [b](docs/b.md#c) [d](#keys) [e](https://example.test/) [f](LICENSE)"
     assert release.led_home(text, "https://example.test/lockwarden/", "0f") == (
         "![A](https://example.test/lockwarden/raw/0f/screenshots/a.svg) "
@@ -97,7 +97,7 @@ def test_the_readme_of_a_package_leads_home() -> None:
     )
 
 
-def test_pages_lead_to_each_other_on_the_site_as_they_do_in_the_repository() -> None:
+def test_links_are_rewritten_for_the_site() -> None:
     at_root = (
         "[a](docs/ci.md#modules) [b](CONTRIBUTING.md) ![c](screenshots/c.svg) [d](https://example.test/x.md) [e](#f)"
     )
@@ -112,7 +112,7 @@ def test_pages_lead_to_each_other_on_the_site_as_they_do_in_the_repository() -> 
     )
 
 
-def test_lists_of_different_packages_are_not_joined() -> None:
+def test_sbom_rejects_mismatched_package_lists() -> None:
     one = {"components": [{"name": "A_b", "version": "1", "externalReferences": ["digest"]}]}
     assert sbom.joined(one, {"components": [{"name": "a-b", "version": "1"}]})["components"] == [
         {"name": "a-b", "version": "1", "externalReferences": ["digest"]}

@@ -1,4 +1,4 @@
-"""What the documentation shows: commands, what it says they print, and the world that they run in."""
+"""Extract the documentation's examples and build the environment that they run in."""
 
 from __future__ import annotations
 
@@ -23,86 +23,86 @@ from lockwarden.demo.world import Response, Site, World
 
 ROOT: Final = Path(__file__).parents[2]
 PAGES: Final = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", *(ROOT / "docs").glob("*.md")])
-LEFT_OUT: Final = "…"
-"""Alone on a line of a sample: any lines. Within a line: any text, such as a time, or a key made for the test."""
-NOBODY: Final = "http://127.0.0.1:9"
-"""A proxy that is not there, for whatever would ask a real server."""
+WILDCARD: Final = "…"
+"""Matches any text within a line, or any number of lines if it stands alone."""
+UNREACHABLE_PROXY: Final = "http://127.0.0.1:9"
+"""Makes accidental network access fail."""
 LOCKED: Final = ("acme/widget", "acme/gauge")
-"""The providers of the demo that the examples lock: a release as it should be, and one with planted hashes."""
+"""One healthy demo provider and one with planted hashes."""
 _BLOCK: Final = re.compile(r"^( *)```(?:console|sh)\n(?P<lines>.*?)^ *```", re.DOTALL | re.MULTILINE)
 _STARTED: Final = re.compile(r"(?:^|xargs -0 (?:-r )?|-m )lockwarden(?:\.cli)?\b(?P<rest>.*)")
 
 
-class Shown(NamedTuple):
-    """A command in a page, by its arguments."""
+class Example(NamedTuple):
+    """The arguments of a documented command."""
 
     page: str
     command: str
     sample: tuple[str, ...] = ()
-    """What the page says that it prints; empty where it says nothing."""
+    """The expected output, if the page shows any."""
 
 
-def shown(page: Path) -> Iterator[Shown]:
-    """Every command of the program in a page. In a block with prompts, what follows a command is its output."""
+def find_examples(page: Path) -> Iterator[Example]:
+    """Yield a page's `lockwarden` commands. Lines after a `$ ` prompt are the expected output."""
     for block in _BLOCK.finditer(page.read_text(encoding="utf-8")):
         lines = [line.removeprefix(block[1]) for line in block["lines"].replace("\\\n", " ").splitlines()]
         prompts = [place for place, line in enumerate(lines) if line.startswith("$ ")]
         for place in prompts or range(len(lines)):
             rest = lines[place + 1 : min((prompt for prompt in prompts if prompt > place), default=len(lines))]
             if command := _command(lines[place].removeprefix("$ ")):
-                yield Shown(page.name, command, tuple(rest) if prompts else ())
+                yield Example(page.name, command, tuple(rest) if prompts else ())
 
 
 def _command(line: str) -> str:
-    """The arguments that the program is started with: without a comment, and without who reads what it prints."""
+    """Return the command's arguments, without a trailing comment or pager."""
     started = _STARTED.search(line)
     return re.sub(r"\s+#.*|\s+\| (?:cat|less)$", "", started["rest"]).strip() if started else ""
 
 
-def agrees(sample: Sequence[str], printed: str) -> bool:
-    """Whether this is what is printed, but for what the sample leaves out."""
+def matches_sample(sample: Sequence[str], printed: str) -> bool:
+    """Return whether the output matches the sample, allowing for wildcards."""
     pattern = "".join(
         r"(?:.*\n)*?"
-        if line.strip() == LEFT_OUT
-        else rf"{'.*'.join(map(re.escape, line.rstrip().split(LEFT_OUT)))} *\n"
+        if line.strip() == WILDCARD
+        else rf"{'.*'.join(map(re.escape, line.rstrip().split(WILDCARD)))} *\n"
         for line in sample
     )
     return re.fullmatch(pattern, printed) is not None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Scene:
-    """The command, and the repository that the examples stand in."""
+class ExampleEnvironment:
+    """The command runner and the sample repository."""
 
     lockwarden: Lockwarden
     repository: Path
 
     def copy(self, folder: Path) -> Path:
-        """The repository once more, for examples that write."""
+        """Copy the repository, so that an example can modify it."""
         return shutil.copytree(self.repository, folder, symlinks=True)
 
 
-def scene(folder: Path, demo: DemoWorld) -> Scene:
-    """Lock files in several folders, `origin/main`, modules, a package, clones, and the command with its own home."""
+def create_environment(folder: Path, demo: DemoWorld) -> ExampleEnvironment:
+    """Create a home directory and a repository with lock files, modules, packages and clones."""
     home, temporary = folder / "home" / "me", folder / "temporary"
     home.mkdir(parents=True)
     temporary.mkdir()
     extra = {"TMPDIR": str(temporary), "COLUMNS": "120"}
-    variables = environment(home, proxy_url=NOBODY, ca_file=Path(), extra=extra)
-    # As people have it: the configuration in the home folder, the system's certificates.
+    variables = environment(home, proxy_url=UNREACHABLE_PROXY, ca_file=Path(), extra=extra)
+    # Use the defaults: configuration in the home directory, and the system's certificates.
     for name in ("TF_CLI_CONFIG_FILE", "SSL_CERT_FILE"):
         del variables[name]
     program = Lockwarden(environment=variables, temporary=temporary)
-    return Scene(lockwarden=program, repository=_repository(folder / "repository", demo))
+    return ExampleEnvironment(lockwarden=program, repository=_repository(folder / "repository", demo))
 
 
 def world(demo: DemoWorld) -> World:
-    """The demo's servers, and those of example.com that pages name."""
+    """Add the documentation's example.com hosts to the demo servers."""
     return World.from_sites([*demo.world.sites.items(), _mirror(demo), ("registry.example.com", _oci_registry(demo))])
 
 
-def configured(folder: Path) -> Path:
-    """A home folder with the CLI configuration that the page about it shows."""
+def create_configured_home(folder: Path) -> Path:
+    """Create a home directory with the CLI configuration from docs/configuration.md."""
     page = (ROOT / "docs" / "configuration.md").read_text(encoding="utf-8")
     home = folder / "home" / "me"
     home.mkdir(parents=True)
@@ -112,13 +112,15 @@ def configured(folder: Path) -> Path:
 
 
 def _mirror(demo: DemoWorld) -> tuple[str, Site]:
-    mirrored = [story.mirrored for story in demo.scenarios if story.mirrored and story.address.endswith(LOCKED)]
+    mirrored = [
+        scenario.mirrored for scenario in demo.scenarios if scenario.mirrored and scenario.address.endswith(LOCKED)
+    ]
     return build_mirror_site("https://mirror.example.com/providers/", mirrored)
 
 
 def _oci_registry(demo: DemoWorld) -> Site:
-    """A registry without a list of repositories, which has one provider."""
-    (release,) = (story.release for story in demo.scenarios if story.address.endswith(LOCKED[0]))
+    """Build an OCI registry with one provider and no catalog."""
+    (release,) = (scenario.release for scenario in demo.scenarios if scenario.address.endswith(LOCKED[0]))
     shelf, base = Shelf(), f"/v2/providers/{LOCKED[0]}"
     shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
     site = {"/v2/": Response.from_json({})}
@@ -131,7 +133,7 @@ def _oci_registry(demo: DemoWorld) -> Site:
 
 
 def _repository(folder: Path, demo: DemoWorld) -> Path:
-    entries = [story.lock for story in demo.scenarios if story.address.endswith(LOCKED)]
+    entries = [scenario.lock for scenario in demo.scenarios if scenario.address.endswith(LOCKED)]
     for place in (".", "infra", "infra/prod", "infra/test"):
         (folder / place / "modules/m").mkdir(parents=True)
         (folder / place / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries), encoding="utf-8")
@@ -144,21 +146,21 @@ def _repository(folder: Path, demo: DemoWorld) -> Path:
         archive.writestr("NOTICE", "rebuilt\n")
     metadata = folder / "registry" / SAMPLE_PATH
     metadata.parent.mkdir(parents=True)
-    # Filled, so that no backfill has anything to fetch.
+    # Complete metadata leaves a backfill nothing to download.
     metadata.write_text(SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', '"size": 295'))
-    committed(folder)
+    commit_all(folder)
     clone = folder / "clones" / "payments" / "infra"
     clone.mkdir(parents=True)
     (clone / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries[:1]), encoding="utf-8")
-    committed(clone)
+    commit_all(clone)
     for name in ("repositories.txt", "names.txt"):
         (folder / name).write_text("payments/infra\n", encoding="utf-8")
     (folder / "organisation.hcl").write_text("", encoding="utf-8")
     return folder
 
 
-def committed(folder: Path) -> None:
-    """Everything in the folder as the commit that `origin/main` is, too."""
+def commit_all(folder: Path) -> None:
+    """Commit all files and point `origin/main` at the commit."""
     git(folder, "init", "-q", "-b", "main", "--template=")
     git(folder, "add", ".")
     git(folder, "-c", "user.name=A", "-c", "user.email=a@example.test", "commit", "-q", "-m", "all")

@@ -1,4 +1,4 @@
-"""Every command that the documentation shows runs as it is written there, and prints what the page says."""
+"""Documented commands run as written and print the documented output."""
 
 from __future__ import annotations
 
@@ -11,7 +11,15 @@ from typing import Any, Final
 
 import click
 import pytest
-from end_to_end.documented import PAGES, Scene, agrees, configured, scene, shown, world
+from end_to_end.documented import (
+    PAGES,
+    ExampleEnvironment,
+    create_configured_home,
+    create_environment,
+    find_examples,
+    matches_sample,
+    world,
+)
 from msgspec.structs import replace
 
 from lockwarden.cli.definitions.review import review_
@@ -23,19 +31,19 @@ from lockwarden.demo.transport import WorldTransport
 
 _INLINE: Final = re.compile(r"`(?P<command>lockwarden [a-z][^`]*)`")
 _PLACEHOLDER: Final = re.compile(r"[…\[\]<>|]|\b(?:PATH|FILE|DIR|REV|COMMAND|ADDRESS|URL|SOURCE|LIST|FOLDER)\b|\.\.\.")
-SHOWN: Final = tuple(dict.fromkeys(each for page in PAGES for each in shown(page)))
+EXAMPLES: Final = tuple(dict.fromkeys(example for page in PAGES for example in find_examples(page)))
 MENTIONED: Final = sorted(
     {
-        (page.name, found["command"].removeprefix("lockwarden ").replace("\n", " "))
+        (page.name, match["command"].removeprefix("lockwarden ").replace("\n", " "))
         for page in PAGES
-        for found in _INLINE.finditer(page.read_text(encoding="utf-8"))
-        if not _PLACEHOLDER.search(found["command"])
+        for match in _INLINE.finditer(page.read_text(encoding="utf-8"))
+        if not _PLACEHOLDER.search(match["command"])
     }
 )
 
 
-def _parsed(words: list[str]) -> click.Context:
-    """The context of the command that these words name, once its options are taken. Raises click.UsageError."""
+def _parse_command(words: list[str]) -> click.Context:
+    """Parse a command line without running it. Raise click.UsageError if it is invalid."""
     command: click.Command = program
     ctx = click.Context(program, info_name="lockwarden")
     while isinstance(command, click.Group) and words and words[0] in command.commands:
@@ -46,19 +54,19 @@ def _parsed(words: list[str]) -> click.Context:
     return ctx
 
 
-def test_commands_and_options_are_there_as_they_are_written() -> None:
+def test_documented_commands_and_options_exist() -> None:
     wrong = []
-    for page, command in [*((each.page, each.command) for each in SHOWN), *MENTIONED]:
+    for page, command in [*((example.page, example.command) for example in EXAMPLES), *MENTIONED]:
         try:
-            _parsed(shlex.split(command))
+            _parse_command(shlex.split(command))
         except click.UsageError as error:
             wrong.append(f"{page}: lockwarden {command}: {error.message}")
     assert wrong == []
 
 
-def test_what_is_misspelt_is_found() -> None:
+def test_misspelt_option_is_detected() -> None:
     with pytest.raises(click.UsageError):
-        _parsed(["check", "--bsae", "origin/main"])
+        _parse_command(["check", "--bsae", "origin/main"])
 
 
 @pytest.mark.parametrize(
@@ -75,13 +83,13 @@ def test_what_is_misspelt_is_found() -> None:
         ("a.c", "abc\n", False),
     ],
 )
-def test_a_sample_is_what_is_printed_but_for_what_it_leaves_out(sample: str, printed: str, same: bool) -> None:
-    assert agrees(sample.splitlines(), printed) is same
+def test_sample_wildcards(sample: str, printed: str, same: bool) -> None:
+    assert matches_sample(sample.splitlines(), printed) is same
 
 
 @pytest.fixture(scope="module")
-def documented(demo_world: DemoWorld, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scene]:
-    """One scene for all pages: what one example has fetched, the next one has in its cache. No socket is opened."""
+def documented(demo_world: DemoWorld, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ExampleEnvironment]:
+    """Share one environment and cache between all examples. No socket is opened."""
     transport, runtime = WorldTransport(world(demo_world)), process_runtime.build_process_runtime
 
     def here(*given: Any) -> Runtime:
@@ -93,7 +101,7 @@ def documented(demo_world: DemoWorld, tmp_path_factory: pytest.TempPathFactory) 
         )  # loaded before the other, so that it keeps nothing
         patch.setattr(process_runtime, "build_process_runtime", here)
         patch.setattr("lockwarden.cli.interactive.demo.build_demo", lambda folder, *, now: demo_world)
-        yield scene(tmp_path_factory.mktemp("documentation"), demo_world)
+        yield create_environment(tmp_path_factory.mktemp("documentation"), demo_world)
 
 
 NOT_RUN: Final[Mapping[str, str]] = {
@@ -104,24 +112,30 @@ NOT_RUN: Final[Mapping[str, str]] = {
 }
 """Examples whose options are validated but which are not run, with the reason."""
 SERVES: Final = "serve"
-RUN: Final = sorted({each.command for each in SHOWN if not each.command.startswith(SERVES)} - {*NOT_RUN, ""})
+RUN: Final = sorted(
+    {example.command for example in EXAMPLES if not example.command.startswith(SERVES)} - {*NOT_RUN, ""}
+)
 
 
 @pytest.mark.parametrize("command", RUN)
-def test_what_is_shown_runs_as_it_is_written_and_prints_what_the_page_says(
-    command: str, documented: Scene, tmp_path: Path
+def test_example_runs_and_prints_the_documented_output(
+    command: str, documented: ExampleEnvironment, tmp_path: Path
 ) -> None:
-    home = configured(tmp_path) if command.startswith("config") else documented.lockwarden.environment["HOME"]
-    ended = documented.lockwarden.run(
+    home = (
+        create_configured_home(tmp_path) if command.startswith("config") else documented.lockwarden.environment["HOME"]
+    )
+    result = documented.lockwarden.run(
         *shlex.split(command), folder=documented.copy(tmp_path / "repository"), HOME=str(home)
     )
-    assert ended.code in {0, 1, 3}, ended.err
-    for each in SHOWN:
-        if each.command == command and each.sample and not agrees(each.sample, ended.out):
-            lines = difflib.unified_diff(each.sample, ended.out.splitlines(), each.page, "printed", lineterm="", n=99)
+    assert result.code in {0, 1, 3}, result.err
+    for example in EXAMPLES:
+        if example.command == command and example.sample and not matches_sample(example.sample, result.out):
+            lines = difflib.unified_diff(
+                example.sample, result.out.splitlines(), example.page, "printed", lineterm="", n=99
+            )
             pytest.fail("\n".join(lines))
 
 
-def test_there_is_something_that_is_compared() -> None:
-    assert len([each for each in SHOWN if each.sample]) > 6
-    assert set(NOT_RUN) <= {each.command for each in SHOWN}
+def test_samples_exist_and_exclusions_are_current() -> None:
+    assert len([example for example in EXAMPLES if example.sample]) > 6
+    assert set(NOT_RUN) <= {example.command for example in EXAMPLES}

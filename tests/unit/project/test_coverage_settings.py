@@ -1,4 +1,4 @@
-"""What is not traced is nothing that has to be covered: a report on files that are left out would find no fault."""
+"""Files that need full coverage must not be omitted from tracing."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def named(patterns: list[str]) -> set[str]:
     return {file for file in FILES if any(fnmatchcase(file, pattern) for pattern in patterns)}
 
 
-def test_nothing_that_has_to_be_covered_is_left_out_and_every_line_of_both_lists_names_something() -> None:
+def test_coverage_patterns_match_files_and_do_not_overlap() -> None:
     covered, left_out = COVERAGE["report"]["include"], COVERAGE["run"]["omit"]
     assert named(covered) & named(left_out) == set()
     assert [pattern for pattern in (*covered, *left_out) if not named([pattern])] == []

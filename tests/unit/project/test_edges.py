@@ -1,4 +1,4 @@
-"""Clock, environment, proxies and the user's folders are asked for at one edge, and handed in everywhere else."""
+"""Only designated modules access the clock, environment and filesystem."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Final
 from builders.tables import table
 
 ROOT: Final = Path(__file__).parents[3]
-AT_THE_EDGE: Final = frozenset(
+PROCESS_STATE: Final = frozenset(
     {
         *(
             "os.environ",
@@ -28,32 +28,32 @@ AT_THE_EDGE: Final = frozenset(
         *("platformdirs.user_cache_path", "platformdirs.user_state_path", "shutil.which", "socket.gethostname"),
     }
 )
-"""What only `core/system/environment.py` may ask; `x.now()` of anything but `datetime` is somebody's argument."""
+"""Names that only `core/system/environment.py` may use."""
 EDGE: Final = "core/system/environment.py"
 
 
-LAST_WORDS: Final = frozenset(each.rpartition(".")[2] for each in AT_THE_EDGE)
-MODULES: Final = frozenset(each.rpartition(".")[0] for each in AT_THE_EDGE if each.islower()) - {""}
-ASKING: Final = re.compile(
-    rf"{'|'.join(re.escape(each) for each in sorted(AT_THE_EDGE) if '.' in each)}|expanduser"
+LAST_WORDS: Final = frozenset(each.rpartition(".")[2] for each in PROCESS_STATE)
+MODULES: Final = frozenset(each.rpartition(".")[0] for each in PROCESS_STATE if each.islower()) - {""}
+PREFILTER: Final = re.compile(
+    rf"{'|'.join(re.escape(each) for each in sorted(PROCESS_STATE) if '.' in each)}|expanduser"
     rf"|\bfrom ({'|'.join(map(re.escape, sorted(MODULES)))}) import"
 )
-"""What everything that asks has in its text, so that other modules need not be read."""
+"""Prefilter that avoids parsing unrelated modules."""
 
 
-def asked(source: str) -> Iterator[tuple[int, str]]:
-    """Line and name of each thing that a module asks of the process."""
-    if not ASKING.search(source):
+def find_process_access(source: str) -> Iterator[tuple[int, str]]:
+    """Yield the line and name of each access to process state."""
+    if not PREFILTER.search(source):
         return
     for node in ast.walk(ast.parse(source)):
         match node:
             case ast.Attribute(attr=last) if last in LAST_WORDS:
                 name = ast.unparse(node)
-                if {name, name.removeprefix("datetime.")} & AT_THE_EDGE or last == "expanduser":
+                if {name, name.removeprefix("datetime.")} & PROCESS_STATE or last == "expanduser":
                     yield node.lineno, name
             case ast.ImportFrom(module=module, names=names):
                 yield from (
-                    (node.lineno, f"{module}.{each.name}") for each in names if f"{module}.{each.name}" in AT_THE_EDGE
+                    (node.lineno, f"{module}.{each.name}") for each in names if f"{module}.{each.name}" in PROCESS_STATE
                 )
 
 
@@ -63,8 +63,8 @@ def modules() -> list[str]:
     )
 
 
-def test_only_the_edge_asks_the_process() -> None:
-    found = {name: [*asked((ROOT / name).read_text())] for name in modules()}
+def test_only_the_environment_module_reads_process_state() -> None:
+    found = {name: [*find_process_access((ROOT / name).read_text())] for name in modules()}
     assert {name for name, each in found.items() if each} == {EDGE}, found
 
 
@@ -81,16 +81,23 @@ def test_only_the_edge_asks_the_process() -> None:
         "from pathlib import Path\nPath('~').expanduser()",
     ],
 )
-def test_a_module_that_asks_by_itself_is_seen(source: str) -> None:
-    assert [*asked(source)]
-    assert not [*asked("def f(place, now):\n    return place.environ, place.now(), now()")]
+def test_process_state_access_is_detected(source: str) -> None:
+    assert [*find_process_access(source)]
+    assert not [*find_process_access("def f(place, now):\n    return place.environ, place.now(), now()")]
 
 
-OPENS_NOTHING: Final = (
-    *("values", "evidence", "hcl", "document_signatures", "lockfile", "configuration", "oci_signatures", "coverage"),
-    *("policy", "approvals", "modules", "registry_metadata", "review", "reports"),
+PURE_PACKAGES: Final = (
+    *("values", "evidence", "hcl", "signing", "lockfile", "tfconfig", "coverage"),
+    *("policy", "approvals", "modules", "registry_metadata", "review", "reports", "organisation/reports"),
 )
-OF_FILES: Final = frozenset(
+NOT_FILE_ACCESS: Final = {
+    "core/modules/model/reading.py": ("self._files.", "_ModuleWalker("),
+    "core/tfconfig/reading.py": ("_ModuleWalker(",),
+    "core/signing/ssh/ssh_signature.py": ("reader.read_bytes",),
+    "core/signing/ssh/ssh_wire.py": ("self.read_bytes",),
+}
+"""Calls on injected interfaces and in-memory readers that share a name with a `Path` method."""
+FILE_FUNCTIONS: Final = frozenset(
     {
         *(
             "open",
@@ -109,28 +116,35 @@ OF_FILES: Final = frozenset(
         *("walk", "resolve", "realpath", "readlink", "mkdir", "touch", "unlink", "rename", "mkstemp"),
     }
 )
-"""Methods and functions that look at a file system; `ast.walk` of ours would be one more."""
-FILE_WORDS: Final = re.compile(rf"\b(?:{'|'.join(sorted(OF_FILES))})\b")
+"""Names of functions and methods that access the filesystem."""
+FILE_WORDS: Final = re.compile(rf"\b(?:{'|'.join(sorted(FILE_FUNCTIONS))})\b")
 
 
-def looked_at(source: str) -> Iterator[tuple[int, str]]:
-    """Line and text of each call that looks at a file system."""
+def find_file_access(source: str) -> Iterator[tuple[int, str]]:
+    """Yield the line and text of each filesystem call."""
     if not FILE_WORDS.search(source):
         return
     for node in ast.walk(ast.parse(source)):
         match node:
-            case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name)) if name in OF_FILES:
+            case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name)) if name in FILE_FUNCTIONS:
                 yield node.lineno, ast.unparse(node.func)
 
 
-def test_what_reads_bytes_and_judges_opens_nothing() -> None:
-    below = [name for name in modules() if name.startswith(tuple(f"core/{each}/" for each in OPENS_NOTHING))]
-    found = {name: [*looked_at((ROOT / name).read_text())] for name in below}
-    assert {name: each for name, each in found.items() if each} == {}
+@table("package", PURE_PACKAGES)
+def test_rules_and_parsers_do_not_access_files(package: str) -> None:
+    names = [name for name in modules() if name.startswith(f"core/{package}/")]
+    assert names
+    calls = [
+        (name, line, call)
+        for name in names
+        for line, call in find_file_access((ROOT / name).read_text())
+        if not call.startswith(NOT_FILE_ACCESS.get(name, ()))
+    ]
+    assert calls == []
 
 
-def test_only_what_knows_how_sources_spell_folders_reads_policies() -> None:
-    """Otherwise a rule about a mirror in a folder behind a link would not be about the source that is that folder."""
+def test_policies_are_read_only_through_the_loader() -> None:
+    """The loader normalises mirror paths, so that a rule also matches a source reached through a symlink."""
     importers = {
         name
         for name in modules()

@@ -21,7 +21,7 @@ Layers = Sequence[frozenset[str]]
 
 
 def contract(name: str) -> tuple[str, Layers]:
-    """The package that a contract is about, and its layers from the top down; those of one layer stand together."""
+    """Return a contract's container and its layers, from top to bottom."""
     read = configparser.ConfigParser(interpolation=None)
     read.read(ROOT / ".importlinter", encoding="utf-8")
     section = read[f"importlinter:contract:{name}"]
@@ -35,17 +35,17 @@ def graph() -> ImportGraph:
     return grimp.build_graph(*(f"lockwarden.{name}" for name in TOP), cache_dir=None)
 
 
-def broken(graph: ImportGraph, container: str, layers: Layers) -> set[tuple[str, str]]:
-    found = graph.find_illegal_dependencies_for_layers(
+def find_violations(graph: ImportGraph, container: str, layers: Layers) -> set[tuple[str, str]]:
+    violations = graph.find_illegal_dependencies_for_layers(
         layers=[set(layer) for layer in layers], containers={container} if container else None
     )
-    return {(dependency.importer, dependency.imported) for dependency in found}
+    return {(dependency.importer, dependency.imported) for dependency in violations}
 
 
 @pytest.mark.parametrize("name", ["top-level", "core", "sources", "tui"])
-def test_an_arrow_that_is_turned_round_breaks_the_contract(graph: ImportGraph, name: str) -> None:
+def test_reversed_import_breaks_the_contract(graph: ImportGraph, name: str) -> None:
     container, layers = contract(name)
-    assert broken(graph, container, layers) == set()
+    assert find_violations(graph, container, layers) == set()
     prefix = f"{container}." if container else ""
     turned = 0
     for above, below in pairwise(layers):
@@ -56,14 +56,14 @@ def test_an_arrow_that_is_turned_round_breaks_the_contract(graph: ImportGraph, n
                 continue
             graph.add_import(importer=imported, imported=importer)
             try:
-                assert (low, high) in broken(graph, container, layers)
+                assert (low, high) in find_violations(graph, container, layers)
             finally:
                 graph.remove_import(importer=imported, imported=importer)
             turned += 1
     assert turned >= len(layers) // 2
 
 
-def test_no_module_is_outside_of_the_contract(graph: ImportGraph) -> None:
+def test_contracts_cover_every_module(graph: ImportGraph) -> None:
     _, top_level = contract("top-level")
     assert frozenset().union(*top_level) == {f"lockwarden.{name}" for name in TOP}
     for name in ("core", "tui"):
@@ -81,7 +81,7 @@ def test_no_module_is_outside_of_the_contract(graph: ImportGraph) -> None:
     assert modules == graph.modules, "a file that the contract does not see"
 
 
-def test_no_package_is_left_out_of_the_installation() -> None:
+def test_every_package_is_installed() -> None:
     packages = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["setuptools"]["packages"]
     folders = {path.parent.relative_to(ROOT) for name in TOP for path in (ROOT / name).rglob("*.py")}
     assert packages == sorted(
@@ -89,13 +89,13 @@ def test_no_package_is_left_out_of_the_installation() -> None:
     )
 
 
-def test_the_picture_is_the_contract() -> None:
+def test_architecture_diagram_matches_the_contracts() -> None:
     (picture,) = re.findall(r"^## Layers\n\n```\n(.*?)^```", ARCHITECTURE, re.MULTILINE | re.DOTALL)
     drawn = [frozenset(re.split(r" │ ", re.split(r"\s{2,}", line)[0])) for line in picture.splitlines()]
     _, top_level = contract("top-level")
     _, core = contract("core")
-    above = [frozenset(each.removeprefix("lockwarden.") for each in layer) for layer in top_level[:-1]]
-    named = [frozenset(each.removeprefix("core/") for each in layer) for layer in drawn]
+    above = [frozenset(name.removeprefix("lockwarden.") for name in layer) for layer in top_level[:-1]]
+    named = [frozenset(name.removeprefix("core/") for name in layer) for layer in drawn]
     assert named == [*above, *core]
     assert top_level[-1] == {"lockwarden.core"}
 

@@ -1,4 +1,4 @@
-"""The page of reference is the one that the commands make, and has every variable that the sources read."""
+"""The reference lists every command, option and environment variable."""
 
 from __future__ import annotations
 
@@ -26,18 +26,18 @@ SET_FOR_GIT: Final = frozenset(
         *("GIT_TRACE2", "GIT_TRACE2_EVENT", "GIT_TRACE2_PERF"),
     }
 )
-"""What git is given by us, whatever the environment says."""
+"""Variables that Lockwarden sets for Git."""
 NO_VARIABLES: Final = SET_FOR_GIT | {"TF_TOKEN_", "GIT_AUTHOR_IDENT"}
-"""The beginning of names, which the page has with a star, and what git calls a value of its own."""
+"""Variable prefixes and Git's own value names."""
 OF_WINDOWS: Final = frozenset({"APPDATA", "PATHEXT", "USERPROFILE"})
-"""Where the clients' files are on a system that is not supported."""
+"""Variables used only on unsupported systems."""
 
 
 def test_the_page_is_current() -> None:
     assert PAGE.read_text(encoding="utf-8") == reference_page.page(), "run: make reference"
 
 
-def test_every_command_and_option_is_in_it() -> None:
+def test_page_lists_every_command_and_option() -> None:
     page = reference_page.page()
     for name, command in lockwarden.commands.items():
         assert f"## lockwarden {name}\n" in page
@@ -45,7 +45,7 @@ def test_every_command_and_option_is_in_it() -> None:
         assert [each for option in shown for each in option.opts if f"`{each}" not in page] == []
 
 
-def test_every_variable_that_the_sources_read_is_in_it() -> None:
+def test_page_lists_every_environment_variable() -> None:
     texts, read = set(), set()
     for folder in ("cli", "core", "demo", "tui"):
         for path in (ROOT / folder).rglob("*.py"):
@@ -67,7 +67,7 @@ def _text(node: ast.AST) -> set[str]:
 
 
 def _read_of_an_environment(node: ast.AST) -> set[str]:
-    """The name of a variable that is read as `environ.get(NAME)`, `environment()[NAME]` and the like."""
+    """Find the variable name in an expression such as `environ.get(NAME)`."""
     match node:
         case ast.Call(func=ast.Attribute(attr="get", value=holder), args=[name, *_]) | ast.Subscript(holder, name):
             return _text(name) if "environ" in ast.unparse(holder) else set()

@@ -1,4 +1,4 @@
-"""What comes from elsewhere is named exactly, and what only tells about itself asks nobody."""
+"""Dependencies are pinned, and imports and help do not use the network."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def test_every_package_has_one_version_and_hashes(name: str) -> None:
         assert len(names) == len(set(names))
 
 
-def test_nothing_is_installed_but_by_hash_or_from_these_sources() -> None:
+def test_installs_are_hash_pinned_or_local() -> None:
     files = [ROOT / name for name in ("Makefile", "action.yml", "scripts/venv.sh", "scripts/action.sh", ".ci/run")]
     found = {file.name: INSTALLATION.findall(file.read_text(encoding="utf-8")) for file in files}
     assert [name for name, commands in found.items() if commands] == ["Makefile", "action.yml", "venv.sh"]
@@ -77,7 +77,7 @@ def test_nothing_is_installed_but_by_hash_or_from_these_sources() -> None:
             assert "--no-build-isolation" in command, command
 
 
-def test_nobody_is_told_to_install_lockwarden_by_its_name_which_anybody_can_take() -> None:
+def test_no_text_suggests_installing_by_package_name() -> None:
     modules = (path for part in PARTS for path in ROOT.glob(f"{part}/**/*.py"))
     pages = {path: path.read_text(encoding="utf-8") for path in (*ROOT.glob("*.md"), *ROOT.glob("docs/*"), *modules)}
     told = [(path.name, found) for path, text in pages.items() for found in BY_NAME.findall(text)]
@@ -97,14 +97,14 @@ def test_python_runs_isolated_wherever_something_is_installed() -> None:
     assert [line for line in started if not re.search(r" -I (?:-m|-c) ", line) and "$(SITE)" not in line] == []
 
 
-def test_names_that_are_handed_on_stand_behind_two_hyphens() -> None:
+def test_xargs_examples_end_options_before_paths() -> None:
     text = "\n".join(file.read_text(encoding="utf-8") for file in (ROOT / "README.md", *(ROOT / "docs").glob("*.md")))
     handed = re.findall(r"xargs .*", text)
     assert handed
     assert all(re.fullmatch(r"xargs -0 .* --", each) for each in handed)
 
 
-def test_every_action_is_named_by_its_commit() -> None:
+def test_actions_are_pinned_by_commit() -> None:
     workflows = [ROOT / "action.yml", *(ROOT / ".github").rglob("*.yml"), *(ROOT / ".github").rglob("*.yaml")]
     used = [each for file in workflows for each in re.findall(r"uses: *(\S+)", file.read_text(encoding="utf-8"))]
     assert used
@@ -112,7 +112,7 @@ def test_every_action_is_named_by_its_commit() -> None:
 
 
 def heard(code: str, *arguments: str) -> Mapping[str, list[str]]:
-    """The events of the network in a fresh interpreter that runs some code, and what else it said."""
+    """Run code in a fresh interpreter and return its output and network events."""
     done = subprocess.run(
         [sys.executable, "-c", f"{LISTENER}{code}\nprint('heard', *heard)", *arguments],
         cwd="/",
@@ -130,7 +130,7 @@ def test_importing_every_module_opens_no_socket() -> None:
     assert heard(IMPORTS)["heard"] == []
 
 
-def test_telling_about_itself_opens_no_socket() -> None:
+def test_help_and_version_open_no_socket() -> None:
     commands = ["--help", "--version", "check --help", "lock --help", "demo --help"]
     run = heard(COMMAND, *commands)
     assert [line for line in run["said"] if line.startswith("said ")] == [f"said {command}" for command in commands]
@@ -138,5 +138,5 @@ def test_telling_about_itself_opens_no_socket() -> None:
     assert run["heard"] == []
 
 
-def test_whoever_asks_a_server_is_heard() -> None:
+def test_socket_use_is_detected() -> None:
     assert "socket.connect" in heard(ASKING)["heard"]

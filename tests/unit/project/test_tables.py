@@ -1,4 +1,4 @@
-"""A table is run to its last row whatever fails, says which rows failed, and takes no test whose rows would share."""
+"""Table tests run every row, name failing rows and reject per-test fixtures."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from builders.tables import table
 
 
 def of_rows(*rows: object, ids: list[str] | None = None) -> list[object]:
-    """The values that a test over a table meets; it fails at odd numbers, in one way or the other."""
+    """Run a table test that fails on odd numbers, and record the values that it receives."""
     met: list[object] = []
 
     @table("value", rows, ids=ids)
@@ -28,20 +28,20 @@ def test_every_row_is_run() -> None:
     assert of_rows(2, 4, 6) == [2, 4, 6]
 
 
-def test_the_row_that_fails_is_named() -> None:
+def test_failing_row_is_named() -> None:
     with pytest.raises(AssertionError) as caught:
         of_rows(2, 5, 4, ids=["two", "five", "four"])
     assert caught.value.__notes__ == ["in the row 1: five"]
 
 
-def test_rows_behind_one_that_fails_are_run_and_named_as_well() -> None:
+def test_rows_after_a_failure_still_run() -> None:
     with pytest.raises(BaseExceptionGroup, match="3 of 4 rows") as caught:
         of_rows(1, 3, 4, 7)
     notes = [error.__notes__ for error in caught.value.exceptions]
     assert notes == [["in the row 0: 1"], ["in the row 1: 3"], ["in the row 3: 7"]]
 
 
-def test_a_row_that_skips_or_a_table_without_rows_is_no_success() -> None:
+def test_skipped_row_or_empty_table_fails() -> None:
     @table("reason", ["not today"])
     def test(reason: str) -> None:
         pytest.skip(reason)
@@ -52,7 +52,7 @@ def test_a_row_that_skips_or_a_table_without_rows_is_no_success() -> None:
         of_rows()
 
 
-def test_several_columns_stand_in_tables_of_tables_beside_what_all_rows_share() -> None:
+def test_nested_tables_support_columns_and_shared_fixtures() -> None:
     met = []
 
     @table("first", ["a", "b"])
@@ -64,7 +64,7 @@ def test_several_columns_stand_in_tables_of_tables_beside_what_all_rows_share() 
     assert met == [("both", "a", 1, 2), ("both", "a", 3, 4), ("both", "b", 1, 2), ("both", "b", 3, 4)]
 
 
-def test_rows_that_do_not_fit_the_test_are_refused() -> None:
+def test_incompatible_rows_are_rejected() -> None:
     def test(tmp_path: Path, value: int) -> None:
         raise AssertionError
 

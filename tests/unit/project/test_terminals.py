@@ -1,4 +1,4 @@
-"""What can be shown where text goes, by what is said, the environment, and where it leads."""
+"""Colour, glyph and background detection."""
 
 from __future__ import annotations
 
@@ -76,11 +76,11 @@ def test_colours(when: ColourMode | None, environ: dict[str, str], outlet: Outpu
         (GlyphSet.ASCII, {"LANG": "C.UTF-8"}, TERMINAL, GlyphSet.ASCII),
     ],
 )
-def test_signs(said: GlyphSet | None, environ: dict[str, str], outlet: OutputTarget, signs: GlyphSet) -> None:
+def test_glyph_set(said: GlyphSet | None, environ: dict[str, str], outlet: OutputTarget, signs: GlyphSet) -> None:
     assert select_glyph_set(said, environ, outlet) is signs
 
 
-def test_in_ascii_our_signs_have_words_and_everything_else_its_number() -> None:
+def test_ascii_fallback_replaces_symbols_and_escapes_other_characters() -> None:
     assert convert_to_ascii("✗ a → “b” … · ✓ ▲ –") == 'x a -> "b" ... - v ^ -'
     assert convert_to_ascii("ж é 💥") == r"\u0436 \xe9 \U0001f4a5"
     assert convert_to_ascii("plain") == "plain"
@@ -104,5 +104,5 @@ def test_in_ascii_our_signs_have_words_and_everything_else_its_number() -> None:
         ("nonsense", "", None),
     ],
 )
-def test_whether_the_background_is_light(answer: str, variable: str, light: bool | None) -> None:
+def test_light_background_detection(answer: str, variable: str, light: bool | None) -> None:
     assert is_light_background(answer, {"COLORFGBG": variable}) is light

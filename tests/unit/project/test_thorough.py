@@ -1,4 +1,4 @@
-"""What the common run leaves to thorough ones shows no value, and no two values together, for the first time."""
+"""The default test run covers every pair of parameter values."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from itertools import product
 from builders.thorough import in_common
 
 
-def test_each_two_values_that_occur_together_are_in_the_common_run() -> None:
+def test_default_run_covers_all_value_pairs() -> None:
     cases = list(product("abc", (1, 2, 3), (True, False)))
     rows = in_common(cases)
     common = [row for row in rows if isinstance(row, tuple) and not hasattr(row, "marks")]
