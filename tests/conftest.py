@@ -80,6 +80,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         left_out = [item for item in items if item.get_closest_marker("thorough")]
         items[:] = [item for item in items if not item.get_closest_marker("thorough")]
         config.hook.pytest_deselected(items=left_out)
+        # Snapshots of the deselected cases would otherwise fail the run as unused.
+        config.option.warn_unused_snapshots = True
     # A long value that is no text needs an id of its own.
     if long := next((item.nodeid for item in items if len(item.nodeid) > _LONGEST_ID), None):
         raise pytest.UsageError(f"the id of a test has {len(long)} characters, give it one: {long[:200]}")
