@@ -3,28 +3,49 @@
 Symlinks are followed if they stay inside the root, as is common for a shared `versions.tf`.
 """
 
+import functools
 import os
 import stat
 from pathlib import Path
 
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
-from lockwarden.core.tfconfig.reading import read_requirements
+from lockwarden.core.tfconfig.reading import InstalledFinder, ModuleCache, read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values.clients import Client
 
 
 def read_requirements_from_disk(
-    directory: Path, *, within: Path, client: Client, limits: ConfigurationLimits | None = None
+    directory: Path,
+    *,
+    within: Path,
+    client: Client,
+    limits: ConfigurationLimits | None = None,
+    data_directory: str = "",
+    cache: ModuleCache | None = None,
 ) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Blocks, and never raises.
 
-    `within` is the repository root, as an absolute path without symlinks.
+    `within` is the repository root, as an absolute path without symlinks. `data_directory` is `TF_DATA_DIR`.
     """
     limits = limits or ConfigurationLimits()
+    root = Path(os.path.realpath(directory))
+    files = DirectoryFiles(within, limits)
+
+    @functools.cache
+    def load_manifest() -> InstalledFinder:
+        from lockwarden.core.modules.model.installed_copies import load_installed_finder  # Only for remote modules.
+
+        return load_installed_finder(root, files.read, data_directory, client)
+
     return read_requirements(
-        Path(os.path.realpath(directory)), DirectoryFiles(within, limits), client=client, limits=limits
+        root,
+        files,
+        client=client,
+        limits=limits,
+        find_installed=lambda key, call: load_manifest()(key, call),  # noqa: PLW0108 - loads lazily
+        cache=cache,
     )
 
 
@@ -76,6 +97,8 @@ class DirectoryFiles:
             return self._read(path)
         except OSError as error:
             raise UnreadableProblem(error.strerror or str(error)) from error
+        except ValueError as error:  # A NUL or a lone surrogate.
+            raise UnreadableProblem("invalid path") from error
 
     def _read(self, path: Path) -> bytes | None:
         real = Path(os.path.realpath(path))

@@ -100,6 +100,21 @@ class ConfigScanner:
         self._line_cache = (self._position, line + self._text.count("\n", before, self._position))
         return self._line_cache[1]
 
+    @property
+    def position(self) -> int:
+        """The offset at which the last token ends."""
+        return self._position
+
+    def get_source(self, start: int, last_token: ConfigToken) -> str:
+        """Return the text from `start` up to the last token, which must not be a string."""
+        return self._text[start : self._position - len(last_token.value)]
+
+    def find_interpolation_end(self, start: int) -> int:
+        """Return the offset after the interpolation that begins at `start`."""
+        self._position = start
+        self._skip_expression(0)
+        return self._position
+
     def enter(self, depth: int) -> int:
         """Return the next nesting depth. Raises UnreadableProblem past the limit."""
         if depth >= MAX_DEPTH:
@@ -123,7 +138,7 @@ class ConfigScanner:
                 if computed:
                     return ConfigToken(ConfigTokenKind.TEMPLATE, source)
                 self.last_string_span = (start - 1, self._position)
-                return ConfigToken(ConfigTokenKind.TEXT, self._unescape(source))
+                return ConfigToken(ConfigTokenKind.TEXT, self.unescape(source))
             if not self._text.startswith(("${", "%{"), self._position):
                 raise self.build_error("unterminated string")
             computed = True
@@ -160,7 +175,7 @@ class ConfigScanner:
                 line_start, is_literal_line = piece.end(), True
             self._position = piece.end()
 
-    def _unescape(self, source: str) -> str:
+    def unescape(self, source: str) -> str:
         return _ESCAPE.sub(self._decode_escape, source)
 
     def _decode_escape(self, match: re.Match[str]) -> str:

@@ -46,9 +46,10 @@ class _Parser:
             name, line = self._token.value, self._scanner.line
             self._advance()
             if self._is_at("="):
+                start = self._scanner.position
                 value = evaluate_constant([*self._scan_expression(depth)])
                 span = self._scanner.last_string_span if isinstance(value, Text) else None
-                attributes.append(Attribute(name, value, line, span))
+                attributes.append(Attribute(name, value, line, span, self._scanner.get_source(start, self._token)))
             else:
                 blocks.append(self._parse_block(name, depth, line))
             if not self._is_at_line_end():

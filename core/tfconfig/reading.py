@@ -1,17 +1,20 @@
-"""Collect the provider requirements of a root module and its local modules.
+"""Collect the provider requirements of a root module or Terragrunt unit and the modules it calls.
 
 A file that is missing, unreadable, over a limit or outside the repository marks the result as incomplete. It is never
 silently omitted.
 """
 
 import os
-from collections.abc import Iterator
+from collections.abc import Callable
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeAlias
 
-from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
-from lockwarden.core.tfconfig.names import is_override, is_test, select_configuration_files
+from msgspec.structs import replace
+
+from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits, parse_configuration
+from lockwarden.core.tfconfig.names import is_configuration, is_override, is_test, select_configuration_files
 from lockwarden.core.tfconfig.requirements import (
+    ChildModule,
     ConfigurationRequirements,
     Module,
     ProviderRequirement,
@@ -19,12 +22,14 @@ from lockwarden.core.tfconfig.requirements import (
     build_module,
 )
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, GeneratedFile, read_terragrunt_unit
 from lockwarden.core.values.clients import Client
+from lockwarden.core.values.source_redaction import redact_source
 
 TESTS: Final = "tests"
 """The test directory. Tests may also be in the root module itself."""
-_GENERATORS: Final = frozenset({"terragrunt.hcl", "terragrunt.hcl.json", "terragrunt.stack.hcl"})
-"""Files that indicate configuration is generated just before Terraform or OpenTofu runs."""
+_GENERATORS: Final = frozenset({"terragrunt.hcl.json", "terragrunt.stack.hcl"})
+"""Terragrunt files that are not evaluated."""
 _QUERY_AND_STACK_SUFFIXES: Final = (
     ".tfquery.hcl",
     ".tfcomponent.hcl",
@@ -34,94 +39,191 @@ _QUERY_AND_STACK_SUFFIXES: Final = (
 )
 """Files that only some client versions read."""
 
+_MAX_CALLS: Final = 20_000
+
+InstalledFinder: TypeAlias = Callable[[str, ChildModule], Path | None]
+"""Given a module key and its call, returns the installed copy that `init` would reuse."""
+ModuleCache: TypeAlias = dict[tuple[Path, Path, Client], tuple[Path, Module | None]]
+"""Shares parsed child modules between the roots of one run."""
+_Entries: TypeAlias = dict[str, Path | GeneratedFile]
+
 
 def read_requirements(
-    directory: Path, files: ConfigurationFiles, *, client: Client, limits: ConfigurationLimits
+    directory: Path,
+    files: ConfigurationFiles,
+    *,
+    client: Client,
+    limits: ConfigurationLimits,
+    find_installed: InstalledFinder = lambda _key, _call: None,
+    cache: ModuleCache | None = None,
 ) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Never raises.
 
     `directory` must be an absolute path without symlinks.
     """
-    return _ModuleWalker(files, client, limits).walk(directory)
+    return _ModuleWalker(files, client, limits, {} if cache is None else cache).walk(directory, find_installed)
 
 
 class _ModuleWalker:
-    """Traverses a root module and the local modules it calls."""
+    """Traverses a root module and the modules it calls."""
 
-    def __init__(self, files: ConfigurationFiles, client: Client, limits: ConfigurationLimits) -> None:
+    def __init__(
+        self, files: ConfigurationFiles, client: Client, limits: ConfigurationLimits, cache: ModuleCache
+    ) -> None:
         self._within = files.within
         self._client = client
         self._limits = limits
         self._files = files
+        self._cache = cache
+        self._directories: set[Path] = set()
+        self._is_certain = True
 
-    def walk(self, root: Path) -> ConfigurationRequirements:
-        pending, seen = [root], {root}
+    def walk(self, root: Path, find_installed: InstalledFinder) -> ConfigurationRequirements:
+        directory, module = self._read_root(root)
+        if module is None:
+            return ConfigurationRequirements()
+        pending = [(directory, module, "", frozenset({directory}))]
         requirements: set[ProviderRequirement] = set()
         gaps: list[str] = []
-        has_configuration = False
+        calls = 0
         while pending:
-            directory = pending.pop()
-            module = self._read_module(directory, root=directory == root)
-            if module is None:
-                if directory != root:
-                    gaps.append(f"the module {self._format_path(directory)} is missing or has no configuration files")
-                continue
-            has_configuration = has_configuration or directory == root
+            directory, module, prefix, ancestors = pending.pop()
             requirements |= module.requirements
-            gaps += [f"{self._format_path(directory)}: {gap}" for gap in module.gaps]
-            for source in module.calls:
-                called = Path(os.path.normpath(directory / source.replace("\\", "/")))
-                if called not in seen:
-                    seen.add(called)
-                    pending.append(called)
-            if len(seen) > self._limits.modules:
+            paths = {
+                call: Path(os.path.normpath(directory / call.source.replace("\\", "/")))
+                if call.is_local
+                else find_installed(prefix + call.name, call)
+                for call in module.children
+            }
+            available = {call: path for call, path in paths.items() if path is not None}
+            gaps += [self._locate_gap(directory, gap) for gap in module.list_gaps(available)]
+            self._directories.update(available.values())
+            calls += len(paths)
+            if len(self._directories) >= self._limits.modules or calls > _MAX_CALLS:
                 gaps.append(f"the configuration exceeds the limit of {self._limits.modules} modules")
                 break
+            for call, path in available.items():
+                real_path, child = self._read_child(path)
+                if child is None:
+                    gaps.append(f"the module {self._format_path(path)} is missing or has no configuration files")
+                elif real_path not in ancestors:
+                    pending.append((real_path, child, f"{prefix}{call.name}.", ancestors | {real_path}))
+        if not self._is_certain:
+            requirements = {replace(requirement, is_certain=False) for requirement in requirements}
         return ConfigurationRequirements(
-            requirements=frozenset(requirements), gaps=tuple(dict.fromkeys(gaps)), has_configuration=has_configuration
+            requirements=frozenset(requirements),
+            gaps=tuple(dict.fromkeys(gaps)),
+            has_configuration=True,
+            directories=frozenset(self._directories - {root}),
         )
 
-    def _read_module(self, directory: Path, *, root: bool) -> Module | None:
-        """Read the module in a directory, or return None if it has no configuration."""
+    def _read_root(self, root: Path) -> tuple[Path, Module | None]:
+        """Return the directory that module calls are relative to, and the module that `init` sees."""
         gaps: list[str] = []
-        files = list(self._read_all(directory, gaps, tests=root))
-        if root:
-            files += self._read_all(directory / TESTS, gaps, tests=True, only_tests=True)
-        if not files and not gaps:
-            return None
-        module = build_module(files)
-        return Module(requirements=module.requirements, calls=module.calls, gaps=(*module.gaps, *gaps))
+        directory, entries = self._list_entries(root, gaps)
+        if not _GENERATORS.isdisjoint(entries):
+            gaps.append("Terragrunt may generate more configuration")
+            self._is_certain = False
+        if UNIT_FILE in entries:
+            directory, entries = self._apply_terragrunt(root, entries, gaps)
+        gaps += [
+            f"{name} may require more providers" for name in sorted(entries) if name.endswith(_QUERY_AND_STACK_SUFFIXES)
+        ][:1]
+        names = select_configuration_files(entries, self._client)
+        selected = {name: entries[name] for name in names}
+        if TESTS in entries:
+            _, tests = self._list_entries(directory / TESTS, gaps)
+            names = select_configuration_files(tests, self._client)
+            selected |= {f"{TESTS}/{name}": tests[name] for name in names if is_test(name)}
+        if UNIT_FILE in entries and not selected and not gaps:
+            gaps.append("Terragrunt has no module source or configuration files here")
+        return directory, self._parse_module(selected, gaps)
 
-    def _read_all(
-        self, directory: Path, gaps: list[str], *, tests: bool, only_tests: bool = False
-    ) -> Iterator[SourceFile]:
+    def _apply_terragrunt(self, root: Path, entries: _Entries, gaps: list[str]) -> tuple[Path, _Entries]:
+        """Layer the files as Terragrunt does: the source, then the unit's own files, then generated files."""
+        unit = read_terragrunt_unit(root, self._files)
+        gaps += unit.gaps
+        self._is_certain &= not unit.gaps
+        self._directories.update(path.parent for path in unit.includes)
+        directory, source_entries = root, entries
+        if unit.source is not None:
+            source_entries = {}
+            if local := unit.source.find_local_directory(root):
+                directory, source_entries = self._list_entries(local, gaps)
+                self._directories.add(directory)
+            if unit.source.value is None:
+                gaps.append("the Terragrunt `source` is known only at run time")
+            elif not source_entries:
+                source = self._format_path(local) if local else redact_source(unit.source.value)
+                gaps.append(f"the Terragrunt source {source} is not in the repository")
+        entries = source_entries | entries
+        for file in unit.generated:
+            name = None if file.name is None else os.path.normpath(file.name)
+            if name is None or ("/" in name and is_configuration(Path(name).name)):
+                gaps.append(f"the file that Terragrunt generates at {file.path.name}:{file.line} was not read")
+                self._is_certain = False
+            elif file.overwrites or (source_entries and name not in entries):
+                entries[name] = file
+        return directory, entries
+
+    def _read_child(self, directory: Path) -> tuple[Path, Module | None]:
+        key = self._within, directory, self._client
+        if key not in self._cache:
+            gaps: list[str] = []
+            real_path, entries = self._list_entries(directory, gaps)
+            names = select_configuration_files(entries, self._client)
+            module = self._parse_module({name: entries[name] for name in names if not is_test(name)}, gaps)
+            if gaps:  # Another root may be within the size limits that this one exceeded.
+                self._cache = dict(self._cache)
+            self._cache[key] = real_path, module
+        return self._cache[key]
+
+    def _list_entries(self, directory: Path, gaps: list[str]) -> tuple[Path, _Entries]:
         try:
             listing = self._files.list_directory(directory)
         except UnreadableProblem as problem:
             gaps.append(str(problem))
-            return
+            listing = None
         if listing is None:
-            return
+            return directory, {}
         if not listing.complete:
             gaps.append(f"{directory.name} exceeds the limit of {self._limits.names} directory entries")
-        if tests and not _GENERATORS.isdisjoint(listing.names):
-            gaps.append("Terragrunt may generate more configuration")
-        if tests:
-            gaps += [
-                f"{filename} may require more providers"
-                for filename in sorted(listing.names)
-                if filename.endswith(_QUERY_AND_STACK_SUFFIXES)
-            ][:1]
-        for name in select_configuration_files(listing.names, self._client):
-            test = is_test(name)
-            if (test and not tests) or (only_tests and not test):
-                continue
+        return listing.path, {name: listing.path / name for name in listing.names}
+
+    def _parse_module(self, entries: _Entries, gaps: list[str]) -> Module | None:
+        """Parse a module's files, or return None if it has no configuration."""
+        files: list[SourceFile | None] = []
+        for name, entry in entries.items():
             try:
-                body = self._files.parse_file(listing.path / name)
-                if body is not None:
-                    yield SourceFile(body=body, override=is_override(name), test=test)
+                files.append(self._parse_entry(name, entry))
             except UnreadableProblem as problem:
                 gaps.append(f"cannot read {name}: {problem}")
+                self._is_certain &= not is_override(name)
+        if not any(files) and not gaps:
+            return None
+        module = build_module(filter(None, files), self._client)
+        if not gaps:
+            return module
+        # A file that was not read may declare the source of a provider that seems to be implied.
+        requirements = frozenset(
+            replace(requirement, is_certain=not requirement.is_implied) for requirement in module.requirements
+        )
+        return replace(module, requirements=requirements, own_gaps=(*module.own_gaps, *gaps))
+
+    def _parse_entry(self, name: str, entry: Path | GeneratedFile) -> SourceFile | None:
+        if isinstance(entry, Path):
+            body, path, offset = self._files.parse_file(entry), entry, 0
+        elif entry.contents is None:
+            raise UnreadableProblem("Terragrunt generates it at run time")
+        else:
+            body = parse_configuration(entry.contents.encode(errors="replace"), name)
+            path, offset = entry.path, entry.line
+        if body is None:
+            return None
+        return SourceFile(body=body, path=str(path), line_offset=offset, override=is_override(name), test=is_test(name))
+
+    def _locate_gap(self, directory: Path, gap: str) -> str:
+        return gap if directory == self._within else f"{self._format_path(directory)}: {gap}"
 
     def _format_path(self, directory: Path) -> str:
         return os.path.relpath(directory, self._within)

@@ -1,13 +1,15 @@
 """Determine the providers that a module requires and the modules that it calls."""
 
-from collections.abc import Iterable, Iterator
-from typing import Final
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from functools import lru_cache
+from pathlib import Path
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 
-from lockwarden.core.tfconfig.syntax import Block, Body, Reference, Table, Text, Value
+from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Table, Text, Value
 from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE, ProviderAddress
-from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES, Client
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidAddressError, InvalidVersionError
 from lockwarden.core.values.source_redaction import redact_source
@@ -20,11 +22,28 @@ _LOCAL_PREFIXES: Final = ("./", "../", ".\\", "..\\")
 
 
 class ProviderRequirement(Struct, frozen=True, kw_only=True):
-    """A required provider. A source without a host has one address per default registry."""
+    """One place that requires a provider. A source without a host has one address per default registry."""
 
     addresses: frozenset[ProviderAddress]
     constraints: frozenset[str] | None = frozenset()
     """Version constraints as written, or None if any is not a constant."""
+    path: str = ""
+    """The absolute path of the file."""
+    line: int = 0
+    is_implied: bool = False
+    """Whether the address is inferred from a block, because no `required_providers` entry was found."""
+    is_certain: bool = True
+    """False if a file that could not be read may replace this requirement."""
+
+    def get_address(self, client: Client) -> ProviderAddress:
+        return max(self.addresses, key=lambda address: address.hostname.ascii == client.default_registry)
+
+    def parse_constraints(self) -> VersionConstraints | None:
+        """Return the constraints, or None if any is computed or invalid."""
+        try:
+            return None if self.constraints is None else VersionConstraints.parse(", ".join(self.constraints))
+        except InvalidVersionError:
+            return None
 
     @property
     def has_implicit_host(self) -> bool:
@@ -36,6 +55,25 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     gaps: tuple[str, ...] = ()
     """Reasons why the requirements may be incomplete."""
     has_configuration: bool = False
+    directories: frozenset[Path] = frozenset()
+    """The directories of the called modules and of Terragrunt's source and includes."""
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether every required provider and every constraint is known."""
+        return (
+            self.has_configuration
+            and not self.gaps
+            and all(requirement.parse_constraints() is not None for requirement in self.requirements)
+        )
+
+    def group_by_provider(self, client: Client) -> dict[ProviderAddress, list[ProviderRequirement]]:
+        """Return the certain requirements by the address that `client` uses, declarations in outer modules first."""
+        groups: dict[ProviderAddress, list[ProviderRequirement]] = {}
+        for requirement in sorted(self.requirements, key=_rank_requirement):
+            if requirement.is_certain:
+                groups.setdefault(requirement.get_address(client), []).append(requirement)
+        return groups
 
     def requires(self, address: ProviderAddress) -> bool:
         """Return whether a provider is required. A source without a host matches either default registry.
@@ -71,6 +109,11 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
         )
 
 
+def _rank_requirement(requirement: ProviderRequirement) -> tuple[object, ...]:
+    path = requirement.path
+    return requirement.is_implied, path.count("/"), path, requirement.line, min(map(str, requirement.addresses))
+
+
 NOTHING_REQUIRED: Final = ConfigurationRequirements()
 
 
@@ -78,104 +121,118 @@ class SourceFile(Struct, frozen=True, kw_only=True):
     """A parsed file of a module."""
 
     body: Body
+    path: str = ""
+    line_offset: int = 0
+    """For generated configuration, the number of lines before it in `path`."""
     override: bool = False
     test: bool = False
     """Whether this is a test file. `init` also installs the providers that tests need."""
 
 
+class ChildModule(Struct, frozen=True, kw_only=True):
+    """A module call with a constant source."""
+
+    name: str
+    """The last part of the module's key in `modules.json`."""
+    source: str
+    version: str | None
+    """Empty if absent, and None if computed."""
+
+    @property
+    def is_local(self) -> bool:
+        return self.source.startswith(_LOCAL_PREFIXES)
+
+
 class Module(Struct, frozen=True, kw_only=True):
     requirements: frozenset[ProviderRequirement]
-    calls: tuple[str, ...]
-    """Relative paths of the local modules it calls."""
-    gaps: tuple[str, ...]
-    """Reasons why the requirements may be incomplete."""
+    children: tuple[ChildModule, ...]
+    own_gaps: tuple[str, ...]
+    """Reasons why the requirements may be incomplete even if every child is read."""
+
+    @property
+    def calls(self) -> tuple[str, ...]:
+        """Relative paths of the local modules it calls."""
+        return tuple(dict.fromkeys(child.source for child in self.children if child.is_local))
+
+    def list_gaps(self, installed: Collection[ChildModule] = ()) -> tuple[str, ...]:
+        """Return the reasons why the requirements may be incomplete after local and installed modules are read."""
+        sources = sorted({child.source for child in self.children if not child.is_local and child not in installed})
+        if not sources:
+            return self.own_gaps
+        rest = f"and {len(sources) - 1} more are" if len(sources) > 1 else "is"
+        return (*self.own_gaps, f"the remote module {redact_source(sources[0])} {rest} not installed")
 
 
-def build_module(files: Iterable[SourceFile]) -> Module:
+class _Use(NamedTuple):
+    """A place that declares or uses a provider's local name."""
+
+    name: str
+    versions: Sequence[Value]
+    file: SourceFile
+    line: int
+
+
+def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) -> Module:
     """Merge the files of one directory into a module."""
-    all_files = tuple(files)
+    ordered = sorted(files, key=lambda file: (file.test, file.override))
     gaps: list[str] = []
     declared: dict[str, set[str]] = {}
-    constraints: dict[str, set[str | None]] = {}
-    for is_override in (False, True):
-        for file in all_files:
-            if file.override is is_override and not file.test:
-                versions = _read_declared_versions(file.body)
-                for name, sources in _read_declared_sources(file.body, gaps).items():
-                    declared[name] = sources if is_override else declared.get(name, set()) | sources
-                    constraints[name] = versions.get(name, set()) | (
-                        set() if is_override else constraints.get(name, set())
-                    )
-    for file in all_files:
-        for name, version in () if file.test else _iter_legacy_versions(file.body):
-            constraints.setdefault(name, set()).add(version)
-    by_source: dict[str, set[str | None]] = {}
-    names = {
-        name
-        for file in all_files
-        for name in (_iter_test_providers(file.body) if file.test else _iter_used_providers(file.body))
-    }
-    implied = {name: {name} for name in names if name not in declared and name != _BUILTIN_NAME}
-    for name, sources in (declared | implied).items():
-        for source in sources:
-            by_source.setdefault(source, set()).update(constraints.get(name, set()))
+    uses: list[_Use] = []
+    for file, entry in _merge_declarations(ordered):
+        name, value = entry.name.lower(), entry.value
+        sources = _read_sources(name, value)
+        if sources is None:
+            gaps.append(f"the `source` of provider {name} is not a constant")
+        declared.setdefault(name, set()).update(sources or ())
+        versions = [field for key, field in value.entries if key == "version"] if isinstance(value, Table) else [value]
+        uses.append(_Use(name, versions, file, entry.line))
+    blocks = _merge_blocks(ordered)
+    names = set(declared)
+    for use in _iter_uses(blocks, client):
+        if use.versions or use.name not in names:
+            names.add(use.name)
+            uses.append(use)
     requirements = frozenset(
         requirement
-        for source in sorted(by_source)
-        if (requirement := _build_requirement(source, by_source[source], gaps)) is not None
+        for use in uses
+        for source in sorted(declared.get(use.name, {use.name}) - {_BUILTIN_NAME})
+        if (requirement := _build_requirement(source, use, gaps, is_implied=use.name not in declared)) is not None
     )
-    module_sources = tuple(call for file in all_files for call in _iter_module_sources(file))
-    calls = tuple(
-        dict.fromkeys(call for call in module_sources if call is not None and call.startswith(_LOCAL_PREFIXES))
-    )
-    if any(call is None for call in module_sources):
-        gaps.append("a module's `source` is missing or not a constant")
-    remote_sources = sorted(
-        {call for call in module_sources if call is not None and not call.startswith(_LOCAL_PREFIXES)}
-    )
-    if remote_sources:
-        more = f" and {len(remote_sources) - 1} more" if len(remote_sources) > 1 else ""
-        gaps.append(f"the remote module {redact_source(remote_sources[0])}{more} may require other providers")
-    return Module(requirements=requirements, calls=calls, gaps=tuple(dict.fromkeys(gaps)))
+    children = tuple(_iter_children(blocks, gaps))
+    return Module(requirements=requirements, children=children, own_gaps=tuple(dict.fromkeys(gaps)))
 
 
-def _read_declared_sources(body: Body, gaps: list[str]) -> dict[str, set[str]]:
-    """Return a file's provider sources by local name. A missing `source` implies `hashicorp/NAME`."""
-    by_name: dict[str, set[str]] = {}
-    blocks = (
-        inner for terraform in body.get_blocks("terraform") for inner in terraform.body.get_blocks("required_providers")
-    )
-    for block in blocks:
-        for attribute in block.body.attributes:
-            name = attribute.name.lower()
-            sources = _read_sources(name, attribute.value)
-            if sources is None:
-                gaps.append(f"the `source` of provider {name} is not a constant")
-            by_name.setdefault(name, set()).update(sources or ())
-    return by_name
+def _merge_declarations(files: Iterable[SourceFile]) -> list[tuple[SourceFile, Attribute]]:
+    """Return the `required_providers` entries. An override replaces the whole entry."""
+    by_name: dict[str, list[tuple[SourceFile, Attribute]]] = {}
+    for file in files:
+        for terraform in () if file.test else file.body.get_blocks("terraform"):
+            for block in terraform.body.get_blocks("required_providers"):
+                for entry in block.body.attributes:
+                    if file.override:
+                        by_name.pop(entry.name.lower(), None)
+                    by_name.setdefault(entry.name.lower(), []).append((file, entry))
+    by_name.pop("//", None)  # A comment in JSON.
+    return [entry for entries in by_name.values() for entry in entries]
 
 
-def _read_declared_versions(body: Body) -> dict[str, set[str | None]]:
-    """Return a file's version constraints by local name, with None for a computed one."""
-    by_name: dict[str, set[str | None]] = {}
-    blocks = (
-        inner for terraform in body.get_blocks("terraform") for inner in terraform.body.get_blocks("required_providers")
-    )
-    for block in blocks:
-        for attribute in block.body.attributes:
-            versions = by_name.setdefault(attribute.name.lower(), set())
-            if isinstance(attribute.value, Table):
-                versions.update(_get_string(value) for key, value in attribute.value.entries if key == "version")
+def _merge_blocks(files: Iterable[SourceFile]) -> list[tuple[SourceFile, Block]]:
+    """Return the top-level blocks. An override replaces single arguments of the block that it matches."""
+    blocks: list[tuple[SourceFile, Block]] = []
+    indexes: dict[object, int] = {}
+    for file in files:
+        for block in file.body.blocks:
+            key = block.type, block.labels, block.body.get_values("alias") if block.type == "provider" else ()
+            if file.override and block.labels and not file.test and key in indexes:
+                base_file, base = blocks[indexes[key]]
+                arguments = {argument.name: argument for argument in (*base.body.attributes, *block.body.attributes)}
+                body = Body(tuple(arguments.values()), base.body.blocks)
+                origin, line = (file, block.line) if block.body.get_values("version") else (base_file, base.line)
+                blocks[indexes[key]] = origin, Block(base.type, base.labels, body, line)
             else:
-                versions.add(_get_string(attribute.value))
-    return by_name
-
-
-def _iter_legacy_versions(body: Body) -> Iterator[tuple[str, str | None]]:
-    """Yield the deprecated `version` arguments of `provider` blocks."""
-    for block in body.get_blocks("provider"):
-        for name in block.labels[:1]:
-            yield from ((name.lower(), _get_string(value)) for value in block.body.get_values("version"))
+                indexes[key] = len(blocks)
+                blocks.append((file, block))
+    return blocks
 
 
 def _get_string(value: Value) -> str | None:
@@ -193,19 +250,28 @@ def _read_sources(name: str, value: Value) -> set[str] | None:
     return None if len(sources) < len(set(values)) else sources or {name}
 
 
-def _iter_used_providers(body: Body) -> Iterator[str]:
-    """Yield the local names of the providers that blocks use, whether declared or not."""
-    for block in body.get_blocks("provider"):
-        yield from (label.lower() for label in block.labels[:1])
-    for block in (
-        *body.get_blocks(*_RESOURCE_BLOCKS),
-        *(inner for check in body.get_blocks("check") for inner in check.body.blocks),
-    ):
+def _iter_uses(blocks: Sequence[tuple[SourceFile, Block]], client: Client) -> Iterator[_Use]:
+    """Yield the providers that blocks use, whether declared or not."""
+    # OpenTofu infers the provider of an import from its type, even if the target resource selects another one.
+    resources = {block.labels for _, block in blocks if block.type == "resource" and client is Client.TERRAFORM}
+    for file, block in blocks:
+        if block.type == "provider" and (not file.test or client is Client.OPENTOFU):
+            line = (block.body.get_attribute("version") or block).line
+            yield from (_Use(name.lower(), block.body.get_values("version"), file, line) for name in block.labels[:1])
+        elif not file.test:
+            yield from (_Use(name, (), file, block.line) for name in _iter_block_providers(block, resources))
+
+
+def _iter_block_providers(block: Block, resources: Collection[tuple[str, ...]]) -> Iterator[str]:
+    if block.type in _RESOURCE_BLOCKS:
         yield from _iter_resource_providers(block)
-    for block in body.get_blocks("import"):
-        for value in (*block.body.get_values("provider"), *block.body.get_values("to")):
-            # An import into a child module is that module's requirement.
-            yield from (_infer_provider_name(name) for name in _split_reference(value)[:1] if name != "module")
+    elif block.type == "check":
+        yield from (name for data in block.body.blocks for name in _iter_resource_providers(data))
+    elif block.type == "import":
+        # The provider of a declared resource or of a child module is already required there.
+        targets = (_split_reference(value)[:2] for value in block.body.get_values("to"))
+        undeclared = (target for target in targets if target not in resources and target[:1] != ("module",))
+        yield from _iter_resource_providers(Block(block.type, next(undeclared, ()), block.body))
 
 
 def _iter_resource_providers(block: Block) -> Iterator[str]:
@@ -216,34 +282,50 @@ def _iter_resource_providers(block: Block) -> Iterator[str]:
 def _split_reference(value: Value) -> tuple[str, ...]:
     if isinstance(value, Reference):
         return value.names
-    return tuple(value.value.split(".")) if isinstance(value, Text) else ()
+    return tuple(value.value.partition("[")[0].split(".")) if isinstance(value, Text) else ()
 
 
 def _infer_provider_name(type_: str) -> str:
     return type_.partition("_")[0].lower()
 
 
-def _iter_test_providers(body: Body) -> Iterator[str]:
-    for block in body.get_blocks("provider", "mock_provider"):
-        yield from (label.lower() for label in block.labels[:1])
+def _iter_children(blocks: Iterable[tuple[SourceFile, Block]], gaps: list[str]) -> Iterator[ChildModule]:
+    for file, block in blocks:
+        if block.type != ("run" if file.test else "module"):
+            continue
+        name = "".join(block.labels)
+        if file.test:
+            path = Path(file.path)
+            name = f"test.{'tests.' if path.parent.name == 'tests' else ''}{path.name.rsplit('.', 2)[0]}.{name}"
+        for call in block.body.get_blocks("module") if file.test else (block,):
+            version = next(map(_get_string, call.body.get_values("version")), "")
+            for source in [*map(_get_string, call.body.get_values("source"))] or [None]:
+                if source is None:
+                    gaps.append("a module's `source` is missing or not a constant")
+                else:
+                    yield ChildModule(name=name, source=source, version=version)
 
 
-def _iter_module_sources(file: SourceFile) -> Iterator[str | None]:
-    runs = (inner for run in file.body.get_blocks("run") for inner in run.body.get_blocks("module"))
-    for block in runs if file.test else file.body.get_blocks("module"):
-        values = block.body.get_values("source")
-        yield from (value.value if isinstance(value, Text) else None for value in values or (None,))
+@lru_cache(maxsize=1024)
+def _parse_addresses(source: str) -> frozenset[ProviderAddress]:
+    return frozenset(ProviderAddress.parse(source, default_registry=host) for host in DEFAULT_REGISTRIES)
 
 
-def _build_requirement(source: str, versions: set[str | None], gaps: list[str]) -> ProviderRequirement | None:
+def _build_requirement(source: str, use: _Use, gaps: list[str], *, is_implied: bool) -> ProviderRequirement | None:
     """Build a requirement, or return None for a built-in provider or an invalid address."""
     try:
-        addresses = frozenset(ProviderAddress.parse(source, default_registry=host) for host in DEFAULT_REGISTRIES)
+        addresses = _parse_addresses(source)
     except InvalidAddressError:
         gaps.append(f"invalid provider address “{source}”")
         return None
     builtin = {address.namespace for address in addresses} == {BUILTIN_NAMESPACE}
     if builtin and all(address.hostname.ascii in BUILTIN_HOSTS for address in addresses):
         return None
-    constants = frozenset(version for version in versions if version is not None)
-    return ProviderRequirement(addresses=addresses, constraints=constants if len(constants) == len(versions) else None)
+    versions = [_get_string(version) for version in use.versions]
+    return ProviderRequirement(
+        addresses=addresses,
+        constraints=None if None in versions else frozenset(filter(None, versions)),
+        path=use.file.path,
+        line=use.file.line_offset + use.line,
+        is_implied=is_implied,
+    )

@@ -45,6 +45,8 @@ class Attribute:
     line: int = field(default=0, compare=False)
     span: Span | None = field(default=None, compare=False)
     """The location of the value, if it is a constant string."""
+    expression: str = field(default="", compare=False, repr=False)
+    """The source text of the value. Empty in JSON."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,6 +65,9 @@ class Body(Struct, frozen=True):
 
     attributes: tuple[Attribute, ...] = ()
     blocks: tuple[Block, ...] = ()
+
+    def get_attribute(self, name: str) -> Attribute | None:
+        return next((attribute for attribute in self.attributes if attribute.name == name), None)
 
     def get_values(self, name: str) -> tuple[Value, ...]:
         return tuple(attribute.value for attribute in self.attributes if attribute.name == name)

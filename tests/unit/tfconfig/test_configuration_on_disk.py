@@ -95,7 +95,7 @@ def test_a_folder_without_configuration_has_none(top: Path) -> None:
         ({"root/main.tf": calls("../../gone")}, "the module ../gone is missing"),
         ({"root/main.tf": calls("./x/cloud") + calls("a/b/c").replace("m0", "n")}, "remote module a/b/c"),
         ({"root/main.tf": "a"}, "main.tf: line 1"),
-        ({"root/main.tf": "", "root/terragrunt.hcl": ""}, "root: Terragrunt"),
+        ({"root/main.tf": "", "root/terragrunt.hcl.json": ""}, "root: Terragrunt"),
         ({"root/terragrunt.hcl": ""}, "root: Terragrunt"),
         ({"root/terragrunt.stack.hcl": ""}, "root: Terragrunt"),
         (

@@ -59,7 +59,7 @@ def required(entry: str) -> str:
 def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected: set[str]) -> None:
     found = module(text)
     assert names(found) == expected
-    assert (found.calls, found.gaps) == ((), ())
+    assert (found.calls, found.list_gaps()) == ((), ())
 
 
 @table(
@@ -72,7 +72,7 @@ def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected
     ],
 )
 def test_unreadable_source_is_a_gap(entry: str, why: str) -> None:
-    (gap,) = module(required(entry)).gaps
+    (gap,) = module(required(entry)).list_gaps()
     assert why in gap
 
 
@@ -84,7 +84,7 @@ def test_an_override_replaces_what_others_declare_of_a_name_and_files_add_up() -
 
 def test_tests_require_what_they_configure_and_call() -> None:
     run = 'run "x" {\n  module {\n    source = "./t"\n  }\n}\n'
-    text = f'mock_provider "aws" {{}}\n{run}module "y" {{\n  source = "./no"\n}}\n'
+    text = f'mock_provider "mocked" {{}}\nprovider "aws" {{}}\n{run}module "y" {{\n  source = "./no"\n}}\n'
     found = module('module "y" {\n  source = "./yes"\n}\n', test=text)
     assert names(found) == {"hashicorp/aws"}
     assert found.calls == ("./yes", "./t")
@@ -95,14 +95,14 @@ def test_modules_are_local_or_leave_it_open() -> None:
     text = "".join(f'module "m{number}" {{\n  source = {each}\n}}\n' for number, each in enumerate(calls))
     found = module(text + 'module "none" {}\n')
     assert found.calls == ("./a", "../b", ".\\c")
-    computed, remote = found.gaps
+    computed, remote = found.list_gaps()
     assert "not a constant" in computed
     assert "acme/x/cloud and 1 more" in remote
 
 
 def test_a_secret_in_the_source_of_a_module_is_not_told() -> None:
     found = module('module "m" {\n  source = "git::https://ada:s3cret@host.test/x?token=s3cret"\n}\n')
-    (gap,) = found.gaps
+    (gap,) = found.list_gaps()
     assert "git::https://(secret)@host.test/x?token=(secret)" in gap
     assert "s3cret" not in gap
 
@@ -135,7 +135,7 @@ def test_json_reads_repeated_keys() -> None:
     found = build_module([SourceFile(body=parse_json_body(text))])
     assert names(found) == {"acme/a", "hashicorp/b", "hashicorp/beta", "hashicorp/c", "hashicorp/d"}
     assert found.calls == ("./m",)
-    (gap,) = found.gaps
+    (gap,) = found.list_gaps()
     assert "not a constant" in gap
 
 
@@ -177,7 +177,7 @@ def test_what_is_asked_of_a_version_is_all_that_is_written_or_not_known(
     texts: tuple[str, ...], override: str, constraints: str | None
 ) -> None:
     found = module(*texts, override=override)
-    needed = ConfigurationRequirements(requirements=found.requirements, gaps=found.gaps, has_configuration=True)
+    needed = ConfigurationRequirements(requirements=found.requirements, gaps=found.list_gaps(), has_configuration=True)
     assert needed.get_constraints(AWS) == constraints
     assert ConfigurationRequirements(requirements=found.requirements).get_constraints(AWS) is None
 

@@ -1,0 +1,43 @@
+"""Find the installed copy of a remote module, if `init` would reuse it."""
+
+import os
+from collections.abc import Callable
+from pathlib import Path
+
+from lockwarden.core.modules.model.installed import DEFAULT_DATA_DIRECTORY, MANIFEST, parse_module_manifest
+from lockwarden.core.modules.model.registry_versions import select_newest_version
+from lockwarden.core.modules.model.sources import parse_module_source
+from lockwarden.core.tfconfig.reading import InstalledFinder
+from lockwarden.core.tfconfig.requirements import ChildModule
+from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.values.clients import Client
+from lockwarden.core.values.errors import ModuleSourceError
+from lockwarden.core.values.go_json import BodyError
+
+
+def load_installed_finder(
+    root: Path, read: Callable[[Path], bytes | None], data_directory: str, client: Client
+) -> InstalledFinder:
+    """Read a root's `modules.json`. A copy from another source or of an excluded version counts as not installed."""
+    try:
+        manifest = parse_module_manifest(read(root / (data_directory or DEFAULT_DATA_DIRECTORY) / MANIFEST) or b"")
+    except (UnreadableProblem, BodyError):
+        manifest = {}
+
+    def find_installed(key: str, call: ChildModule) -> Path | None:
+        entry = manifest.get(key)
+        if entry is None or not entry.directory or call.version is None:
+            return None
+        try:
+            source = parse_module_source(
+                call.source, versioned=bool(call.version), default_registry=client.default_registry
+            )
+        except ModuleSourceError:
+            return None
+        if not entry.matches_source(source) or (
+            call.version and not select_newest_version([entry.version], call.version)
+        ):
+            return None
+        return Path(os.path.normpath(root / entry.directory))
+
+    return find_installed

@@ -1,0 +1,180 @@
+"""Read a Terragrunt unit's module source and generated files without running Terragrunt."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.tfconfig.expressions import evaluate_string
+from lockwarden.core.tfconfig.files import ConfigurationFiles
+from lockwarden.core.tfconfig.syntax import Block, Body, UnreadableProblem
+
+UNIT_FILE: Final = "terragrunt.hcl"
+
+
+class TerragruntSource(Struct, frozen=True, kw_only=True):
+    """The `source` argument of a `terraform` block."""
+
+    value: str | None
+    """None if it is known only at run time. May contain secrets."""
+    path: Path
+    line: int
+
+    def find_local_directory(self, unit: Path) -> Path | None:
+        """Return the module directory, or None if the source is remote or unknown."""
+        if self.value is None or not self.value.startswith((".", "/")):
+            return None
+        return Path(os.path.normpath(unit / self.value.partition("?")[0]))
+
+
+class GeneratedFile(Struct, frozen=True, kw_only=True):
+    """A `generate` block. A None field is known only at run time."""
+
+    name: str | None
+    contents: str | None
+    overwrites: bool
+    path: Path
+    line: int
+    """The line of the `contents` argument."""
+
+
+class TerragruntUnit(Struct, frozen=True, kw_only=True):
+    """A unit's configuration, merged with the files it includes."""
+
+    source: TerragruntSource | None = None
+    generated: tuple[GeneratedFile, ...] = ()
+    includes: tuple[Path, ...] = ()
+    gaps: tuple[str, ...] = ()
+    """Unreadable parts, which may set a source or generate any file."""
+
+
+def read_terragrunt_unit(directory: Path, files: ConfigurationFiles) -> TerragruntUnit:
+    """Read the `terragrunt.hcl` in a directory. Never raises."""
+    try:
+        unit = _Scope(directory / UNIT_FILE, directory, files)
+    except UnreadableProblem as problem:
+        return TerragruntUnit(gaps=(f"cannot read {UNIT_FILE}: {problem}",))
+    gaps: list[str] = []
+    merged: list[_Scope] = []
+    for block in unit.body.get_blocks("include"):
+        try:
+            included = unit.load_include(block)
+        except UnreadableProblem as problem:
+            gaps.append(f"cannot read the Terragrunt `include` at {UNIT_FILE}:{block.line}: {problem}")
+            continue
+        if unit.evaluate(block.body, "merge_strategy") != "no_merge":
+            merged.append(included)
+    source = None
+    generated: dict[tuple[str, ...], GeneratedFile | None] = {}
+    for scope in (*merged, unit):
+        source = scope.read_source() or source
+        generated |= {block.labels: scope.read_generated(block) for block in scope.body.get_blocks("generate")}
+        if scope.body.get_values("generate"):
+            gaps.append(f"the Terragrunt `generate` argument in {scope.path.name} is not evaluated")
+    return TerragruntUnit(
+        source=source,
+        generated=tuple(filter(None, generated.values())),
+        includes=tuple(scope.path for scope in unit.includes.values()),
+        gaps=tuple(gaps),
+    )
+
+
+class _Scope:
+    """Evaluates one Terragrunt file on behalf of a unit. Only functions that compute paths are supported."""
+
+    def __init__(self, path: Path, unit: Path, files: ConfigurationFiles) -> None:
+        if path.suffix == ".json" or (body := files.parse_file(path)) is None:
+            raise UnreadableProblem("not an HCL file")
+        self.path = path
+        self.body = body
+        self.includes: dict[str, _Scope] = {}
+        self._unit = unit
+        self._files = files
+        self._locals = Body(tuple(local for block in body.get_blocks("locals") for local in block.body.attributes))
+        self._values: dict[str, str | None] = {}
+
+    def load_include(self, block: Block) -> _Scope:
+        path = self.evaluate(block.body, "path")
+        if path is None:
+            raise UnreadableProblem("its path could not be determined")
+        scope = _Scope(Path(os.path.normpath(self._unit / path)), self._unit, self._files)
+        self.includes["".join(block.labels)] = scope
+        return scope
+
+    def read_source(self) -> TerragruntSource | None:
+        for block in self.body.get_blocks("terraform"):
+            if attribute := block.body.get_attribute("source"):
+                return TerragruntSource(value=self.evaluate(block.body, "source"), path=self.path, line=attribute.line)
+        return None
+
+    def read_generated(self, block: Block) -> GeneratedFile | None:
+        disabled = self.evaluate(block.body, "disable") if block.body.get_values("disable") else "false"
+        if disabled == "true":
+            return None
+        if_exists = self.evaluate(block.body, "if_exists")
+        return GeneratedFile(
+            name=self.evaluate(block.body, "path"),
+            contents=self.evaluate(block.body, "contents", partial=True) if disabled and if_exists else None,
+            overwrites=if_exists != "skip",
+            path=self.path,
+            line=(block.body.get_attribute("contents") or block).line,
+        )
+
+    def evaluate(self, body: Body, name: str, *, partial: bool = False) -> str | None:
+        attribute = body.get_attribute(name)
+        return None if attribute is None else evaluate_string(attribute.expression, self._resolve, partial=partial)
+
+    def evaluate_local(self, name: str) -> str | None:
+        if name not in self._values:
+            self._values[name] = None  # Ends a reference cycle.
+            self._values[name] = self.evaluate(self._locals, name)
+        return self._values[name]
+
+    def _resolve(self, name: str, arguments: Sequence[str] | None) -> str | None:
+        match name.split("."), arguments:
+            case ["local", local], None:
+                return self.evaluate_local(local)
+            case ["include", *label, "locals", local], None if "".join(label) in self.includes:
+                return self.includes["".join(label)].evaluate_local(local)
+            case ["dirname"], [path]:
+                return str(Path(path).parent)
+            case ["basename"], [path]:
+                return Path(path).name
+            case ["find_in_parent_folders"], [*names]:
+                return self._find_in_parents(names[0] if names else UNIT_FILE)
+            case _, [*labels]:
+                return self._list_path_functions(labels).get(name)
+            case _:
+                return None
+
+    def _list_path_functions(self, include_labels: Sequence[str]) -> Mapping[str, str]:
+        root = self._files.within
+        results = {
+            "get_terragrunt_dir": str(self._unit),
+            "get_original_terragrunt_dir": str(self._unit),
+            "get_repo_root": str(root),
+            "get_path_to_repo_root": os.path.relpath(root, self._unit),
+            "get_path_from_repo_root": os.path.relpath(self._unit, root),
+        }
+        parents = [self.includes.get(label) for label in include_labels or self.includes] or [self]
+        if len(parents) == 1 and parents[0] is not None:
+            parent = parents[0].path.parent
+            results |= {
+                "get_parent_terragrunt_dir": str(parent),
+                "path_relative_to_include": os.path.relpath(self._unit, parent),
+                "path_relative_from_include": os.path.relpath(parent, self._unit),
+            }
+        return results
+
+    def _find_in_parents(self, name: str) -> str | None:
+        for parent in self._unit.parents:
+            if parent.is_relative_to(self._files.within):
+                path = parent / name
+                listing = self._files.list_directory(path.parent)
+                if listing is not None and path.name in listing.names:
+                    return str(path)
+        return None
