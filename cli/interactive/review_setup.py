@@ -22,11 +22,12 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.conflicts.files import ConflictFilesOnDisk
-from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, Report, ignore_event
+from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited, Report, ignore_event
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.system.environment import get_environ
@@ -115,7 +116,18 @@ class ReviewRun:
             specs = sources if edited else runtime.resolve_sources(self.options)
             async with open_audit_runner(self.options, runtime, on_retry) as runner:
                 for group in batch:
-                    await _audit_group(runner, group, specs, platforms, partial(report, group.settings))
+                    for group_specs, part in self._split_by_sources(group, specs).items():
+                        await _audit_group(runner, part, group_specs, platforms, partial(report, group.settings))
+
+    def _split_by_sources(
+        self, group: AuditGroup, specs: Sequence[SourceSpec]
+    ) -> dict[tuple[SourceSpec, ...], AuditGroup]:
+        """Split a group so that each lock file gets only the sources saved in its own policy."""
+        parts: dict[tuple[SourceSpec, ...], list[tuple[LockFile, ReviewContext]]] = {}
+        for lock_file, context in group.files:
+            file_specs = self.runtime.add_policy_sources(specs, self.options, context.policy)
+            parts.setdefault(file_specs, []).append((lock_file, context))
+        return {key: AuditGroup(settings=group.settings, files=tuple(files)) for key, files in parts.items()}
 
     async def _find_rereleases(self, provider: ProviderReview) -> tuple[Rerelease, ...]:
         from lockwarden.core.compare.rerelease_search import find_provider_rereleases
@@ -150,8 +162,13 @@ async def _audit_group(
     if earlier:
         report(EarlierAudited(audits=earlier))
     choice = add_policy_platforms(platforms, (context for _, context in group.files))
+    paths = frozenset(lock_file.path for lock_file, _ in group.files)
+
+    def report_for_group(event: AuditEvent) -> None:
+        report(ProviderAudited(audit=event.audit, paths=paths) if isinstance(event, ProviderAudited) else event)
+
     await runner.audit(
-        plan_releases(group.files), specs=specs, platforms=choice, settings=group.settings, report=report
+        plan_releases(group.files), specs=specs, platforms=choice, settings=group.settings, report=report_for_group
     )
 
 

@@ -26,6 +26,7 @@ def apply_evidence(
 
     network_options = (
         ("--source", bool(raw_options.source)),
+        ("--with-origin", raw_options.with_origin),
         ("--fresh", raw_options.fresh),
         ("--modules", with_modules),
         ("--insecure-http", bool(raw_options.insecure_http)),

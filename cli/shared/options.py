@@ -43,6 +43,11 @@ _SOURCES: Final = (
         "oci://REGISTRY/{namespace}/{type} template or a directory. Repeatable. Default: from your CLI "
         "configuration.",
     ),
+    click.option(
+        "--with-origin",
+        is_flag=True,
+        help="Also check the origin registry's checksums and signatures. Packages come from your mirror if possible.",
+    ),
     click.option("--offline", is_flag=True, help="Do not use the network. Hashes that need it remain unchecked."),
     click.option("--no-cache", is_flag=True, help="Do not read or write the package cache."),
     click.option("--fresh", is_flag=True, help="Download and hash packages again, even if cached."),
@@ -169,8 +174,8 @@ def audit_options(command: _Command) -> _Command:
 
 
 def registry_options(command: _Command) -> _Command:
-    """Add the package and cache options, without `--source`."""
-    return _add_options(_add_options(command, _PACKAGES), _SOURCES[1:])
+    """Add the package and cache options, without `--source` and `--with-origin`."""
+    return _add_options(_add_options(command, _PACKAGES), _SOURCES[2:])
 
 
 def compared_format_option(command: _Command) -> _Command:

@@ -66,7 +66,7 @@ async def _audit_by_client(
 
 
 def _avoid_id_clashes(specs: Sequence[SourceSpec], taken: Mapping[str, SourceRef]) -> tuple[SourceSpec, ...]:
-    """Name a source by its location if the other client has a different source with the same short ID."""
+    """Name a source by its location if another client or policy has a different source with the same short ID."""
     pairs = zip(specs, name_sources(specs), strict=True)
     return tuple(spec if taken.get(ref.id, ref) == ref else replace(spec, id=spec.location) for spec, ref in pairs)
 
@@ -87,27 +87,31 @@ async def _audit_with(
     report: Report,
 ) -> RunResult:
     """Audit lock files that share one CLI configuration."""
-    by_settings: defaultdict[ClientSettings, list[LoadedLockFile]] = defaultdict(list)
+    groups: defaultdict[tuple[ClientSettings, tuple[SourceSpec, ...]], list[LoadedLockFile]] = defaultdict(list)
+    sources = {ref.id: ref for ref in name_sources(specs)}
     for loaded_file in loaded:
         if loaded_file.lock_file is not None:
-            by_settings[runtime.get_client_settings(loaded_file.lock_file)].append(loaded_file)
+            file_specs = runtime.add_policy_sources(specs, options, loaded_file.context.policy)
+            groups[runtime.get_client_settings(loaded_file.lock_file), file_specs].append(loaded_file)
     results: dict[str, FileResult] = {}
     default_results = (FileResult(path=loaded_file.path, problems=loaded_file.problems) for loaded_file in loaded)
     used = runtime.summarize_configuration(options)
     evidence = None if runtime.evidence is None else runtime.evidence.recorded
-    if not by_settings:
+    if not groups:
         return RunResult(
             sources=name_sources(specs), files=tuple(default_results), configuration=used, evidence=evidence
         )
     async with open_audit_runner(options, runtime, report) as runner:
-        for settings, files in by_settings.items():
+        for (settings, file_specs), files in groups.items():
+            group_specs = _avoid_id_clashes(file_specs, sources)
+            sources |= {ref.id: ref for ref in name_sources(group_specs)}
             pairs = [(file.lock_file, file.context) for file in files if file.lock_file is not None]
             choice = add_policy_platforms(options.platforms, (context for _, context in pairs))
             audits = index_by_release(
-                await runner.audit(plan_releases(pairs), specs=specs, platforms=choice, settings=settings)
+                await runner.audit(plan_releases(pairs), specs=group_specs, platforms=choice, settings=settings)
             )
             evaluator = BatchEvaluator(settings)
-            earlier = await audit_previous_versions(runner, pairs, specs=specs, settings=settings)
+            earlier = await audit_previous_versions(runner, pairs, specs=group_specs, settings=settings)
             for loaded_file, (lock_file, context) in zip(files, pairs, strict=True):
                 file_platforms = add_policy_platforms(options.platforms, [context])
                 review = build_review(
@@ -121,7 +125,7 @@ async def _audit_with(
                 problems = (*loaded_file.problems, *_check_evidence_signed(review))
                 results[loaded_file.path] = FileResult(path=loaded_file.path, review=review, problems=problems)
     audited = tuple(results.get(file.path, file) for file in default_results)
-    return RunResult(sources=name_sources(specs), files=audited, configuration=used, evidence=evidence)
+    return RunResult(sources=tuple(sources.values()), files=audited, configuration=used, evidence=evidence)
 
 
 def _with_other_providers(files: Iterable[FileResult]) -> tuple[FileResult, ...]:

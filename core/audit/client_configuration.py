@@ -120,12 +120,14 @@ class ConfiguredOciCredentials(Struct, frozen=True):
     """Adapter that supplies configured credentials to the OCI client."""
 
     configured: ClientConfiguration
+    catch_all: bool = True
+    """Whether to use helpers that are not configured for a specific registry."""
 
     def lookup(self, domain: str, repository: str) -> OciCredential | None:
         """Return the repository's credentials, or None for anonymous access. May block. Raises NoAnswerError."""
         from lockwarden.core.oci.credentials import OciCredential
 
-        result = self.configured.oci_credentials.find(domain, repository)
+        result = self.configured.oci_credentials.find(domain, repository, catch_all=self.catch_all)
         match result.credential:
             case None:
                 return None

@@ -24,6 +24,7 @@ from lockwarden.core.evidence.source_answers import DIRECT, Problem, SourceKind
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import CLIENT_NAMES, Client
 from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.origins import BY_DEFAULT
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -96,6 +97,8 @@ def is_served(
     contains: ContainsProvider = contains_provider,
 ) -> bool:
     """Return whether the source serves the provider under `reader`'s rules. May block."""
+    if spec.saved:
+        return any(pattern.matches(address) for pattern in spec.saved_for)
     return spec.method is None or serves_provider(spec.method, address, reader=reader, contains=contains)
 
 
@@ -115,10 +118,26 @@ def with_sources(
     chosen: dict[tuple[SourceKind, str], str] = {}
     for id_, spec in sources.items():
         if is_served(spec, release.address, reader=reader, contains=contains):
-            chosen.setdefault((spec.kind, spec.location), id_)
+            chosen.setdefault((spec.kind, comparable_location(spec.location)), id_)
     problems = release.problems if chosen else (*release.problems, build_no_source_problem(release.address, reader))
-    chain = tuple(chosen.values()) if chained and len(chosen) > 1 else ()  # A single source needs no chain.
+    methods = tuple(id_ for id_ in chosen.values() if not sources[id_].added)
+    chain = methods if chained and len(chosen) > 1 else ()  # A single source needs no chain.
     return replace(release, sources=frozenset(chosen.values()), chain=chain, problems=problems)
+
+
+def report_skipped_sources(release: ReleasePlan, skipped: Iterable[SourceSpec]) -> ReleasePlan:
+    """Add a warning for each of the provider's saved mirrors that the change under review can modify."""
+    warnings = (
+        Problem(
+            code=ProblemCode.SAVED_SOURCE_SKIPPED,
+            severity=Severity.WARNING,
+            message=f"skipped the policy's mirror {spec.location} because the change under review can modify it",
+            hint="move the mirror outside the working tree",
+        )
+        for spec in skipped
+        if is_served(spec, release.address)
+    )
+    return replace(release, problems=(*release.problems, *warnings))
 
 
 def matches_client_sources(installation: ProviderInstallation, client_env: ClientEnvironment) -> bool:

@@ -11,9 +11,10 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
 import httpx
+from msgspec.structs import replace
 
 from lockwarden.core import __version__
-from lockwarden.core.audit.client_configuration import clamp_retries
+from lockwarden.core.audit.client_configuration import ConfiguredOciCredentials, clamp_retries
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cli_config.parser.settings import Direct, Method, NetworkMirror
@@ -50,11 +51,30 @@ class Network:
         self._store = store
         self._verifiers: dict[Client, SignatureVerifier] = {}
 
-    def create_registry_source(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
+    @cached_property
+    def for_saved_sources(self) -> Network:
+        """The same connections, with only the credentials that the user configured for a specific host.
+
+        A policy in the checkout can name any host. Catch-all helpers and netrc's `default` could log in to it.
+        """
+        configured = self._runtime.configured
+        if configured is None:
+            return self
+        runtime = replace(
+            self._runtime,
+            configured=replace(configured, netrc=configured.netrc.without_default()),
+            oci_credentials=ConfiguredOciCredentials(configured, catch_all=False),
+        )
+        http = self.http.with_tokens(configured.tokens.without_helper())
+        return Network(options=self._options, runtime=runtime, http=http, store=self._store)
+
+    def create_registry_source(
+        self, ref: SourceRef, method: Method | None, settings: ClientSettings, *, prefers_mirrors: bool = False
+    ) -> Source:
         """Create the source for origin registries. Raises ToolError if gpg is missing."""
         source = RegistrySource(
             self._select_http_client(method, settings.client),
-            self._store,
+            self._store.share_between_sources() if prefers_mirrors else self._store,
             self._get_verifier(settings.client),
             settings,
             id=ref.id,

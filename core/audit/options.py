@@ -32,6 +32,8 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     sources: tuple[SourceSpec, ...]
     """Distinct sources in command-line order. Empty to use the CLI configuration."""
     platforms: PlatformChoice
+    with_origin: bool = False
+    """Whether to add the origin registries to the sources."""
     offline: bool = False
     use_cache: bool = True
     """Whether to read and write the user's package and metadata cache."""
@@ -61,6 +63,7 @@ class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
 
     source: tuple[str, ...] = ()
     platform: tuple[str, ...] = ()
+    with_origin: bool = False
     offline: bool = False
     no_cache: bool = False
     fresh: bool = False
@@ -97,6 +100,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
     return AuditOptions(
         sources=sources,
         platforms=platforms,
+        with_origin=raw_options.with_origin,
         offline=raw_options.offline,
         use_cache=not raw_options.no_cache,
         fresh=raw_options.fresh,

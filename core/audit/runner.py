@@ -14,6 +14,7 @@ from lockwarden.core.audit.configured_sources import (
     apply_dev_override,
     get_repository_template,
     matches_client_sources,
+    report_skipped_sources,
     with_sources,
 )
 from lockwarden.core.audit.options import AuditOptions
@@ -25,7 +26,6 @@ from lockwarden.core.cache.package_files import RELEASES_DIRECTORY
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
-from lockwarden.core.cli_config.parser.settings import Method
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
 from lockwarden.core.sources.interface import Source
@@ -87,13 +87,18 @@ class AuditRunner:
         if self._recorded is not None:
             self._recorded.record_sources(refs, specs_by_id)
             self._recorded.record_releases(planned, refs, specs_by_id, settings.client)
+        prefers_mirrors = any(spec.prefers_mirrors for spec in specs)
         plan = AuditPlan(
             releases=planned,
-            sources=tuple(self._create_source(ref, specs_by_id[ref.id].method, settings) for ref in refs),
+            sources=tuple(self._create_source(ref, specs_by_id[ref.id], settings) for ref in refs),
             platforms=platforms,
             jobs=self._options.jobs,
             limits=AuditLimits(seconds=self._options.timeout),
             bundles=self._options.attestations,
+            preferred_mirrors=frozenset(
+                ref.id for ref in refs if not ref.is_origin and (prefers_mirrors or specs_by_id[ref.id].added)
+            ),
+            replayable=self._recorded is not None or self._runtime.evidence is not None,
         )
         evidence = self._runtime.evidence
         if evidence is not None:
@@ -128,13 +133,27 @@ class AuditRunner:
         chained = (
             configured is not None
             and not configured.skipped_mirrors
-            and tuple(replace(spec, id="") for spec in specs.values()) == configured.sources
+            and tuple(replace(spec, id="", prefers_mirrors=False) for spec in specs.values() if not spec.added)
+            == configured.sources
             and matches_client_sources(configured.installation, configured.client_env)
         )
-        planned = (with_sources(release, specs, chained=chained, reader=settings.reader) for release in releases)
+        skipped = [spec for spec in specs.values() if self._is_under_review(spec)]
+        usable = {source_id: spec for source_id, spec in specs.items() if spec not in skipped}
+        planned = (
+            with_sources(report_skipped_sources(release, skipped), usable, chained=chained, reader=settings.reader)
+            for release in releases
+        )
         if configured is None or self._options.sources:
             return tuple(planned)
         return tuple(apply_dev_override(release, configured.installation) for release in planned)
+
+    def _is_under_review(self, spec: SourceSpec) -> bool:
+        """Return whether a saved mirror is a directory that the change under review can modify."""
+        is_saved_directory = spec.saved and spec.kind is SourceKind.FILESYSTEM_MIRROR
+        return is_saved_directory and self._runtime.untrusted.locate(spec.location, Path.cwd()) is not None
+
+    def _select_network(self, spec: SourceSpec) -> Network:
+        return self._network.for_saved_sources if spec.saved else self._network
 
     @property
     def _network(self) -> Network:
@@ -144,17 +163,19 @@ class AuditRunner:
             )
         return self._optional_network
 
-    def _create_source(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
-        evidence = self._runtime.evidence
+    def _create_source(self, ref: SourceRef, spec: SourceSpec, settings: ClientSettings) -> Source:
+        evidence, method = self._runtime.evidence, spec.method
         match ref.kind:
             case SourceKind.DIRECT | SourceKind.NETWORK_MIRROR | SourceKind.OCI_MIRROR if self._options.offline:
                 from lockwarden.core.sources.offline import OfflineSource
 
                 return OfflineSource(ref)
             case SourceKind.DIRECT:
-                return self._network.create_registry_source(ref, method, settings)
+                return self._select_network(spec).create_registry_source(
+                    ref, method, settings, prefers_mirrors=spec.prefers_mirrors
+                )
             case SourceKind.NETWORK_MIRROR:
-                return self._network.create_network_mirror(ref, method, settings)
+                return self._select_network(spec).create_network_mirror(ref, method, settings)
             case SourceKind.FILESYSTEM_MIRROR:
                 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
                 from lockwarden.core.sources.local.reading import DiskDirectoryReader
@@ -173,7 +194,7 @@ class AuditRunner:
                     if evidence is None
                     else evidence.get_repository_names(ref)
                 )
-                return self._network.create_oci_mirror(ref, names, settings)
+                return self._select_network(spec).create_oci_mirror(ref, names, settings)
             case _:
                 assert_never(ref.kind)
 

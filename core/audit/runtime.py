@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from datetime import datetime
 from pathlib import Path
@@ -12,6 +12,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.audit.added_sources import add_origin, add_saved_sources
 from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.options import AuditOptions
@@ -21,6 +22,7 @@ from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPat
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.result import UsedConfiguration
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.diagnostics import Diagnostic
@@ -63,6 +65,8 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """Records every request and response if set."""
     evidence: OpenedEvidence | None = None
     """Replaces all sources with recorded responses if set."""
+    live: Runtime | None = None
+    """With `evidence`, the runtime for the mirrors that are checked against the bundle."""
     workers: Callable[[HttpSettings], AbstractAsyncContextManager[RemotePackageFetcher]] | None = None
     """Connects to remote workers that download and hash packages."""
     untrusted: UntrustedPaths = NO_UNTRUSTED_PATHS
@@ -75,7 +79,12 @@ class Runtime(Struct, frozen=True, kw_only=True):
     def with_evidence(self, evidence: OpenedEvidence) -> Runtime:
         """Return a runtime that replays `evidence` and uses no CLI configuration or credentials."""
         return replace(
-            self, evidence=evidence, configured=None, oci_credentials=None, notes=(*self.notes, evidence.note)
+            self,
+            evidence=evidence,
+            live=self,
+            configured=None,
+            oci_credentials=None,
+            notes=(*self.notes, evidence.note),
         )
 
     def select_client(self, client: Client) -> Runtime:
@@ -88,7 +97,17 @@ class Runtime(Struct, frozen=True, kw_only=True):
     def resolve_sources(self, options: AuditOptions) -> tuple[SourceSpec, ...]:
         """Return the explicit sources, or else those from the CLI configuration."""
         configured = (ORIGINS,) if self.configured is None else self.configured.sources
-        return options.sources or configured
+        specs = options.sources or configured
+        return add_origin(specs) if options.with_origin else specs
+
+    def add_policy_sources(
+        self, specs: Sequence[SourceSpec], options: AuditOptions, policy: Policy
+    ) -> tuple[SourceSpec, ...]:
+        """Add a policy's saved sources. `--source` replaces its mirrors, and a bundle has its own sources."""
+        if self.evidence is not None:
+            return tuple(specs)
+        is_default = not options.sources or (options.settings is not None and options.settings.sources)
+        return add_saved_sources(specs, policy, mirrors=is_default)
 
     def summarize_configuration(self, options: AuditOptions) -> UsedConfiguration | None:
         """Return the CLI configuration and user settings in effect, or None if neither was loaded."""

@@ -73,6 +73,10 @@ class AuditPlan(Struct, frozen=True, kw_only=True):
     """Resource limits per release."""
     bundles: tuple[AttestationBundle, ...] = ()
     """Sigstore bundles from `--attestations`, for any of the releases."""
+    preferred_mirrors: frozenset[str] = frozenset()
+    """IDs of the mirrors whose package is checked first whenever the origin's is needed."""
+    replayable: bool = False
+    """Whether a bundle is recorded or replayed. The mirrors must then not change which platforms are tried first."""
 
 
 async def run_audit(plan: AuditPlan, report: Report) -> tuple[Audit, ...]:
@@ -150,6 +154,23 @@ class _ReleaseAudit(Struct, dict=True):
         return choice.requested | (available or frozenset())
 
     async def _check(self, packages: Iterable[tuple[str, Platform]]) -> None:
+        """Check the packages, starting with the preferred mirrors' copies."""
+        pending = list(packages)
+        platforms = dict.fromkeys(platform for _, platform in pending)
+        mirrored = [
+            (mirror, platform)
+            for mirror in self._preferred_mirrors
+            for platform in platforms
+            if platform in self._get_remaining_platforms(mirror)
+        ]
+        await self._check_concurrently(mirrored)
+        await self._check_concurrently(package for package in pending if package not in mirrored)
+
+    @property
+    def _preferred_mirrors(self) -> list[str]:
+        return sorted(self.plan.preferred_mirrors & self.opened.keys())
+
+    async def _check_concurrently(self, packages: Iterable[tuple[str, Platform]]) -> None:
         async def check_one(source: str, platform: Platform) -> None:
             self.queried.add((source, platform))
             async with track_download(self.slots):
@@ -194,10 +215,17 @@ class _ReleaseAudit(Struct, dict=True):
         return frozenset(platform for platform in platforms if (source, platform) not in self.queried)
 
     def _rank_platforms(self, source: str, unexplained: frozenset[Hash]) -> Sequence[Platform]:
-        claimed = self.opened[source].claimed
+        mirrors = [] if self.plan.replayable else self._preferred_mirrors
+        claimed = {
+            platform
+            for source_id in (source, *mirrors)
+            for platform, hashes in self.opened[source_id].claimed.items()
+            if hashes & unexplained
+        }
+        remaining = self._get_remaining_platforms(source)
+        mirrored = {platform for mirror in mirrors for platform in self._get_remaining_platforms(mirror)}
         return sorted(
-            self._get_remaining_platforms(source),
-            key=lambda platform: (not (claimed.get(platform, frozenset()) & unexplained), by_popularity(platform)),
+            remaining & mirrored or remaining, key=lambda platform: (platform not in claimed, by_popularity(platform))
         )
 
     def build_audit(self) -> Audit:

@@ -1,8 +1,10 @@
 """Parse `--source` values and assign each source a short ID."""
 
+from __future__ import annotations
+
 from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePath
-from typing import Final, assert_never
+from typing import TYPE_CHECKING, Final, assert_never
 from urllib.parse import urlsplit
 
 from msgspec import Struct
@@ -12,6 +14,9 @@ from lockwarden.core.evidence.source_answers import DIRECT, SourceKind, SourceRe
 from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.mirror_locations import MAX_LENGTH, SCHEME, network_mirror_location, oci_mirror_location
+
+if TYPE_CHECKING:
+    from lockwarden.core.values.provider_patterns import ProviderPattern
 
 LOCAL_PREFIXES: Final = {"plugin-cache:": SourceKind.PLUGIN_CACHE, "installed:": SourceKind.INSTALLED}
 _INSTALLED: Final = (".terraform", "providers")
@@ -29,6 +34,17 @@ class SourceSpec(Struct, frozen=True, kw_only=True):
     """The configured installation method. None for an explicit source, which serves every provider."""
     id: str = ""
     """A preassigned ID, or empty to generate one."""
+    added: bool = False
+    """Whether the source supplements the configured or recorded ones, so that `init` is not assumed to use it."""
+    saved_for: tuple[ProviderPattern, ...] = ()
+    """The providers for which a policy added the source. Empty if the user chose it."""
+    prefers_mirrors: bool = False
+    """For the origin: skip a download if a mirror's archive has the published checksum."""
+
+    @property
+    def saved(self) -> bool:
+        """Whether the source comes from a policy."""
+        return bool(self.saved_for)
 
 
 def parse_source_spec(text: str, *, directory: Path, insecure_hosts: frozenset[str] = frozenset()) -> SourceSpec:

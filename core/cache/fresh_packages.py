@@ -25,8 +25,8 @@ class FreshPackageStore(PackageStore):
         super().__init__(directory, key=key, limits=limits, now=now)
         self._added: set[tuple[str, Hash]] = set()
 
-    async def find(self, zh: Hash) -> InspectedPackage | None:
-        return await super().find(zh) if (self._source_key, zh) in self._added else None
+    async def _find_cached(self, zh: Hash) -> InspectedPackage | None:
+        return await super()._find_cached(zh) if (self._source_key, zh) in self._added else None
 
     async def keep(
         self, incoming: IncomingFile, size: int, *, promised: Callable[[Hash], bool] = lambda _: True

@@ -78,6 +78,9 @@ class PackageStore:
         self._served: set[tuple[str, Hash]] = set()
         self._remote_results: dict[Hash, InspectedPackage] = {}
         """Results computed by workers for packages that are not stored here."""
+        self._seen: dict[Hash, InspectedPackage] = {}
+        """Every package that a source supplied while this store was open."""
+        self._shares_packages = False
         self._inspections = asyncio.Semaphore(os.cpu_count() or 1)
 
     def scope_to_source(self, source_key: str) -> Self:
@@ -87,6 +90,12 @@ class PackageStore:
         """
         view = copy(self)
         view._source_key = source_key
+        return view
+
+    def share_between_sources(self) -> Self:
+        """Return a view whose `find` also sees the packages that other sources supplied during this run."""
+        view = copy(self)
+        view._shares_packages = True
         return view
 
     async def __aenter__(self) -> Self:
@@ -140,6 +149,14 @@ class PackageStore:
         Use cached metadata if possible, and otherwise rehash the stored file. A file that does not match its name or is
         writable by others is deleted. A hit does not prove that any source serves the package now.
         """
+        if self._shares_packages and zh in self._seen:
+            return self._seen[zh]
+        package = await self._find_cached(zh)
+        if package is not None:
+            self._seen[zh] = package
+        return package
+
+    async def _find_cached(self, zh: Hash) -> InspectedPackage | None:
         if zh.scheme != ZH or not zh.usable:
             return None
         if self._metadata is not None and (cached := await asyncio.to_thread(self._metadata.find, zh)) is not None:
@@ -183,7 +200,9 @@ class PackageStore:
         Raises NoAnswerError if it cannot be read or copied, and BadAnswerError if it is too large or changes.
         """
         async with self._inspections:
-            return await run_stoppable(lambda stop: self._files.inspect_path(path, stop))
+            package = await run_stoppable(lambda stop: self._files.inspect_path(path, stop))
+        self._remember(package)
+        return package
 
     async def add_remote_result(self, package: InspectedPackage, *, promised: bool, persist: bool) -> None:
         """Record a worker's result for a package that is not stored here.
@@ -194,15 +213,20 @@ class PackageStore:
         if promised:
             self._remote_results[package.zh] = recorded
 
-    async def _record(self, package: InspectedPackage, *, persist: bool = True) -> InspectedPackage:
-        """Timestamp a result and add it to the metadata cache."""
-        recorded = InspectedPackage(
+    def _remember(self, package: InspectedPackage) -> InspectedPackage:
+        """Timestamp a result and keep it for the rest of the run."""
+        self._seen[package.zh] = InspectedPackage(
             zh=package.zh,
             size=package.size,
             facts=package.facts,
             archive_error=package.archive_error,
             computed_on=datetime.fromtimestamp(int(self._now()), UTC),
         )
+        return self._seen[package.zh]
+
+    async def _record(self, package: InspectedPackage, *, persist: bool = True) -> InspectedPackage:
+        """Add a result to the metadata cache."""
+        recorded = self._remember(package)
         if self._source_key:
             self._served.add((self._source_key, package.zh))
         if persist and self._metadata is not None:

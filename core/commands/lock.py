@@ -24,6 +24,7 @@ from lockwarden.core.audit.requested_platforms import (
 )
 from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import Report, ignore_event
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
@@ -119,7 +120,7 @@ async def add_hashes(
         if result.review is None:
             files.append(LockedFile(result=result))
             continue
-        review = _review_again(result.review, result.review.lock_file, options, audits[result.review.settings])
+        review = _review_again(result.review, result.review.lock_file, options, audits[result.review.lock_file.path])
         real_path = os.path.realpath(review.lock_file.path)  # Directories can share a lock file through a symlink.
         if real_path not in written_paths:
             review = _choose_hashes(review, accept_unmatched_mirror=accept_unmatched_mirror)
@@ -132,12 +133,16 @@ async def add_hashes(
 
 async def _complete_audits(
     reviews: Sequence[Review], options: AuditOptions, runtime: Runtime, report: Report
-) -> dict[ClientSettings, dict[LockedRelease, Audit]]:
-    """Return the audits, repeated for all platforms where the choice of hashes depends on more packages."""
-    audits = {}
-    for settings in dict.fromkeys(review.settings for review in reviews):
-        group = [review for review in reviews if review.settings == settings]
-        audits[settings] = collect_audits(*group)
+) -> dict[str, dict[LockedRelease, Audit]]:
+    """Return each file's audits, repeated for all platforms where the choice of hashes depends on more packages."""
+    groups: dict[tuple[ClientSettings, tuple[SourceSpec, ...]], list[Review]] = {}
+    for review in reviews:
+        specs = runtime.select_client(review.settings.client).resolve_sources(options)
+        specs = runtime.add_policy_sources(specs, options, review.context.policy)
+        groups.setdefault((review.settings, specs), []).append(review)
+    by_path = {}
+    for (settings, specs), group in groups.items():
+        audits = collect_audits(*group)
         incomplete = {
             (provider.address, provider.entry.version)
             for review in group
@@ -150,12 +155,12 @@ async def _complete_audits(
             choice = replace(
                 add_policy_platforms(options.platforms, (review.context for review in group)), all_platforms=True
             )
-            async with open_audit_runner(options, runtime, report) as runner:
-                specs = runtime.resolve_sources(options)
-                audits[settings] |= index_by_release(
+            async with open_audit_runner(options, runtime.select_client(settings.client), report) as runner:
+                audits |= index_by_release(
                     await runner.audit(releases, specs=specs, platforms=choice, settings=settings)
                 )
-    return audits
+        by_path.update({review.lock_file.path: audits for review in group})
+    return by_path
 
 
 def _needs_all_platforms(provider: ProviderReview) -> bool:

@@ -95,6 +95,8 @@ class ProviderAudited(Struct, frozen=True, kw_only=True):
     """The audit of one release is complete."""
 
     audit: Audit
+    paths: frozenset[str] | None = None
+    """The lock files that the audit applies to, or None for all. Policies can give files different sources."""
 
 
 class EarlierAudited(Struct, frozen=True, kw_only=True):

@@ -116,6 +116,12 @@ class HttpClient:
         client.settings = replace(self.settings, package_retries=retries)
         return client
 
+    def with_tokens(self, credentials: CredentialsLookup) -> Self:
+        """Return the same open client with a different token lookup."""
+        client = copy(self)
+        client._tokens = HostTokens(credentials)
+        return client
+
     def with_logins(self, find_login: Callable[[str], Secret | None]) -> Self:
         """Return the same open client with a lookup from download URLs to base64-encoded Basic credentials."""
         client = copy(self)

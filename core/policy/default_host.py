@@ -5,17 +5,32 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.model import OtherKey, Policy, PolicyRequirement, TrustedIdentity, TrustedKey, TrustedMirror
+from lockwarden.core.policy.model import (
+    OtherKey,
+    Policy,
+    PolicyRequirement,
+    SavedSources,
+    TrustedIdentity,
+    TrustedKey,
+    TrustedMirror,
+)
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-_Block = TrustedKey | OtherKey | TrustedIdentity | TrustedMirror | PolicyRequirement
+_Block = TrustedKey | OtherKey | TrustedIdentity | TrustedMirror | PolicyRequirement | SavedSources
 
 
 def find_default_host_misses(policy: Policy, address: ProviderAddress) -> Iterator[Problem]:
     """Yield a warning for each such rule, unless a rule with the same settings applies to the provider."""
-    blocks: list[_Block] = [*policy.keys, *policy.other_keys, *policy.identities, *policy.mirrors, *policy.requirements]
+    blocks: list[_Block] = [
+        *policy.keys,
+        *policy.other_keys,
+        *policy.identities,
+        *policy.mirrors,
+        *policy.requirements,
+        *policy.sources,
+    ]
     applied = [block for block in blocks if any(pattern.matches(address) for pattern in block.providers)]
     host = address.hostname.ascii
     for block in blocks:

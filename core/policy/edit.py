@@ -10,9 +10,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.hcl.writing import NamedValue, append_hcl_block, format_hcl_block
-from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy, Rule, TrustedKey, TrustedMirror
+from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy, Rule, SavedSources, TrustedKey, TrustedMirror
 from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
-from lockwarden.core.policy.read import MIRROR, SIGNING_KEY, read_policy
+from lockwarden.core.policy.read import MIRROR, SIGNING_KEY, SOURCES, read_policy
 from lockwarden.core.values.errors import OwnFileEditError, PolicyError
 from lockwarden.core.values.fingerprints import read_fingerprint
 from lockwarden.core.values.mirror_locations import mirror_location
@@ -24,6 +24,7 @@ HEADER: Final = """\
 """
 _PLACEHOLDER_DIRECTORY: Final = Path("/")
 """Base for relative paths when comparing the policy before and after an edit."""
+_NewRule = TrustedKey | TrustedMirror | SavedSources
 _NO_RULE: Final = Rule("", 0)
 
 
@@ -60,7 +61,27 @@ def with_mirror(policy: Policy, location: str, trusted: bool, patterns: Iterable
     return _append_rule(policy, format_hcl_block(MIRROR, label, settings), mirror)
 
 
-def _append_rule(policy: Policy, block: str, rule: TrustedKey | TrustedMirror) -> bytes:
+def with_sources(
+    policy: Policy, mirrors: Iterable[str], patterns: Iterable[ProviderPattern], *, with_origin: bool
+) -> bytes:
+    """Return the policy's content with a `sources` block appended, unless it already has that block.
+
+    Locations and errors are as for `with_mirror`.
+    """
+    locations = {mirror_location(text, directory=_PLACEHOLDER_DIRECTORY): text for text in mirrors}
+    saved = SavedSources(rule=_NO_RULE, providers=tuple(patterns), mirrors=tuple(locations), with_origin=with_origin)
+    existing = read_policy(policy.data, path=policy.path, folder=_PLACEHOLDER_DIRECTORY).sources
+    if any(replace(rule, rule=_NO_RULE) == saved for rule in existing):
+        return policy.data
+    settings: list[NamedValue] = [("providers", tuple(provider.text for provider in saved.providers))]
+    if locations:
+        settings.append(("mirrors", tuple(url if "://" in text else text for url, text in locations.items())))
+    if with_origin:
+        settings.append(("with_origin", True))
+    return _append_rule(policy, format_hcl_block(SOURCES, "", settings), saved)
+
+
+def _append_rule(policy: Policy, block: str, rule: _NewRule) -> bytes:
     path = policy.path or POLICY_FILE_NAME
     data = append_hcl_block(policy.data, block if policy.data else f"{HEADER}\n{block}")
     try:
@@ -71,9 +92,15 @@ def _append_rule(policy: Policy, block: str, rule: TrustedKey | TrustedMirror) -
             f"cannot add the rule to {path}: {error.diagnostics[0].message}",
             hint=error.hint or "check the existing rules in the file",
         ) from error
-    keys, mirrors = len(before.keys), len(before.mirrors)
-    existing = replace(after, data=before.data, keys=after.keys[:keys], mirrors=after.mirrors[:mirrors])
-    new: tuple[TrustedKey | TrustedMirror, ...] = (*after.keys[keys:], *after.mirrors[mirrors:])
+    keys, mirrors, sources = len(before.keys), len(before.mirrors), len(before.sources)
+    existing = replace(
+        after,
+        data=before.data,
+        keys=after.keys[:keys],
+        mirrors=after.mirrors[:mirrors],
+        sources=after.sources[:sources],
+    )
+    new: tuple[_NewRule, ...] = (*after.keys[keys:], *after.mirrors[mirrors:], *after.sources[sources:])
     added = [replace(new_rule, rule=_NO_RULE) for new_rule in new]
     if existing != before or added != [rule] or not data.startswith(policy.data):
         raise OwnFileEditError(f"cannot add the rule to {path}: the edited file would not contain the expected rules")

@@ -102,6 +102,16 @@ class TrustedMirror(Struct, frozen=True, kw_only=True):
     providers: tuple[ProviderPattern, ...]
 
 
+class SavedSources(Struct, frozen=True, kw_only=True):
+    """A `sources` block. It adds sources for its providers, but does not trust them."""
+
+    rule: Rule
+    providers: tuple[ProviderPattern, ...]
+    mirrors: tuple[str, ...] = ()
+    """Locations in the format of `TrustedMirror.location`."""
+    with_origin: bool = False
+
+
 class PolicyRequirement(Struct, frozen=True, kw_only=True):
     """A `require` block. Omitted settings impose no requirement."""
 
@@ -121,6 +131,8 @@ class PolicyRequirement(Struct, frozen=True, kw_only=True):
     """Allowed namespaces, normalised. None allows all."""
     unexpired_keys: bool = False
     """Reject GPG signatures that have expired or whose key has expired."""
+    origin: bool = False
+    """Reject hashes that only match an untrusted mirror."""
 
 
 class Policy(Struct, frozen=True, kw_only=True):
@@ -139,6 +151,7 @@ class Policy(Struct, frozen=True, kw_only=True):
     identities: tuple[TrustedIdentity, ...] = ()
     mirrors: tuple[TrustedMirror, ...] = ()
     requirements: tuple[PolicyRequirement, ...] = ()
+    sources: tuple[SavedSources, ...] = ()
     approvals_from_change: bool = False
     """Whether approvals added by the change under review apply."""
     approvals_signed: bool = False
@@ -163,7 +176,7 @@ class Policy(Struct, frozen=True, kw_only=True):
     @property
     def rules(self) -> Hashable:
         """The rules without their locations. Policies with equal `rules` give the same results."""
-        groups = (self.keys, self.other_keys, self.identities, self.mirrors, self.requirements)
+        groups = (self.keys, self.other_keys, self.identities, self.mirrors, self.requirements, self.sources)
         approval_settings = (
             self.approvals_from_change,
             self.approvals_signed,

@@ -19,6 +19,7 @@ from lockwarden.core.policy.model import (
     Policy,
     PolicyRequirement,
     Rule,
+    SavedSources,
     TrustedIdentity,
     TrustedKey,
     TrustedMirror,
@@ -39,6 +40,7 @@ SIGNING_KEY: Final = "signing_key"
 SIGNING_IDENTITY: Final = "signing_identity"
 MIRROR: Final = "mirror"
 REQUIRE: Final = "require"
+SOURCES: Final = "sources"
 APPROVALS: Final = "approvals"
 _KINDS: Final[Mapping[str, BlockSchema]] = {
     SIGNING_KEY: BlockSchema(
@@ -51,8 +53,19 @@ _KINDS: Final[Mapping[str, BlockSchema]] = {
     MIRROR: BlockSchema(label="the mirror's URL or directory", settings=("trusted", "providers")),
     REQUIRE: BlockSchema(
         label="",
-        settings=("providers", "signed", "unexpired_keys", "signatures", "platforms", "schemes", "hosts", "namespaces"),
+        settings=(
+            "providers",
+            "signed",
+            "unexpired_keys",
+            "signatures",
+            "platforms",
+            "schemes",
+            "hosts",
+            "namespaces",
+            "origin",
+        ),
     ),
+    SOURCES: BlockSchema(label="", settings=("providers", "mirrors", "with_origin")),
     APPROVALS: BlockSchema(label="", settings=SETTINGS),
 }
 _T = TypeVar("_T")
@@ -104,6 +117,7 @@ def read_policy(
         identities=tuple(reader.others.identities),
         mirrors=tuple(reader.mirrors),
         requirements=tuple(reader.requirements),
+        sources=tuple(reader.sources),
         approvals_from_change=reader.approvals.from_change,
         approvals_signed=reader.approvals.signed,
         allowed_signers=reader.approvals.allowed_signers,
@@ -134,6 +148,7 @@ class _PolicyParser:
         self.others = OtherSigners(path=path, files=files, diagnostics=diagnostics)
         self.mirrors: list[TrustedMirror] = []
         self.requirements: list[PolicyRequirement] = []
+        self.sources: list[SavedSources] = []
         self.approvals = ApprovalRules(files=files, diagnostics=diagnostics)
 
     def add_block(self, block: BlockReader) -> None:
@@ -151,6 +166,8 @@ class _PolicyParser:
             self.others.take_key(block, scheme, providers, error_count)
         elif block.name == SIGNING_KEY:
             self._add_key(block, providers, error_count)
+        elif block.name == SOURCES:
+            self._add_sources(block, providers, error_count)
         elif block.name == MIRROR:
             self._add_mirror(block, providers, error_count)
         else:
@@ -206,11 +223,24 @@ class _PolicyParser:
                 )
             )
 
+    def _add_sources(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
+        mirrors = self._parse_values(block.read_strings("mirrors"), self._parse_mirror)
+        with_origin = block.read_bool("with_origin") or False
+        if self._has_no_new_errors(error_count) and not (mirrors or with_origin):
+            self._diagnostics.add(
+                block.line,
+                "this `sources` block adds no source",
+                hint="set `mirrors` or `with_origin = true`, or remove the block",
+            )
+        rule = Rule(self._path, block.line)
+        self.sources.append(SavedSources(rule=rule, providers=providers, mirrors=mirrors, with_origin=with_origin))
+
     def _add_requirement(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
         requirement = PolicyRequirement(
             rule=Rule(self._path, block.line),
             providers=providers,
             signed=block.read_bool("signed") or False,
+            origin=block.read_bool("origin") or False,
             unexpired_keys=block.read_bool("unexpired_keys") or False,
             platforms=frozenset(self._parse_values(block.read_strings("platforms"), read_platform)),
             schemes=frozenset(self._parse_values(block.read_strings("schemes"), _parse_hash_scheme)),
@@ -220,7 +250,9 @@ class _PolicyParser:
         )
         requires = requirement.signed or requirement.platforms or requirement.schemes or requirement.signatures
         limits = requirement.hosts is not None or requirement.namespaces is not None
-        if self._has_no_new_errors(error_count) and not (requires or limits or requirement.unexpired_keys):
+        if self._has_no_new_errors(error_count) and not (
+            requires or limits or requirement.unexpired_keys or requirement.origin
+        ):
             self._diagnostics.add(
                 block.line,
                 "this `require` block has no requirements",

@@ -14,6 +14,7 @@ class Action(Enum):
     ADD_DIRECT_SOURCE = auto()
     ADD_MIRROR_SOURCE = auto()
     ADD_OCI_SOURCE = auto()
+    ADD_ORIGIN = auto()
     ADD_SOURCE = auto()
     ALLOW_HTTP = auto()
     ALLOW_TOKEN_HOST = auto()

@@ -73,6 +73,7 @@ class Options(Struct, frozen=True, kw_only=True):
     """Options for `check` and `add_hashes`. Values and defaults are those of the command-line flags."""
 
     sources: Sequence[str] = ()
+    with_origin: bool = False
     platforms: Sequence[str] = ()
     policy: _StrPath | None = None
     client: Client | str | None = None
@@ -168,6 +169,7 @@ def _prepare(
         platform=_to_strings(options.platforms),
         policy=None if options.policy is None else os.fspath(options.policy),
         client=_parse_client(options.client),
+        with_origin=options.with_origin,
         offline=options.offline,
         no_cache=not options.cache,
         fresh=options.fresh,

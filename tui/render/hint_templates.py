@@ -14,6 +14,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct`",
     Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ and add {url}",
     Action.ADD_OCI_SOURCE: "press ⟨sources⟩ and add the repository as oci://REGISTRY/REPOSITORY",
+    Action.ADD_ORIGIN: "press ⟨sources⟩ and add `direct` to check the origin registry",
     Action.ADD_SOURCE: "press ⟨sources⟩ and add a source to check against, such as `direct`",
     Action.ALLOW_HTTP: (
         "use HTTPS, or restart with `--insecure-http`; by default plain HTTP is allowed only for loopback addresses"

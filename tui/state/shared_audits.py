@@ -31,6 +31,8 @@ def with_audit(
     evaluator = BatchEvaluator(settings)
     updated = {}
     for path, session, review in filter_by_settings(sessions, settings):
+        if event.paths is not None and review.lock_file.path not in event.paths:
+            continue
         entry = review.lock_file.entry(audit.address)
         if entry is None or entry.version != audit.version:
             continue

@@ -27,6 +27,10 @@ class Netrc(Struct, frozen=True):
 
     logins: Mapping[str, Secret]
 
+    def without_default(self) -> "Netrc":
+        """Return only the entries that name a machine."""
+        return Netrc({host: login for host, login in self.logins.items() if host != _DEFAULT})
+
     def find_login(self, url: str) -> Secret | None:
         """Return the credentials for a URL. As in the clients, a port in the URL is part of the machine name."""
         try:

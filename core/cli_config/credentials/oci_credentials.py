@@ -118,7 +118,7 @@ class OciCredentialStore:
             )
         )
 
-    def find(self, domain: str, repository: str) -> OciLookupResult:
+    def find(self, domain: str, repository: str, *, catch_all: bool = True) -> OciLookupResult:
         """Return the credentials for a repository. `domain` includes the port, if any.
 
         If the selected helper has none, access is anonymous, with no fallback to a less specific source. Raises
@@ -135,7 +135,7 @@ class OciCredentialStore:
             raise _build_credentials_error(
                 domain, failure.entry.message, "log in again, or remove the entry"
             ) from failure
-        if chosen is None:
+        if chosen is None or (chosen.is_catch_all and not catch_all):
             return OciLookupResult(credential=None, candidate=None)
         match chosen.credential:
             case BasicCredential() | TokenCredential() as credential:

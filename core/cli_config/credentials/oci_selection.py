@@ -45,6 +45,11 @@ class OciCandidate(Struct, frozen=True, kw_only=True):
     origin: Origin
 
     @property
+    def is_catch_all(self) -> bool:
+        """Whether the source applies to every registry."""
+        return self.specificity == _GLOBAL_SPECIFICITY
+
+    @property
     def description(self) -> str:
         """The source of the credentials for display. Contains no secrets."""
         helper = f" “{self.credential.name}”" if isinstance(self.credential, HelperCredential) else ""

@@ -8,6 +8,28 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
+    ProblemCode.MIRROR_ONLY: ProblemDescription(
+        "origin not checked",
+        "The hashes match a mirror or local directory. The origin registry and its signatures were not checked.",
+        "Run with `--with-origin`, or trust the mirror in the policy. To make this an error, set `origin = true` in a "
+        "`require` block.",
+    ),
+    ProblemCode.ORIGIN_REQUIRED: ProblemDescription(
+        "origin required",
+        "The policy sets `origin = true`, but the hashes only match a mirror that it does not trust.",
+        "Run with `--with-origin`, or trust the mirror in the policy.",
+        severity=Severity.ERROR,
+    ),
+    ProblemCode.SAVED_SOURCE_SKIPPED: ProblemDescription(
+        "saved mirror skipped",
+        "A mirror in the policy's `sources` block is inside the working tree, so it is not used with `--base`.",
+        "Move the mirror outside the working tree.",
+    ),
+    ProblemCode.SIGNER_NOT_ENFORCED: ProblemDescription(
+        "pinned signer not enforced",
+        "The policy pins a cosign key or identity that did not sign the OCI index, and no rule requires its signature.",
+        "Add a `require` block with `signatures` to reject such packages.",
+    ),
     # Network mirrors
     ProblemCode.MIRROR_HASH_MALFORMED: ProblemDescription(
         "malformed mirror hash",

@@ -1,0 +1,58 @@
+"""Add the sources that `--with-origin` and the policy's `sources` blocks ask for. Performs no I/O."""
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.configured_sources import ORIGINS
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.cli_config.parser.settings import Direct
+from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.policy.model import Policy
+from lockwarden.core.values.mirror_locations import comparable_location
+
+
+def add_origin(specs: Sequence[SourceSpec], origin: SourceSpec = ORIGINS) -> tuple[SourceSpec, ...]:
+    """Add the origin registries, which then supply only the packages that no mirror has an identical copy of."""
+    if any(spec.kind is SourceKind.DIRECT for spec in specs):
+        origin = replace(origin, id="origin")  # A `direct` method for other providers has the default ID.
+    return tuple(
+        replace(spec, prefers_mirrors=True) if spec.kind is SourceKind.DIRECT else spec
+        for spec in _append_source(specs, origin)
+    )
+
+
+def add_saved_sources(specs: Sequence[SourceSpec], policy: Policy, *, mirrors: bool = True) -> tuple[SourceSpec, ...]:
+    """Add the sources saved in the policy. Without `mirrors`, apply only its `with_origin` settings."""
+    patterns_by_source = defaultdict(list)
+    for rule in (rule for layer in policy.layers for rule in layer.sources):
+        sources = [_build_mirror_spec(location) for location in rule.mirrors if mirrors]
+        for source in [*sources, ORIGINS] if rule.with_origin else sources:
+            for pattern in rule.providers:
+                patterns_by_source[source].append(pattern)
+    for source, patterns in patterns_by_source.items():
+        saved = replace(source, saved_for=tuple(patterns))
+        specs = add_origin(specs, saved) if source.kind is SourceKind.DIRECT else _append_source(specs, saved)
+    return tuple(specs)
+
+
+def _build_mirror_spec(location: str) -> SourceSpec:
+    if location.startswith("oci://"):
+        return SourceSpec(kind=SourceKind.OCI_MIRROR, location=location)
+    is_url = location.startswith(("https://", "http://"))
+    return SourceSpec(kind=SourceKind.NETWORK_MIRROR if is_url else SourceKind.FILESYSTEM_MIRROR, location=location)
+
+
+def _append_source(specs: Sequence[SourceSpec], source: SourceSpec) -> tuple[SourceSpec, ...]:
+    location = comparable_location(source.location)
+    if any(comparable_location(spec.location) == location and _serves_all_providers(spec) for spec in specs):
+        return tuple(specs)
+    return (*specs, replace(source, added=True))
+
+
+def _serves_all_providers(spec: SourceSpec) -> bool:
+    method = spec.method
+    if method is None:
+        return not spec.saved
+    return not (method.include or method.exclude or (isinstance(method, Direct) and method.unless_in))
