@@ -21,6 +21,7 @@ from textual_serve.app_service import AppService
 from textual_serve.download_manager import DownloadManager
 
 _STATIC: Final = Path(textual_serve.__file__).resolve().parent / "static"
+_PAGE_SCRIPT: Final = Path(__file__).with_name("page.js")
 _MAX_MESSAGE_BYTES: Final = 4 * 1024 * 1024
 _CELLS: Final = range(1, 1000)
 _TOKEN_BYTES: Final = 32
@@ -104,7 +105,7 @@ def build_application(gate: Gate, command: str, *, announce: Callable[[str], Non
         if page is None:
             raise web.HTTPForbidden(
                 text="This link is invalid or has already been used. Open the latest link printed by `lockwarden "
-                "serve`.\n"
+                "serve`.\nReloading the page ends its session and discards any decisions that were not written.\n"
             )
         announce(gate.address)
         return web.Response(
@@ -119,6 +120,11 @@ def build_application(gate: Gate, command: str, *, announce: Callable[[str], Non
             raise web.HTTPForbidden
         return web.FileResponse(path)
 
+    async def script(request: web.Request) -> web.StreamResponse:
+        if not gate.has_page(request.match_info["page"]):
+            raise web.HTTPForbidden
+        return web.FileResponse(_PAGE_SCRIPT)
+
     async def websocket(request: web.Request) -> web.StreamResponse:
         page = request.match_info["page"]
         if request.headers.get("Origin") != gate.origin or not gate.begin(page):
@@ -129,7 +135,14 @@ def build_application(gate: Gate, command: str, *, announce: Callable[[str], Non
             gate.end(page)
 
     app = web.Application(middlewares=[check_origin])
-    app.add_routes([web.get("/", index), web.get("/{page}/static/{name:.+}", static), web.get("/{page}/ws", websocket)])
+    app.add_routes(
+        [
+            web.get("/", index),
+            web.get("/{page}/static/{name:.+}", static),
+            web.get("/{page}/page.js", script),
+            web.get("/{page}/ws", websocket),
+        ]
+    )
     return app
 
 
@@ -269,10 +282,12 @@ body.-closed #terminal {{ display: none; }}
 </style>
 </head>
 <body>
-<p class="over">This session has ended. To start another, open the latest link printed by lockwarden serve.</p>
+<p class="over">This session has ended. Any decisions that were not written have been discarded.
+To start another, open the latest link printed by lockwarden serve.</p>
 <div id="terminal" class="textual-terminal" data-session-websocket-url="ws://127.0.0.1:{port}/{page}/ws"
  data-font-size="16"></div>
 <script src="/{page}/static/js/textual.js"></script>
+<script src="/{page}/page.js"></script>
 </body>
 </html>
 """

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from msgspec import Struct
+from msgspec.structs import replace
 from textual.content import Content
 
 from lockwarden.core.evidence.source_answers import Audit, Problem
@@ -100,7 +101,9 @@ def render_hash_explanation(provider: ProviderReview, row: HashRow, width: int) 
 def _render_hash_lines(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
     title = join_spaced(render_plain(row.hash.text, "bold"), Content.styled(describe_hash_location(row), QUIET))
     yield from wrap_hanging(Content(""), title, width)
-    yield from render_reasons(row, width, wrap=False)
+    # The pane can be as short as six lines, so the suggested action goes above the evidence.
+    reasons = sorted(row.reasons, key=lambda reason: reason.tone is not Tone.ADVICE)
+    yield from render_reasons(replace(row, reasons=tuple(reasons)), width, wrap=False)
     if provider.audit is not None:
         yield from render_oci_chains(provider.audit, row, width)
 

@@ -39,13 +39,13 @@ REVIEW_BINDINGS: Final = [
     _bind_review("space", "decide", "Decide", DECISIONS, "Keep, add or drop this hash or the marked range", show=True),
     _bind_review("a", "accept", "Accept", DECISIONS, "Accept the suggestions for this provider", show=True),
     _bind_review("w", "write", "Write", WRITING, "Preview and write the lock file", show=True),
+    _bind_review("s", "sources", "Sources", AUDIT, "Choose sources and platforms", show=True),
     _bind_review("K", "keys", "Keys", INSPECTION, "Inspect and trust signing keys", show=True),
+    _bind_review("d", "diff", "Diff", WRITING, "Show the change under review and your unsaved decisions", show=True),
     _bind_review(
         "c", "coverage", "Coverage", INSPECTION, "Show the platforms on which `init` would succeed", show=True
     ),
     _bind_review("b", "base", "Base", AUDIT, "Choose the base revision to compare with", show=True),
-    _bind_review("s", "sources", "Sources", AUDIT, "Choose sources and platforms", show=True),
-    _bind_review("d", "diff", "Diff", WRITING, "Show the diff of your unsaved decisions", show=True),
     _bind_review("n", "finding(1)", "Next", INSPECTION, "Go to the next finding", show=True),
     _bind_review("M", "modules", "Modules", INSPECTION, "Review, accept or pin modules", show=True),
     _bind_review(
@@ -163,7 +163,7 @@ FILES_BINDINGS: Final = [
     _bind_files("slash", "filter", "Filter", "Filter lock files by path"),
     _bind_files("v", "changes_only", "Changes", "Toggle between changed lock files and all lock files"),
     _bind_files("w", "write", "Write", "Preview and write all lock files with unsaved decisions"),
-    _bind_files("d", "diff", "Diff", "Show the diff of your unsaved decisions in all lock files"),
+    _bind_files("d", "diff", "Diff", "Show the changes and unsaved decisions in all lock files"),
     _bind_files("D", "drift", "Drift", "Show providers that other files lock differently"),
     _bind_files("s", "sources", "Sources", "Choose sources and platforms for all lock files"),
     _bind_files("r", "ask_again", "Re-run", "Reload unreadable lock files and run the audit again"),

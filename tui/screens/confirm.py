@@ -36,6 +36,7 @@ class ConfirmScreen(ModalScreen[bool]):
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("confirm", show=False),
         Binding("escape", "answer(False)", "Back", id="confirm.back", tooltip="Close this dialog"),
+        Binding("y", "confirm", "Confirm", show=False, id="confirm.confirm"),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="confirm.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="confirm.next"),
     ]
@@ -49,9 +50,9 @@ class ConfirmScreen(ModalScreen[bool]):
             with VerticalScroll(can_focus=False):
                 yield ProseView(id="text")
             with Horizontal(id="answers"):
-                yield Button(render_plain(self._dialog.safe), id="safe")
+                yield Button(render_plain(f"{self._dialog.safe} (esc)"), id="safe")
                 if self._dialog.risky:
-                    yield Button(render_plain(self._dialog.risky), id="risky")
+                    yield Button(render_plain(f"{self._dialog.risky} (y)"), id="risky")
 
     def on_mount(self) -> None:
         self.query_one(ProseView).show(self._render_body)
@@ -66,6 +67,10 @@ class ConfirmScreen(ModalScreen[bool]):
     @on(Button.Pressed)
     def _handle_button(self, event: Button.Pressed) -> None:
         self.dismiss(event.button.id == "risky")
+
+    def action_confirm(self) -> None:
+        if self._dialog.risky:
+            self.dismiss(True)
 
     def action_answer(self, confirmed: bool) -> None:
         self.dismiss(confirmed)

@@ -10,7 +10,7 @@ from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.text import shorten
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 
-_BUTTON_NAME_WIDTH = 40
+_TITLE_NAME_WIDTH = 40
 """The dialog text shows the provider's full name."""
 
 
@@ -35,7 +35,7 @@ def _build_confirmation(warnings: tuple[WriteWarning, ...]) -> Confirmation | No
     names = [format_provider_name(address) for address in list_unprotected_providers(warnings)]
     if not names:
         return None
-    subject = shorten(names[0], _BUTTON_NAME_WIDTH) if len(names) == 1 else format_count(len(names), "provider")
+    subject = shorten(names[0], _TITLE_NAME_WIDTH) if len(names) == 1 else format_count(len(names), "provider")
     rows = (
         (f"{format_provider_name(warning.provider)}: {warning.text}", "")
         for warning in warnings
@@ -45,5 +45,5 @@ def _build_confirmation(warnings: tuple[WriteWarning, ...]) -> Confirmation | No
         title=f"Remove checksum protection from {subject}?",
         rows=(*rows, ("Anyone who can modify a source would then control which package is installed.", "")),
         safe="Cancel",
-        risky=f"Write {subject} without protection",
+        risky="Write unprotected",
     )

@@ -46,6 +46,7 @@ class FileDiffScreen(Screen[bool]):
         Binding("pageup", "scroll(-10)", "Up", show=False, id="diff.page_up"),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="diff.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="diff.next"),
+        Binding("y", "confirm", "Confirm", show=False, id="diff.confirm", tooltip="Write the changes shown"),
         bind_help("diff"),
         Binding("escape,q", "close", "Back", id="diff.close", tooltip="Go back without writing"),
     ]
@@ -67,8 +68,8 @@ class FileDiffScreen(Screen[bool]):
             yield ProseView()
         if self._writing:
             with Horizontal(id="answers"):
-                yield Button("Cancel", id="cancel")
-                yield Button(self.CONFIRM_LABEL, id="write")
+                yield Button("Cancel (esc)", id="cancel")
+                yield Button(f"{self.CONFIRM_LABEL} (y)", id="write")
         yield KeyFooter()
 
     def on_mount(self) -> None:
@@ -93,10 +94,8 @@ class FileDiffScreen(Screen[bool]):
     def _render_rows(self, width: int) -> Iterator[Content]:
         for line in self._diff_lines[:MAX_LINES]:
             style = _STYLES[line.sign]
-            if line.sign is Sign.FILE:
+            if line.sign in {Sign.FILE, Sign.HUNK}:
                 yield from wrap_hanging(Content(""), render_plain(line.text, style), width)
-            elif line.sign is Sign.HUNK:
-                yield render_plain(line.text, style)
             else:
                 yield from wrap_hanging(Content.styled(f"{line.sign} ", style), render_plain(line.text, style), width)
         if len(self._diff_lines) > MAX_LINES:
@@ -110,6 +109,10 @@ class FileDiffScreen(Screen[bool]):
     def action_scroll(self, step: int) -> None:
         """Scroll the diff regardless of which widget has the focus."""
         self.query_one("#diff", VerticalScroll).scroll_relative(y=step, animate=False)
+
+    def action_confirm(self) -> None:
+        if self._writing:
+            self.dismiss(True)
 
     def action_close(self) -> None:
         self.dismiss(False)
