@@ -93,6 +93,8 @@ class AuditController:
                 transitions.apply_loaded(self._app.files, loaded)
             )  # The state may have changed during the read.
         self._app.show(compare_files(self._app.files))
+        if self.started_at is None:
+            self._app.show(transitions.focus_uncommitted(self._app.files))
         if self._app.files.groups:
             self.start()
 

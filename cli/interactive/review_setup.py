@@ -42,6 +42,7 @@ from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.lock_file_reading import FileChangeDetector
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.uncommitted import UncommittedContextFinder
 from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, ReviewSetup
 
 RuntimeFactory = Callable[[AuditOptions], Runtime]
@@ -77,7 +78,8 @@ class ReviewRun:
             settings_for=runtime.get_client_settings,
             parse_source=self._parse_source,
             list_repositories=self._list_repositories,
-            store=finder,
+            # A bundle has no evidence for the versions at HEAD.
+            store=UncommittedContextFinder.from_finder(finder) if runtime.evidence is None else finder,
             now=runtime.now,
             second_reader=runtime.second_reader,
             current_platform=current_platform(),

@@ -86,6 +86,10 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """The working tree's approvals, if they are not the ones in force."""
     proposed: ReviewContext | None = None
     """The context after the change is merged, or None if it edits neither policy nor approvals."""
+    committed: ReviewContext | None = None
+    """The context that `check --base HEAD` would use. Loaded only for the TUI, and never determines the result."""
+    view_only: bool = False
+    """Whether `sides` only display uncommitted changes. The working tree's rules apply and changes cannot fail."""
 
     @cached_property
     def has_base(self) -> bool:
@@ -135,7 +139,7 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
             return ()
         pinned = frozenset(key.fingerprint for key in self.policy.keys_for(entry.address))
         classified = [
-            change
+            change.relax() if self.view_only else change
             for side_change in diff_entry(entry.address, entry, filter_comparable_sides(self.sides))
             for change in classify_change(
                 side_change.change,
@@ -152,6 +156,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
 
     def find_foreign_hashes(self, entry: LockedProvider) -> dict[Hash, VersionHashes]:
         """Return the entry's hashes that are known to belong to another version."""
+        if self.view_only:
+            return self.without_view().find_foreign_hashes(entry)
         base_entries = ((side.get_previous_entry(entry.address), side.name) for side in self.sides)
         at_base = (
             VersionHashes.from_base(provider, name, entry.address)
@@ -206,6 +212,17 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
         )
         proposed = None if self.proposed is None else self.proposed.with_audits(all_audits)
         return replace(self, sides=tuple(sides), proposed=proposed)
+
+    def with_committed(self, committed: ReviewContext, data: bytes) -> ReviewContext:
+        """Attach the context of HEAD. Without a base, also show how the lock file's `data` differs from HEAD."""
+        modified = all(side.lock_file is not None and side.lock_file.data != data for side in committed.sides)
+        if self.has_base or not modified:
+            return replace(self, committed=committed)
+        return replace(self, committed=committed, sides=committed.sides, history=committed.history, view_only=True)
+
+    def without_view(self) -> ReviewContext:
+        """Return the context without the view of uncommitted changes."""
+        return replace(self, sides=(), history=EMPTY_VERSION_INDEX, view_only=False) if self.view_only else self
 
     def with_run(self, in_run: VersionIndex) -> ReviewContext:
         """Return a copy with `in_run` set, including in the proposed context."""

@@ -16,16 +16,19 @@ from textual.widgets import Input
 from textual.worker import Worker, WorkerState
 
 from lockwarden.core.audit.source_specs import name_sources
+from lockwarden.core.reports.model.diffs import compute_file_diffs
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.files.file_lines import FileLineCache
 from lockwarden.tui.files.file_list import FileList
 from lockwarden.tui.render.file_status import find_next_file_to_review
 from lockwarden.tui.render.files import META_ACTION, META_FILTER, META_STATUS, render_file, render_summary
+from lockwarden.tui.render.review import format_base_label
 from lockwarden.tui.review.navigation import explain_modules_disabled, open_export, open_modules, open_sources
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import FILES_BINDINGS
 from lockwarden.tui.screens.cancelling import cancel_audit
+from lockwarden.tui.screens.change import ChangeScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.confirm_removal import confirm_protection_removal
 from lockwarden.tui.screens.file_diff import RESULTS_CHANGED
@@ -33,7 +36,14 @@ from lockwarden.tui.screens.files_diff import FilesDiffScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.palette import Destinations
 from lockwarden.tui.state.file_changes import PendingChange, build_pending_changes, get_preview_key
-from lockwarden.tui.state.files import Files, filter_by_path, select_file, toggle_changes_only, toggle_status_filter
+from lockwarden.tui.state.files import (
+    Files,
+    filter_by_path,
+    iter_reviews,
+    select_file,
+    toggle_changes_only,
+    toggle_status_filter,
+)
 from lockwarden.tui.state.filters import NO_FILTER, Filter, parse_filter
 from lockwarden.tui.state.review_state import ReviewState
 from lockwarden.tui.widgets.activity_line import ActivityLine
@@ -85,7 +95,7 @@ class FilesScreen(BaseScreen):
         title = self.query_one("#title", AuditProgress)
         title.title = f"{len(files.sessions):,} lock files"
         title.progress = files.progress
-        title.base_label = files.session.base
+        title.base_label = files.session.base or format_base_label(files.session)
         title.sources = tuple(ref.id for ref in name_sources(files.session.sources))
         self.query_one(FileList).show(files)
         summary_key = (files.sessions, files.progress.phase, files.status_filter, files.changes_only)
@@ -115,6 +125,8 @@ class FilesScreen(BaseScreen):
 
     def explain_disabled(self, action: str) -> str:
         match action.partition("(")[0]:
+            case "diff" if any(session.changed for session in self.files.sessions.values()):
+                return ""
             case "write" | "diff":
                 return "" if self._lines.get_summary(self.files).unwritten else "no unsaved changes"
             case "ask_again":
@@ -269,6 +281,11 @@ class FilesScreen(BaseScreen):
         except LockwardenError as error:
             dialog = Confirmation(title="Cannot write the lock files", rows=((error.message, error.hint),), safe="Back")
             self.app.push_screen(ConfirmScreen(dialog))
+            return
+
+        if not writing and (reviews := [review for review in iter_reviews(self.files) if review.changed]):
+            pending = compute_file_diffs((str(file.path), file.before.data, file.after) for file in changed)
+            self.app.push_screen(ChangeScreen(reviews, pending, title="All lock files", show_paths=True))
             return
 
         if confirmed is not None and get_preview_key(confirmed) == get_preview_key(changed):

@@ -31,6 +31,7 @@ COLUMNS: Final[Definitions] = (
     ("Reg", "the origin registry lists this hash"),
     ("Loc", "the hash was computed locally from a package that passed its source's checks"),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
+    ("via KEY", "the h1 is not signed itself, but was computed from an archive that this key signed"),
     ("blank platform", "the hash belongs to the same package as the row above"),
     (
         UNKNOWN_PLATFORM,

@@ -17,6 +17,7 @@ from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, find_oci_chains
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
 from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
@@ -101,6 +102,8 @@ def render_hash_explanation(provider: ProviderReview, row: HashRow, width: int) 
 def _render_hash_lines(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
     title = join_spaced(render_plain(row.hash.text, "bold"), Content.styled(describe_hash_location(row), QUIET))
     yield from wrap_hanging(Content(""), title, width)
+    if signers := find_archive_signers(row, provider.rows):
+        yield from render_message(TONES[Tone.FOR], f"computed from an archive signed by {', '.join(signers)}", width)
     # The pane can be as short as six lines, so the suggested action goes above the evidence.
     reasons = sorted(row.reasons, key=lambda reason: reason.tone is not Tone.ADVICE)
     yield from render_reasons(replace(row, reasons=tuple(reasons)), width, wrap=False)

@@ -7,6 +7,7 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.tui.render import styles
+from lockwarden.tui.render.changes import describe_head_rejection
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import collect_banner_notes
@@ -43,7 +44,8 @@ def render_banner(session: Session) -> Content:
     """Render the persistent warnings above the panes."""
     stale = (render_plain(f"! {expand_keys(STALE)}", "$text-warning"),) if session.stale else ()
     notice = _render_notice(session)
-    return join_lines(*stale, *((notice,) if notice else ()))
+    rejection = "" if session.review is None or session.progress.running else describe_head_rejection(session.review)
+    return join_lines(*stale, *filter(None, (notice, render_plain(rejection and f"▲ {rejection}"))))
 
 
 def _render_notice(session: Session) -> Content:
@@ -74,6 +76,8 @@ def _render_notice(session: Session) -> Content:
 
 def format_base_label(session: Session) -> str:
     """Name the base revision, or both sides of a merge, abbreviating full commit IDs."""
+    if session.review is not None and session.review.context.view_only:
+        return "HEAD (uncommitted)"
     sides = () if session.review is None else session.review.context.sides
     names = [side.name for side in sides] or [session.base]
     return " and ".join(name[:_SHORT_COMMIT_LENGTH] if _COMMIT.fullmatch(name) else name for name in names)

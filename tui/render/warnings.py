@@ -32,7 +32,7 @@ def render_write_warnings(warnings: Sequence[WriteWarning], width: int, *, hint:
         yield from render_hint(
             "verify the key's fingerprint with its owner through a channel other than the registry", width
         )
-    if any(warning.consequence is not Consequence.SIGNED_OTHERWISE for warning in warnings):
+    if any(warning.consequence not in {Consequence.SIGNED_OTHERWISE, Consequence.STILL_FAILS} for warning in warnings):
         yield from render_hint(expand_keys(hint), width)
 
 

@@ -25,6 +25,7 @@ from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, find_oci_chains, format_token_hosts
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
@@ -83,7 +84,7 @@ def _render_hash_lines(
     yield from render_heading("Reasons", width)
     yield from render_reasons(row, width, wrap=True)
     yield from _render_rereleases(rereleases, width)
-    yield from _render_disposition(row, width)
+    yield from _render_disposition(provider, row, width)
     for number, observation in enumerate(row.observations, 1):
         yield from render_heading(f"Observation {number} of {len(row.observations)}: {observation.kind.label}", width)
         yield from _render_observation(observation, width)
@@ -105,15 +106,18 @@ def _render_rereleases(rereleases: Sequence[Rerelease], width: int) -> Iterator[
             yield from wrap_hanging(Content(" " * (len(line) - len(text))), render_plain(text, style), width)
 
 
-def _render_disposition(row: HashRow, width: int) -> Iterator[Content]:
+def _render_disposition(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
     disposition = row.disposition
     signers = [format_fingerprint(fingerprint) for fingerprint in sorted(disposition.signed_by_fingerprints)]
     signers += [f"{signer.name} ({signer.scheme})" for signer in sorted(disposition.signed_otherwise_by)]
     yield from render_heading("Verification", width)
     unchecked = row.verdict is Verdict.UNCHECKED
-    yield from render_field(
-        "signed by", ", ".join(signers) or (_UNKNOWN if unchecked else "no accepted signature on this hash"), width
-    )
+    if not signers and (archive_signers := find_archive_signers(row, provider.rows)):
+        text = f"indirect: computed from an archive signed by {', '.join(archive_signers)}"
+        yield from render_field("signature", text, width)
+    else:
+        fallback = _UNKNOWN if unchecked else "no accepted signature on this hash"
+        yield from render_field("signed by", ", ".join(signers) or fallback, width)
     reported = disposition.reported_by_registry
     yield from render_field(
         "listed by registry", _UNKNOWN if unchecked and not reported else _format_bool(reported), width

@@ -8,12 +8,14 @@ from textual.screen import Screen
 from textual.widgets import Static
 
 from lockwarden.core.audit.source_specs import name_sources
+from lockwarden.core.review.bumps import find_bumps
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render import styles
+from lockwarden.tui.render.changes import render_bump
 from lockwarden.tui.render.counts import build_counts, build_unsaved_count
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.reasons import (
@@ -35,7 +37,7 @@ from lockwarden.tui.state.review_state import Pane, ReviewState
 from lockwarden.tui.state.session import Session, count_unsaved_decisions
 from lockwarden.tui.widgets.audit_progress import AuditProgress
 from lockwarden.tui.widgets.filter_line import FilterLine
-from lockwarden.tui.widgets.prose_view import PlaceholderView
+from lockwarden.tui.widgets.prose_view import PlaceholderView, ProseView
 from lockwarden.tui.widgets.titles import retitle
 
 _NARROW: Final = "-narrow"
@@ -125,6 +127,7 @@ class ReviewRenderer:
             self._screen.query_one("#hashes", Vertical),
         )
         provider = transitions.get_selected_provider(state, review)
+        self._draw_bump(review, provider)
         summary.set_class(self._width >= 100, "-two-lines")
         if provider is None:
             summary.provider = None
@@ -143,13 +146,22 @@ class ReviewRenderer:
             for key, row in zip(keys, rows, strict=True)
         ]
         marked = frozenset(transitions.get_marked_keys(state, review))
-        table_lines = build_hash_lines(keys, rows, decisions, marked, waiting=provider.is_pending)
+        table_lines = build_hash_lines(
+            keys, rows, decisions, marked, waiting=provider.is_pending, all_rows=provider.rows
+        )
         table.show(table_lines, state.hash, compared=review.context.can_compare)
         name = render_plain(
             shorten_start(f"{format_provider_name(provider.address)} {provider.entry.version}", self._width - 8)
         )
         caption = render_plain(format_table_subtitle(len(marked), len(rows), len(provider.rows)))
         retitle(pane, self._add_key_hints(name, _HASH_PANE_KEYS), caption)
+
+    def _draw_bump(self, review: Review, provider: ProviderReview | None) -> None:
+        view = self._screen.query_one("#bump", ProseView)
+        bumps = () if provider is None else find_bumps(provider, review.context.sides)
+        view.display = bool(bumps)
+        if bumps:
+            view.show(lambda width: tuple(line for bump in bumps for line in render_bump(bump, width)))
 
     def draw_reasons(self, session: Session, review: Review, state: ReviewState) -> None:
         pane = self._screen.query_one(ReasonPane)

@@ -12,6 +12,7 @@ from textual.message import Message
 from lockwarden.core.audit.user_settings import COLUMNS
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.rows import HashRow, Moved
+from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.columns import PADDING, Column, ColumnName, choose_hash_columns
 from lockwarden.tui.render.styles import DASH, STYLES, ColorRole, describe_decision, describe_row_verdict
@@ -40,6 +41,8 @@ class HashLine(Struct, frozen=True, kw_only=True):
     same_package: bool
     """Whether the previous row is for the same package, so the platform can be omitted."""
     waiting: bool
+    archive_signers: tuple[str, ...] = ()
+    """For an h1, the signers of the archive that it was computed from."""
 
 
 class HashTable(LineList[HashKey]):
@@ -147,6 +150,8 @@ def _build_cell(line: HashLine, column: Column) -> _Cell:
             return mark + short_hash, "bold" if row.is_blocking or line.marked else ""
         case _ if line.waiting:
             return _EMPTY
+        case ColumnName.SIGNED_BY if line.archive_signers:
+            return f"via {line.archive_signers[0][-(8 if column.width >= 12 else 4) :]}", STYLES[ColorRole.MUTED]
         case ColumnName.SIGNED_BY:
             return _build_signers_cell(row, column.width)
         case ColumnName.REGISTRY:
@@ -202,6 +207,7 @@ def build_hash_lines(
     marked: frozenset[HashKey],
     *,
     waiting: bool,
+    all_rows: Sequence[HashRow] = (),
 ) -> tuple[HashLine, ...]:
     previous_rows: Sequence[HashRow | None] = (None, *rows)
     return tuple(
@@ -213,6 +219,7 @@ def build_hash_lines(
             marked=key in marked,
             same_package=is_same_package(previous, row),
             waiting=waiting,
+            archive_signers=find_archive_signers(row, all_rows),
         )
         for key, row, previous, (decision, explicit) in zip(keys, rows, previous_rows, decisions, strict=False)
     )

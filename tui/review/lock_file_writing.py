@@ -8,6 +8,7 @@ from lockwarden.core.review.editing.write_warnings import collect_revert_warning
 from lockwarden.core.review.editing.writing import snapshot_write_concerns
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.tui.screens.change import ChangeScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.confirm_removal import confirm_protection_removal
 from lockwarden.tui.screens.diff import DiffScreen, RevertScreen
@@ -30,6 +31,11 @@ def open_diff(screen: Screen[None], *, writing: bool, notes: tuple[str, ...] = (
     except LockwardenError as error:
         dialog = Confirmation(title="Cannot write the lock file", rows=((error.message, error.hint),), safe="Back")
         screen.app.push_screen(ConfirmScreen(dialog))
+        return
+
+    if review.changed and not writing:
+        pending = compute_diff(review.lock_file.data, after)
+        screen.app.push_screen(ChangeScreen((review,), pending, title=app.lock_file_title))
         return
 
     def on_dismiss(confirmed: bool | None) -> None:

@@ -13,6 +13,7 @@ from lockwarden.tui.review.provider_summary import ProviderSummary
 from lockwarden.tui.review.reason_pane import ReasonPane
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.review_state import Pane, ReviewState
+from lockwarden.tui.widgets.prose_view import ProseView
 
 _IDS: Final = {Pane.PROVIDERS: "providers", Pane.HASHES: "table", Pane.WHY: "why"}
 """The ID of each pane's focusable widget."""
@@ -34,6 +35,7 @@ class ReviewPanes(Vertical):
         with Vertical(id="upper"):
             yield ProviderList()
             with Vertical(id="hashes"):
+                yield ProseView(id="bump")
                 yield ProviderSummary(id="summary")
                 yield HashTable(self._columns)
         yield ReasonPane()

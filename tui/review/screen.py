@@ -112,6 +112,9 @@ class ReviewScreen(BaseScreen):
         if session.review is not None:
             phase_changed = previous.progress.running != session.progress.running
             file_changed = previous.review is None or previous.review.lock_file is not session.review.lock_file
+            if session.review.context.view_only and previous.review and not previous.review.context.has_base:
+                # The file has just been modified. Do not hide providers that the user was looking at.
+                self.set_reactive(ReviewScreen.state, replace(self.state, show_unchanged=True))
             needs_sort = phase_changed or file_changed or not self.state.order
             arrange = transitions.sort_providers if needs_sort else transitions.ensure_selection
             self.set_reactive(ReviewScreen.state, arrange(self.state, session.review))

@@ -10,6 +10,7 @@ from lockwarden.core.review.editing.write_warnings import WriteWarning, collect_
 from lockwarden.core.review.editing.writing import WriteConcern, find_write_concerns
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.changes import render_head_file_errors
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import VERDICTS
@@ -40,6 +41,7 @@ class DiffScreen(FileDiffScreen):
         else:
             text = f"Your decisions add {hashes} and drop {dropped} in {scope}"
         yield from super().render_header(width)
+        yield from render_head_file_errors(self._review, width)
         yield from render_write_warnings(self._warnings, width)
         yield from wrap_hanging(Content(""), Content.styled(text, "bold"), width)
         flagged = find_write_concerns(self._review)

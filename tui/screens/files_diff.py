@@ -7,6 +7,7 @@ from textual.content import Content
 from lockwarden.core.reports.model.diffs import compute_file_diffs
 from lockwarden.core.review.editing.writing import find_write_concerns
 from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.changes import render_head_file_errors
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.render.warnings import render_overflow_warnings, render_write_warnings
@@ -37,6 +38,8 @@ class FilesDiffScreen(FileDiffScreen):
             f"{format_count(len(self._changed), 'file')}"
         )
         yield from super().render_header(width)
+        for file in self._changed:
+            yield from render_head_file_errors(file.review, width)
         yield from render_write_warnings(self._warnings, width)
         yield from wrap_hanging(Content(""), Content.styled(text, "bold"), width)
         if self._remaining:

@@ -63,7 +63,9 @@ def explain_disabled(action: str, session: Session, state: ReviewState) -> str:
             return _explain_undo_disabled(session) if session.undo_target is Undo.NOTHING else ""
         case "redo":
             return "" if review.decisions.future else "nothing to redo"
-        case "diff" | "write":
+        case "diff":
+            return "" if session.unwritten or session.changed else _NO_CHANGE
+        case "write":
             return "" if session.unwritten else _NO_CHANGE
         case "changes_only":
             return "" if review.context.can_compare else "no base revision is selected; press ⟨base⟩ to choose one"

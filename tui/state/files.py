@@ -177,6 +177,14 @@ def toggle_changes_only(files: Files) -> Files:
     return _ensure_selection(replace(files, changes_only=not files.changes_only))
 
 
+def focus_uncommitted(files: Files) -> Files:
+    """List only the files with uncommitted changes, if there are any and every file could be read."""
+    modified = any(review.context.view_only and review.changed for review in iter_reviews(files))
+    if not modified or any(session.failed for session in files.sessions.values()):
+        return files
+    return _ensure_selection(replace(files, changes_only=True))
+
+
 def _ensure_selection(files: Files) -> Files:
     """Select the first listed file if the current one is hidden."""
     listed = files.listed

@@ -47,8 +47,10 @@ class ReviewState(Struct, frozen=True, kw_only=True):
 
 
 def sort_providers(state: ReviewState, review: Review) -> ReviewState:
-    """Sort providers by severity, then name, keeping the user's selection."""
+    """Sort providers by severity, then name, keeping the user's selection. Uncommitted changes come first."""
     by_weight = sorted(review.providers, key=lambda provider: (provider.sort_key, provider.address.sort_key))
+    if review.context.view_only:
+        by_weight.sort(key=lambda provider: not provider.changes)
     order = tuple(provider.address for provider in by_weight)
     if state.touched:
         return ensure_selection(replace(state, order=order), review)

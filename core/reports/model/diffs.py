@@ -1,6 +1,7 @@
 """Compute unified diffs with visible line endings."""
 
 import re
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from enum import StrEnum
 from typing import Final
@@ -9,6 +10,8 @@ from msgspec import Struct
 
 _LARGE_DIFF_LINES: Final = 4_000
 """Above this combined line count difflib takes seconds, because its cost is lines times changes."""
+_PROVIDER: Final = re.compile(r'\s*provider\s+"([^"]+)"')
+_HUNK_START: Final = re.compile(r"[-+](\d+)")
 _LINE_END = re.compile(rb"\r\n|\n|\r")
 
 
@@ -36,7 +39,7 @@ def compute_diff(before: bytes, after: bytes, *, context_lines: int = 3) -> tupl
     Invalid UTF-8 becomes lone surrogates, which the TUI escapes. CR, CRLF and a missing final newline are shown,
     because they are part of what gets written.
     """
-    return tuple(_iter_diff(before, after, context_lines))
+    return tuple(_name_providers(_iter_diff(before, after, context_lines), before, after))
 
 
 def compute_file_diffs(files: Iterable[tuple[str, bytes, bytes]]) -> tuple[DiffLine, ...]:
@@ -46,6 +49,36 @@ def compute_file_diffs(files: Iterable[tuple[str, bytes, bytes]]) -> tuple[DiffL
         if diff := compute_diff(before, after):
             lines += (DiffLine(Sign.FILE, name), *diff)
     return tuple(lines)
+
+
+def _name_providers(diff: Iterable[DiffLine], before: bytes, after: bytes) -> list[DiffLine]:
+    """Append to each hunk header the `provider` blocks that the hunk changes, as Git does for functions."""
+    old_blocks, new_blocks = _list_blocks(before), _list_blocks(after)
+    lines = list(diff)
+    providers: defaultdict[int, dict[str, None]] = defaultdict(dict)
+    header = old = new = 0
+    for index, line in enumerate(lines):
+        if line.sign is Sign.HUNK:
+            header = index
+            old, new = map(int, _HUNK_START.findall(line.text))
+            continue
+        name = new_blocks[new] if line.sign is Sign.ADDED else old_blocks[old]
+        if name and line.sign is not Sign.SAME and line.text.strip(" ]}␍␊"):
+            providers[header][name] = None
+        old += line.sign is not Sign.ADDED
+        new += line.sign is not Sign.REMOVED
+    for index, names in providers.items():
+        lines[index] = DiffLine(Sign.HUNK, f"{lines[index].text} {', '.join(names)}")
+    return lines
+
+
+def _list_blocks(data: bytes) -> list[str]:
+    """Return the label of the enclosing `provider` block, or an empty string, by 1-based line number."""
+    names = [""]
+    for line in _split_lines(data):
+        match = _PROVIDER.match(line)
+        names.append(match[1] if match else "" if line.startswith("}") else names[-1])
+    return names
 
 
 def _iter_diff(before: bytes, after: bytes, context_lines: int) -> Iterator[DiffLine]:

@@ -1,10 +1,11 @@
 """Types for classifying changes to a lock file entry."""
 
 from collections.abc import Mapping
-from typing import Final
+from typing import Final, Self
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.changes.model import BaseSide
@@ -63,6 +64,12 @@ class Change(Struct, frozen=True, kw_only=True):
     severity: Severity
     message: str
     hint: str = ""
+    relaxed: bool = False
+    """Whether this would be an error if the base were enforced."""
+
+    def relax(self) -> Self:
+        """Turn an error into a warning."""
+        return replace(self, severity=Severity.WARNING, relaxed=True) if self.severity is Severity.ERROR else self
 
     @property
     def sort_key(self) -> tuple[int, int]:

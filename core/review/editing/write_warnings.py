@@ -17,6 +17,9 @@ from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Install
 from lockwarden.core.evidence.observations import OtherSignature
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
+from lockwarden.core.review.changes.kinds import ChangeContext
+from lockwarden.core.review.changes.model import BaseSide, EntryChange
+from lockwarden.core.review.changes.protection_rules import find_removed_protection
 from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -29,6 +32,7 @@ from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
+_HEAD_FAILS: Final = "`check --base HEAD` would fail"
 _WORKS: Final = frozenset({Installability.WORKS, Installability.NEEDS_WRITING, Installability.ANYTHING})
 _LIKELY: Final = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
 _REDUNDANT_CODES: Final = frozenset({ProblemCode.ACCEPTS_ANY_PACKAGE, ProblemCode.CHANGE_PROTECTION_REMOVED})
@@ -42,6 +46,9 @@ class Consequence(StrEnum):
     ONLY_UNVERIFIED = "only unvouched"
     INIT_FAILS = "init fails"
     RULE_BROKEN = "rule broken"
+    FAILS_AGAINST_HEAD = "fails against HEAD"
+    STILL_FAILS = "still fails"
+    """An error that the review already shows and the write does not fix."""
     NOT_AUDITED = "not audited"
     SIGNED_OTHERWISE = "signed otherwise"
     """Informational: shows who signed the added hashes."""
@@ -85,11 +92,18 @@ def _build_warnings(
     review: Review, changed: Iterable[tuple[ProviderReview, LockedProvider]]
 ) -> tuple[WriteWarning, ...]:
     order = list(Consequence)
+    edits = tuple(changed)
     warnings = [
         WriteWarning(consequence=consequence, provider=provider.address, text=text)
-        for provider, after in changed
+        for provider, after in edits
         for consequence, text in _check_edit(review, provider, after)
     ]
+    entries = {provider.address: after for provider, after in edits}
+    warnings += (
+        WriteWarning(consequence=consequence, provider=provider.address, text=text)
+        for provider in review.providers
+        for consequence, text in _check_against_head(review, provider, entries.get(provider.address, provider.entry))
+    )
     return tuple(sorted(warnings, key=lambda warning: order.index(warning.consequence)))
 
 
@@ -118,9 +132,48 @@ def _check_edit(review: Review, provider: ProviderReview, after: LockedProvider)
     yield from _find_install_regressions(
         build_audit_matrix(review, audit, provider.entry), build_audit_matrix(review, audit, after)
     )
+    for message in () if unprotected else _find_lost_schemes(review, provider.entry, after):
+        yield Consequence.RULE_BROKEN, message
     for problem in _find_new_problems(old, new):
         if not (unprotected and problem.code in _REDUNDANT_CODES):
             yield Consequence.RULE_BROKEN, problem.message
+
+
+def _check_against_head(
+    review: Review, provider: ProviderReview, after: LockedProvider
+) -> Iterator[tuple[Consequence, str]]:
+    """Yield the reasons for `check --base HEAD` to reject the entry, except those that `_check_edit` reports."""
+    committed = review.context.committed
+    if committed is None or provider.audit is None or (provider.entry.protects and not after.protects):
+        return
+    at_head = replace(review, context=committed.with_audits_from(review.context)).evaluate_entry(provider, after)
+    current = review.evaluate_entry(provider, after)
+    errors, shown = _index_errors(at_head), _index_errors(current)
+    for key, problem in errors.items():
+        if key not in shown:
+            yield Consequence.FAILS_AGAINST_HEAD, f"{_HEAD_FAILS}: {problem.message}"
+    blocking = {row.hash for row in current.rows if row.is_blocking}
+    if count := sum(row.is_blocking and row.hash not in blocking for row in at_head.rows):
+        hashes = format_count(count, "hash", "hashes")
+        yield Consequence.FAILS_AGAINST_HEAD, f"{_HEAD_FAILS}: the committed policy and approvals do not cover {hashes}"
+    if codes := {code for code, _ in errors.keys() & shown.keys() & _index_errors(provider).keys()}:
+        yield Consequence.STILL_FAILS, f"still fails with {', '.join(sorted(codes))}"
+
+
+def _index_errors(provider: ProviderReview) -> dict[tuple[ProblemCode, object], Problem]:
+    errors = (problem for problem in provider.problems if problem.severity is Severity.ERROR)
+    return {(problem.code, problem.subject): problem for problem in errors}
+
+
+def _find_lost_schemes(review: Review, before: LockedProvider, after: LockedProvider) -> Iterator[str]:
+    """Apply the rule for removed protection to the file on disk, if no revision locks this version."""
+    context = review.context
+    sides = (*context.sides, *(context.committed or context).sides)
+    if any((entry := side.get_entry(before.address)) and entry.version == before.version for side in sides):
+        return
+    on_disk = ChangeContext(side=BaseSide(name="", commit="", lock_file=review.lock_file), evidence=None)
+    for change in find_removed_protection(before, after, EntryChange(before=before, after=after), on_disk):
+        yield change.message
 
 
 def _count_accepted(provider: ProviderReview) -> int:

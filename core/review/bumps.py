@@ -1,0 +1,67 @@
+"""Compare the signers and platforms of a provider's old and new versions."""
+
+from collections.abc import Iterable
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.policy.pins import signers_by_document
+from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.platforms import Platform
+
+
+class LockedVersion(Struct, frozen=True, kw_only=True):
+    """What the sources report about one side of a version change."""
+
+    entry: LockedProvider
+    signers: frozenset[str] = frozenset()
+    """Fingerprints behind the origin registry's accepted signatures."""
+    platforms: frozenset[Platform] | None = None
+    """Platforms with a locked hash, or None if unknown."""
+    h1_platforms: frozenset[Platform] | None = None
+    """Platforms with a locked h1, or None if unknown. Packages of the old version are not downloaded."""
+
+    @property
+    def h1_count(self) -> int:
+        return sum(hash_.scheme == H1 for hash_ in self.entry.hash_set)
+
+
+class Bump(Struct, frozen=True):
+    old: LockedVersion
+    new: LockedVersion
+
+
+def find_bumps(provider: ProviderReview, sides: Iterable[BaseSide]) -> tuple[Bump, ...]:
+    """Return one comparison for each earlier version, once the provider has been audited."""
+    if provider.audit is None or not provider.changes:
+        return ()
+    earlier = {
+        entry.version: _summarize(entry, side.find_audit(entry))
+        for side in sides
+        if (entry := side.get_previous_entry(provider.address)) and entry.version != provider.entry.version
+    }
+    return tuple(Bump(old, _summarize(provider.entry, provider.audit)) for old in earlier.values())
+
+
+def _summarize(entry: LockedProvider, audit: Audit | None) -> LockedVersion:
+    if audit is None:
+        return LockedVersion(entry=entry)
+    by_hash = {
+        hash_: {observation.platform for observation in audit.observations.get(hash_, ()) if observation.platform}
+        for hash_ in entry.hash_set
+    }
+    h1_platforms = [platforms for hash_, platforms in by_hash.items() if hash_.scheme == H1]
+    covered = frozenset[Platform]().union(*by_hash.values())
+    published = None if audit.origin is None else audit.origin.platforms
+    # An unidentified hash could belong to any platform that is not already covered.
+    identified = all(h1_platforms) and all(audit.observations.get(hash_) for hash_ in by_hash)
+    documents = {} if audit.origin is None else signers_by_document(audit.origin)
+    return LockedVersion(
+        entry=entry,
+        signers=frozenset[str]().union(*documents.values()),
+        platforms=covered if identified or (published and published <= covered) else None,
+        h1_platforms=frozenset[Platform]().union(*h1_platforms) if all(h1_platforms) else None,
+    )
