@@ -401,6 +401,7 @@ class ProblemCode(StrEnum):
     MODULE_UNRESOLVED = "module-unresolved"
     MODULE_NOT_LOCKED = "module-not-locked"
     MODULE_MOVED = "module-moved"
+    MODULE_UPGRADED = "module-upgraded"
     MODULE_CHANGED = "module-changed"
     MODULE_NOT_COMPARED = "module-not-compared"
     MODULE_RELOCKED = "module-relocked"

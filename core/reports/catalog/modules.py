@@ -66,6 +66,14 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "`.lockwarden/modules.hcl` and run `lockwarden modules --lock`.",
         severity=Severity.ERROR,
     ),
+    ProblemCode.MODULE_UPGRADED: ProblemDescription(
+        "module upgrade",
+        "A newer release matches the module's version constraint, and the locked release is unchanged. This is only a "
+        "note if the change under review locks the new release.",
+        "Review it with `lockwarden modules --diff`. To accept it, remove its entry from "
+        "`.lockwarden/modules.hcl`, update the module and run `lockwarden modules --lock`.",
+        severity=Severity.ERROR,
+    ),
     ProblemCode.MODULE_CHANGED: ProblemDescription(
         "installed module changed",
         "The installed files differ from the module lock or the upstream package.",
