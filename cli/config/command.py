@@ -95,6 +95,7 @@ def _collect_config(configured: ClientConfiguration) -> ResolvedConfig:
         variables=configured.tokens.variables,
         helper=find_helper(configured.config, configured.client_env),
         containers=configured.oci_credentials.load_files(),
+        netrc=configured.netrc,
     )
 
 

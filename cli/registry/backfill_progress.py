@@ -8,7 +8,7 @@ from typing import Final
 
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.backfill.runner import BackfillProgress
-from lockwarden.core.values.amounts import format_size
+from lockwarden.core.values.amounts import format_count, format_size
 
 _LOG_INTERVAL_SECONDS: Final = 30.0
 
@@ -24,7 +24,7 @@ def format_backfill_progress(progress: BackfillProgress) -> str:
     remaining = progress.seconds_left
     eta = "" if remaining is None else f", about {format_backfill_duration(remaining)} left"
     speed = f"{progress.rate:.1f} per second, {format_size(int(progress.received_bytes / progress.elapsed_seconds))}/s"
-    return f"{progress.finished_count:,} of {len(progress.plan.packages):,} packages, {speed}{eta}"
+    return f"{progress.finished_count:,} of {format_count(len(progress.plan.packages), 'package')}, {speed}{eta}"
 
 
 @contextmanager

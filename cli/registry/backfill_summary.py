@@ -67,7 +67,7 @@ def format_apply_summary(applied: ApplyResult, counts: FillCounts, *, dry_run: b
     )
     yield from (f"  {path}" for path in applied.updated_files[:_MAX_LISTED])
     if len(applied.updated_files) > _MAX_LISTED:
-        yield f"  and {len(applied.updated_files) - _MAX_LISTED:,} more files"
+        yield f"  and {format_count(len(applied.updated_files) - _MAX_LISTED, 'more file')}"
     yield from (f"  conflict: {conflict}" for conflict in applied.conflicts)
     if applied.withheld:
         yield f"  skipped because the version would still be incomplete: {format_count(applied.withheld, 'target')}"

@@ -25,6 +25,8 @@ from lockwarden.core.evidence.events import (
     RetryScheduled,
 )
 from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker, describe_progress, is_due
+from lockwarden.core.evidence.source_answers import format_source
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
@@ -76,7 +78,7 @@ class SharedProgress:
 def _describe_activity(event: AuditEvent) -> str:
     match event:
         case LookupStarted():
-            return f"{event.address.short} {event.version}: querying {event.source}"
+            return f"{event.address.short} {event.version}: querying {format_source(event.source, event.address)}"
         case PackageProgress():
             return f"{event.address.short} {event.version} {event.platform}"
         case PackageChecked():
@@ -173,5 +175,5 @@ def _log_periodically() -> Iterator[Report]:
 
 def format_log_line(state: SharedProgress) -> str:
     snapshot = state.take_snapshot()
-    done = f"{snapshot.done} of {snapshot.total} providers" if snapshot.total else ""
+    done = f"{snapshot.done} of {format_count(snapshot.total, 'provider')}" if snapshot.total else ""
     return "; ".join(filter(None, [done, *describe_progress(snapshot)]))

@@ -11,6 +11,7 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.archives.oddities import AnomalyLog, OddityCode
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
@@ -66,7 +67,10 @@ def read_end_record(file: int, size: int, log: AnomalyLog) -> EndRecord:
         start = _locate_shifted_directory(file, start, offset, log)
     _check_other_end_records(tail, record_offset, max(0, start + directory_size - tail_start), log)
     if comment_end < size:
-        log.add(OddityCode.TRAILING_BYTES, f"{size - comment_end} unexpected bytes after the end of the archive")
+        log.add(
+            OddityCode.TRAILING_BYTES,
+            f"{format_count(size - comment_end, 'unexpected byte')} after the end of the archive",
+        )
     return EndRecord(directory_start=start, directory_size=directory_size, members=members)
 
 

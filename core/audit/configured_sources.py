@@ -154,7 +154,7 @@ def build_no_source_problem(address: ProviderAddress, reader: Client | None = No
     return Problem(
         code=ProblemCode.NO_SOURCE,
         severity=Severity.WARNING,
-        message=f"{address} was not checked because no installation method in the CLI configuration matches it. "
+        message="this provider was not checked because no installation method in the CLI configuration matches it. "
         f"{subject} install it with this configuration",
         hint=Hint(
             f"use `--source direct` to check the origin registry, or run `lockwarden config {address}` to "
@@ -172,7 +172,7 @@ def apply_dev_override(release: ReleasePlan, installation: ProviderInstallation)
     note = Problem(
         code=ProblemCode.DEV_OVERRIDE,
         severity=Severity.NOTE,
-        message=f"{override.origin} overrides {release.address} with the development build in {override.value}",
+        message=f"{override.origin} overrides this provider with the development build in {override.value}",
         hint="remove the `dev_overrides` entry to enforce the lock file for this provider on this machine",
     )
     return replace(release, chain=(), problems=(*release.problems, note))

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.evidence.platform_names import suggest_platform
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult, format_source
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
@@ -65,7 +65,11 @@ def find_unlocked_platforms(review: Review, platforms: Iterable[Platform]) -> It
             has_response = not results or any(result.outcome not in inconclusive for result in results)
             details = [package.detail or package.client_refusal for package in packages]
             if not has_response and not packages:
-                details = [f"{result.source.id}: {result.detail}" for result in source_results if result.detail]
+                details = [
+                    f"{format_source(result.source.id, provider.address)}: {result.detail}"
+                    for result in source_results
+                    if result.detail
+                ]
             hints = dict.fromkeys(result.hint for result in results if result.hint)
             suggestion = suggest_platform(platform, provider.audit)
             yield UnlockedPlatform(

@@ -147,6 +147,9 @@ class _SettingsParser:
                 reason += f" (the line contains a {unicodedata.name(pasted[0]).lower()})"
             self.errors.append(Diagnostic(line=line, message=f"invalid TOML: {reason}", hint=hint))
             return {}
+        except ValueError:
+            self.errors.append(Diagnostic(message="invalid TOML: a number has too many digits"))
+            return {}
         self._lines = find_entry_lines(text)
         return document
 

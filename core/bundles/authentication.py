@@ -11,6 +11,7 @@ from msgspec import Struct
 from lockwarden.core.signing.ssh.allowed_signers import AllowedSigner, AllowedSigners
 from lockwarden.core.signing.ssh.ssh_signature import read_ssh_signature
 from lockwarden.core.signing.ssh.verification import has_user_presence, is_good_ssh
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
 
 NAMESPACE: Final = "evidence@lockwarden"
@@ -90,7 +91,7 @@ def check_bundle_age(
     if max_age is not None and now - created_at > max_age:
         return BundleAuthentication(
             untrusted_reason=f"the bundle was created on {created_at:%Y-%m-%d} and exceeds the "
-            f"maximum age of {max_age.days} days"
+            f"maximum age of {format_count(max_age.days, 'day')}"
         )
     return authentication
 

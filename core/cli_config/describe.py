@@ -6,6 +6,7 @@ from urllib.parse import urlsplit
 
 from msgspec import Struct
 
+from lockwarden.core.cli_config.credentials.netrc import Netrc
 from lockwarden.core.cli_config.credentials.oci_credentials import ContainerFiles
 from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
 from lockwarden.core.cli_config.credentials.tokens import HostToken
@@ -75,12 +76,13 @@ class ResolvedConfig(Struct, frozen=True, kw_only=True):
     helper: HelperProgram | None
     """The credentials helper, if configured and installed."""
     containers: ContainerFiles
+    netrc: Netrc | None = None
 
 
 def describe_config(resolved: ResolvedConfig) -> tuple[DescribedLine, ...]:
     config = resolved.config
     return (
-        *_describe_files(config),
+        *_describe_files(config, resolved.netrc),
         *_describe_installation(resolved.installation),
         *_describe_cache(config),
         *_describe_registries(config),
@@ -106,11 +108,13 @@ def match_methods(
     )
 
 
-def _describe_files(config: CliConfig) -> Iterator[DescribedLine]:
+def _describe_files(config: CliConfig, netrc: Netrc | None) -> Iterator[DescribedLine]:
     for path in config.files:
         yield DescribedLine(section=Section.FILES, name="read", value=path)
     if not config.files:
         yield DescribedLine(section=Section.FILES, name="read", value="no configuration file")
+    if netrc is not None and netrc.path:
+        yield DescribedLine(section=Section.FILES, name="netrc", value=netrc.path)
 
 
 def _describe_installation(installation: ProviderInstallation) -> Iterator[DescribedLine]:

@@ -16,8 +16,9 @@ from msgspec import Struct
 
 from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind, SourceResult, format_source
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, Stage
 from lockwarden.core.values.platforms import Platform, by_popularity
@@ -73,6 +74,7 @@ def evaluate_install_chain(
     )
     cells = compute_coverage(entry, audit, settings=settings, platforms=platforms)
     chain = _Chain(
+        address=entry.address,
         version=str(entry.version),
         methods=methods,
         lists={method.source.id: _classify_version_list(method) for method in methods},
@@ -113,6 +115,7 @@ def _failed_lockwarden_rule(result: SourceResult) -> bool:
 
 
 class _Chain(Struct, frozen=True, kw_only=True):
+    address: ProviderAddress
     version: str
     methods: Sequence[SourceResult]
     lists: Mapping[str, _VersionList]
@@ -123,8 +126,8 @@ class _Chain(Struct, frozen=True, kw_only=True):
             return _build_abort_verdict(
                 platform,
                 failed,
-                f"`init` needs the version list from every installation method, and {failed.source.id} "
-                f"failed: {_describe_failure(failed)}",
+                f"`init` needs the version list from every installation method, and "
+                f"{format_source(failed.source.id, self.address)} failed: {_describe_failure(failed)}",
             )
         unknown = next(self._filter_methods(_VersionList.UNKNOWN), None)
         if unknown is None and not any(self._filter_methods(_VersionList.LISTED)):
@@ -152,6 +155,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
     def _try_method(self, result: SourceResult, platform: Platform) -> ChainVerdict | None:
         """Return the verdict at this method, or None if `init` moves on to the next."""
         source = result.source.id
+        name = format_source(source, self.address)
         match self.lists[source]:
             case _VersionList.UNKNOWN:
                 return _build_unknown_verdict(platform, result)
@@ -165,14 +169,14 @@ class _Chain(Struct, frozen=True, kw_only=True):
                 return None  # the failure only affects other platforms
             stage = result.ended_at.label if result.ended_at else "request"
             return _build_error_verdict(
-                platform, result, f"`init` will fail on the {stage} from {source}: {_describe_failure(result)}"
+                platform, result, f"`init` will fail on the {stage} from {name}: {_describe_failure(result)}"
             )
         cell = self.cells[platform, source]
         if cell.outcome is CoverageOutcome.NOT_THERE:
             return None
         if package is not None and package.outcome is Outcome.NO_ANSWER:
             return _build_error_verdict(
-                platform, result, f"`init` will fail to get the package from {source}: {package.detail}"
+                platform, result, f"`init` will fail to get the package from {name}: {package.detail}"
             )
         return ChainVerdict(
             platform=platform,
@@ -180,7 +184,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
             installability=cell.installability,
             json_value=cell.json_value,
             label=cell.label,
-            reason=f"{source} is the first installation method with the package: {cell.reason}",
+            reason=f"{name} is the first installation method with the package: {cell.reason}",
             hint=cell.hint,
         )
 
@@ -228,7 +232,7 @@ def _build_abort_verdict(platform: Platform, result: SourceResult, reason: str) 
         json_value="init ends",
         label="init fails",
         reason=reason,
-        hint=f"make the provider available from {result.source.id}, {_EXCLUDE_HINT}",
+        hint=f"make the provider available from {format_source(result.source.id)}, {_EXCLUDE_HINT}",
     )
 
 
@@ -251,7 +255,8 @@ def _build_unknown_verdict(platform: Platform, result: SourceResult) -> ChainVer
         installability=Installability.OPEN,
         json_value=CoverageOutcome.UNKNOWN.value,
         label=CoverageOutcome.UNKNOWN.label,
-        reason=f"`init` depends on {result.source.id}, which could not be checked: {_describe_failure(result)}",
+        reason=f"`init` depends on {format_source(result.source.id)}, which could not be checked: "
+        f"{_describe_failure(result)}",
         hint="check again when the source is reachable",
     )
 

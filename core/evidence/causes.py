@@ -39,13 +39,14 @@ class Cause(Struct, frozen=True, kw_only=True):
         An unavailable host is one failure for all providers. An unusable response is specific to its subject.
         """
         unavailable = isinstance(error, NoAnswerError) and error.code not in _RELEASE_CODES
+        host_wide = unavailable or error.stage in _HOST_STAGES or error.code is ProblemCode.MIRROR_HOST_UNUSABLE
         return cls(
             code=error.code or ProblemCode.SOURCE_FAILED,
             source=source,
             host=error.host or default_host,
             stage=error.stage,
             status=error.status,
-            subject="" if unavailable or error.stage in _HOST_STAGES else subject,
+            subject="" if host_wide else subject,
         )
 
     @property

@@ -75,7 +75,7 @@ class SeenSignature(Struct, frozen=True, kw_only=True):
 def describe_other_signature(seen: SeenSignature) -> str:
     """Describe the verification result of a non-GPG signature."""
     document = seen.document.name or str(seen.document.kind)
-    signer = seen.signer.name
+    signer = seen.signer.label
     date = f" on {seen.signed_at:%Y-%m-%d}" if seen.signed_at else ""
     detail = f": {seen.detail}" if seen.detail else ""
     if seen.state is EvidenceState.GOOD:
@@ -93,7 +93,7 @@ def list_signature_evidence(seen: SeenSignature) -> tuple[str, ...]:
     claims = tuple(f"the signer claims {name}: {value}" for name, value in seen.claims)
     proven = "verified timestamp" if seen.signed_at else "no verified timestamp"
     return (
-        *((seen.signer.name,) if seen.signer.name else ()),
+        *((seen.signer.label,) if seen.signer.label else ()),
         f"{seen.document.kind} {seen.document.digest}",
         f"found at {seen.found_at}",
         f"log: {seen.log.label}, {proven}",

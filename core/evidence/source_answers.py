@@ -26,6 +26,12 @@ DIRECT: Final = "direct"
 """Source ID for each provider's origin registry."""
 
 
+def format_source(source_id: str, address: ProviderAddress | None = None) -> str:
+    """Name a source in a message. `direct` becomes the provider's registry host."""
+    origin = "the origin registry" if address is None else address.hostname.display
+    return origin if source_id == DIRECT else source_id
+
+
 class SourceKind(LabelledEnum):
     DIRECT = "direct", "direct"
     NETWORK_MIRROR = "network mirror", "network mirror"

@@ -9,6 +9,7 @@ from msgspec import Struct
 from lockwarden.core.system import processes as programs
 from lockwarden.core.system.persistent_process import PersistentProcess
 from lockwarden.core.system.processes import NotStartedError, ProcessLimitError, ProcessLimits, StopReason
+from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import GitError, ToolError
 
 INSTALL_HINT: Final = "install Git 2.30 or newer and add it to PATH"
@@ -83,7 +84,7 @@ def build_limit_error(stop: StopReason, limits: ProcessLimits, operation: str) -
             hint="check the repository for unusually large files or directories",
         )
     return GitError(
-        f"git could not {operation}: timed out after {limits.seconds:g} seconds",
+        f"git could not {operation}: timed out after {format_seconds(limits.seconds)}",
         code="timeout",
         hint="check for a slow disk, or run `git fsck` to check for corruption",
     )

@@ -8,6 +8,7 @@ from lockwarden.core.http.documents import read_partial_body
 from lockwarden.core.http.exchanges import HttpResponse, Stopwatch
 from lockwarden.core.http.retries import MAX_RETRY_DELAY, Retry, get_requested_delay, is_rate_limited
 from lockwarden.core.http.server_messages import extract_server_message, quote_server_message
+from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -32,7 +33,7 @@ async def build_server_retry(
                 await read_partial_body(reply, stage), secrets=secrets, status=status
             )
     delay = get_requested_delay(reply.response.headers, now)
-    delay_note = f" (retry after {delay:.0f} seconds)" if delay else ""
+    delay_note = f" (retry after {format_seconds(round(delay))})" if delay else ""
     error = NoAnswerError(
         f"{get_url_host(reply.url)} returned {status} {get_status_phrase(status)}".rstrip()
         + delay_note

@@ -15,6 +15,7 @@ from lockwarden.core.http.retries import is_rate_limited
 from lockwarden.core.http.transport.content_encoding import EncodingError, TruncatedEncodingError, is_encoded
 from lockwarden.core.http.transport.errors import explain_transport_error
 from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, redact_url
@@ -125,7 +126,7 @@ async def _iter_chunks(
                 yield chunk
                 if loop.time() > deadline:
                     raise _make_slow_download_error(
-                        reply, stage, f"did not finish downloading within {settings.package_timeout:g} seconds"
+                        reply, stage, f"did not finish downloading within {format_seconds(settings.package_timeout)}"
                     )
     except TruncatedEncodingError as error:
         raise BadAnswerError(
@@ -143,7 +144,7 @@ async def _iter_chunks(
 
 def _describe_slow_download(settings: HttpSettings) -> str:
     min_bytes, seconds = settings.package_least, settings.package_window
-    return f"is downloading too slowly (less than {min_bytes} bytes in {seconds:g} seconds)"
+    return f"is downloading too slowly (less than {min_bytes} bytes in {format_seconds(seconds)})"
 
 
 def _make_slow_download_error(reply: HttpResponse, stage: Stage, reason: str) -> NoAnswerError:

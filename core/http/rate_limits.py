@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec import Struct
 
 from lockwarden.core.http.retries import get_requested_delay, is_rate_limited
+from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host
@@ -98,7 +99,7 @@ class RateLimiter:
             while (wait := host.paused_until - clock()) > 0:
                 if wait > self.limits.patience:
                     raise NoAnswerError(
-                        f"requests to {name} are paused for another {wait:.0f} seconds after rate limiting "
+                        f"requests to {name} are paused for another {format_seconds(round(wait))} after rate limiting "
                         "or repeated errors",
                         stage=Stage.PACKAGE,
                         code=ProblemCode.HOST_PAUSED,

@@ -29,7 +29,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, redact_url
 
 ANONYMOUS: Final = "anonymous"
-REPLAYED: Final = "recorded evidence, nobody was asked"
+REPLAYED: Final = "none (replayed from an evidence bundle)"
 CATALOG_SCOPE: Final = "registry:catalog:*"
 _EXTRA_READ_ACTIONS: Final = frozenset({"metadata_read", "content_read", "read", "list"})
 """Read-only actions that a challenge may add to `pull`. Azure requires `metadata_read` to list tags."""

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from lockwarden.core.evidence.seen_signatures import SeenSignature, describe_other_signature
-from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult, format_source
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState
@@ -48,7 +48,7 @@ def report_other_signatures(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
             yield Problem(
                 code=ProblemCode.SIGNATURES_UNASKED,
                 severity=Severity.WARNING if ruled and not signed else Severity.NOTE,
-                message=f"could not finish looking for non-GPG signatures on {result.source.id}: {gap}",
+                message=f"could not finish looking for non-GPG signatures on {format_source(result.source.id)}: {gap}",
                 hint="check again when the registry is available. This does not mean that the package is unsigned",
                 source=result.source.id,
             )
@@ -61,7 +61,7 @@ def _report_signature(result: SourceResult, signature: SeenSignature, *, enforce
     yield Problem(
         code=code,
         severity=severity if enforced else Severity.NOTE,
-        message=f"{result.source.id}: {describe_other_signature(signature)}",
+        message=f"{format_source(result.source.id)}: {describe_other_signature(signature)}",
         hint=_HINTS.get(code, _DEFAULT_HINT),
         source=result.source.id,
     )

@@ -10,6 +10,7 @@ from typing import Final
 from lockwarden.core.registry_metadata.findings import MetadataFinding
 from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, MetadataVersion, ProviderMetadata, Target
 from lockwarden.core.registry_metadata.plan import classify_version_coverage, urlsplit_or_none
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -88,8 +89,8 @@ class MetadataChecker:
         yield MetadataFinding(
             code=ProblemCode.METADATA_UNFILLED,
             severity=Severity.WARNING,
-            message=f"h1 hashes and sizes are missing for {counts['unfilled']} of {len(versions)} versions and "
-            f"incomplete for {counts['partial']}{detail}",
+            message=f"h1 hashes and sizes are missing for {counts['unfilled']} of "
+            f"{format_count(len(versions), 'version')} and incomplete for {counts['partial']}{detail}",
             hint="run `lockwarden registry backfill` so that OpenTofu 1.12 and later can install these versions",
         )
 

@@ -205,7 +205,7 @@ def _check_schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Ite
                 code=ProblemCode.SCHEME_REQUIRED,
                 subject=scheme,
                 severity=Severity.ERROR,
-                message=f"{entry.address} has no usable {scheme} hash (required by {requirement.rule})",
+                message=f"the entry has no usable {scheme} hash (required by {requirement.rule})",
                 hint=Hint("run `lockwarden lock` to add the missing hashes", Action.LOCK_HASHES),
             )
 

@@ -23,6 +23,7 @@ from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.status import StatusLog
 from lockwarden.core.system.budget import AuditLimits, Budget
 from lockwarden.core.system.processes import StopReason, Stream, drain_streams
+from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import ToolError
 
 OLDEST_VERSION: Final = (2, 2)
@@ -213,7 +214,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
             (Stream(stdout, max_bytes), Stream(stderr, max_bytes)), deadline=deadline
         )
         if stop is StopReason.TIME:
-            result.stopped = f"gpg timed out after {self._limits.seconds:g} seconds"
+            result.stopped = f"gpg timed out after {format_seconds(self._limits.seconds)}"
         elif stop is StopReason.SIZE:
             result.stopped = f"gpg printed more than {max_bytes} bytes"
         return data, messages

@@ -9,7 +9,7 @@ from typing import Generic, Protocol, TypeVar
 from msgspec import Struct
 
 from lockwarden.core.evidence.events import PackageChecked, PackageProgress, Report
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, format_source
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
@@ -59,7 +59,8 @@ class CheckedPackages(Generic[_Checked]):
     def describe_missing(self, platform: Platform) -> PackageFacts:
         """Build the result for a platform that the source does not provide."""
         release = f"{self._reports.address} {self._reports.version}"
-        detail = f"{self._reports.source} does not have a package of {release} available for {platform}"
+        source = format_source(self._reports.source, self._reports.address)
+        detail = f"{source} does not have a package of {release} available for {platform}"
         return PackageFacts(platform=platform, outcome=Outcome.NOT_THERE, detail=detail)
 
 

@@ -12,7 +12,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -109,7 +109,7 @@ class Budget:
 
     def build_gpg_timeout_error(self) -> NoAnswerError:
         return NoAnswerError(
-            f"gpg reached its time limit of {self._limits.gpg_seconds:g} seconds for this release. The "
+            f"gpg reached its time limit of {format_seconds(self._limits.gpg_seconds)} for this release. The "
             "remaining keys and signatures were not checked",
             stage=Stage.SIGNATURE,
             code=ProblemCode.GPG_TIME_SPENT,

@@ -6,6 +6,10 @@ def format_count(number: int, one: str, many: str = "") -> str:
     return f"{number:,} {one if number == 1 else many or one + 's'}"
 
 
+def format_seconds(seconds: float) -> str:
+    return "1 second" if seconds == 1 else f"{format_seconds(seconds)}"
+
+
 def format_size(size: int) -> str:
     """Format a byte count in decimal units."""
     if size < 1000:

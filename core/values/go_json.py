@@ -88,8 +88,8 @@ def _parse_first_value(body: bytes, *, whole: bool) -> Any:
     except json.JSONDecodeError as error:
         location = f"line {error.lineno} column {error.colno}"
         raise BodyError(f"is not valid JSON: {error.msg} at {location}") from error
-    except ValueError as error:  # an integer too long for Python to convert, or NaN or Infinity
-        raise BodyError(f"contains an unsupported JSON value: {error}") from error
+    except ValueError as error:
+        raise BodyError("contains an unsupported JSON value: NaN, Infinity or a number with too many digits") from error
     if whole and text[end:].strip(_WHITESPACE):
         raise BodyError("has unexpected data after the JSON value")
     return value

@@ -84,14 +84,22 @@ class Signer(Struct, frozen=True, kw_only=True, order=True):
 
     @property
     def name(self) -> str:
-        """The full name, which uniquely identifies the signer."""
+        """The full name, which uniquely identifies the signer in JSON reports."""
+        return self._format(f"by {self.issuer}")
+
+    @property
+    def label(self) -> str:
+        """The full name for use in a sentence."""
+        return self._format(f"(issuer {self.issuer})")
+
+    def _format(self, issuer: str) -> str:
         if self.fingerprint:
             return self.fingerprint
         if not self.subject:
             return ""
         built = f", built from {self.source_repository}" if self.source_repository else ""
         ref = f" at {self.source_ref}" if self.source_ref else ""
-        return f"{self.subject} by {self.issuer}{built}{ref}"
+        return f"{self.subject} {issuer}{built}{ref}"
 
     @property
     def short(self) -> str:

@@ -38,10 +38,6 @@ _MAX_DISPLAY_LENGTH: Final = 300
 _USER_INFORMATION: Final = "the URL contains a username or password"
 _PLAIN_HTTP: Final = "plain HTTP is not allowed"
 _REPORT_HINT: Final = "report this to the server's administrator"
-_HINTS: Final = {
-    _USER_INFORMATION: "move the token from the URL to a `credentials` block in the CLI configuration",
-    _PLAIN_HTTP: Hint("use HTTPS, or allow plain HTTP with `--insecure-http HOST`", Action.ALLOW_HTTP),
-}
 _ESCAPED_BY_GO: Final = {b"\\": b"%5C", b"^": b"%5E", b"|": b"%7C"}
 _IPAddress = ipaddress.IPv4Address | ipaddress.IPv6Address
 
@@ -186,6 +182,7 @@ def validate_request_url(text: str, *, stage: Stage, insecure_hosts: frozenset[s
     """Parse the URL of an initial request. Raises BadAnswerError if it must not be requested."""
     import httpx
 
+    hint = "use an absolute `https://` URL with a hostname"
     if len(text) > LONGEST_URL:
         reason = f"the URL is too long ({len(text)} characters, the limit is {LONGEST_URL})"
     else:
@@ -200,11 +197,16 @@ def validate_request_url(text: str, *, stage: Stage, insecure_hosts: frozenset[s
             reason = find_url_violation(url, insecure_hosts)
             if not reason:
                 return url
+            if reason == _USER_INFORMATION:
+                hint = "move the token from the URL to a `credentials` block in the CLI configuration"
+            elif reason == _PLAIN_HTTP:
+                option = f"--insecure-http {url.netloc.decode('ascii')}"
+                hint = Hint(f"use HTTPS, or allow plain HTTP with `{option}`", Action.ALLOW_HTTP)
     raise BadAnswerError(
         f"refusing to request “{redact_url(text[:LONGEST_URL])}”: {reason}",
         stage=stage,
         code=ProblemCode.URL_REFUSED,
-        hint=_HINTS.get(reason, "use an absolute `https://` URL with a hostname"),
+        hint=hint,
     )
 
 

@@ -6,6 +6,7 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.core.evidence.seen_signatures import describe_other_signature
+from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.review.signers.other_signatures import OtherSigning
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.signature_schemes import EvidenceState
@@ -50,7 +51,9 @@ def is_severe_signature(signing: OtherSigning) -> bool:
 def render_signature_row(signing: OtherSigning, width: int) -> Content:
     """Render a signature's signer, scheme, state and provider."""
     signature = signing.signature
-    name = "unknown key" if signature.state is EvidenceState.NO_KNOWN_KEY else signature.signer.name or "unknown signer"
+    name = (
+        "unknown key" if signature.state is EvidenceState.NO_KNOWN_KEY else signature.signer.label or "unknown signer"
+    )
     text = (
         f"{'trusted by policy' if signature.counts else signature.state.label}, {format_provider_name(signing.address)}"
     )
@@ -71,7 +74,8 @@ def _get_indicator(signing: OtherSigning) -> Indicator:
 
 def _render_detail_lines(signing: OtherSigning, width: int) -> Iterator[Content]:
     signature = signing.signature
-    release = f"{format_provider_name(signing.address)} {signing.version} at {signing.source}"
+    source = format_source(signing.source, signing.address)
+    release = f"{format_provider_name(signing.address)} {signing.version} at {source}"
     yield from render_message(_get_indicator(signing), f"{release}: {describe_other_signature(signature)}", width)
     yield from render_field("scheme", str(signature.scheme), width)
     signer = signature.signer

@@ -7,7 +7,7 @@ from typing import Final
 from msgspec import Struct
 from textual.content import Content
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.evidence.source_answers import Outcome, format_source
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer
 from lockwarden.core.review.signers.trusted_keys import get_key_trust, is_distrusted, is_trusted
@@ -186,7 +186,7 @@ def _render_trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
 
 def _render_signature(signing: SignedByKey, use: KeyUse, width: int) -> Iterator[Content]:
     release = f"{format_provider_name(signing.address)} {signing.version}"
-    document = f"{signing.document} from {signing.source}"
+    document = f"{signing.document} from {format_source(signing.source, signing.address)}"
     if not signing.is_issuer:
         reason = "" if signing.state is SignatureState.UNKNOWN_ISSUER else f": {signing.state.label}"
         yield from render_message(_NEUTRAL, f"{release}: key is published, but did not sign {document}{reason}", width)
@@ -228,7 +228,8 @@ def render_unknown_issuer_detail(unknown_issuer: UnknownIssuer, width: int) -> C
 
 def _render_unknown_issuer_lines(signature: UnknownIssuer, width: int) -> Iterator[Content]:
     document = (
-        f"{signature.document} of {format_provider_name(signature.address)} {signature.version} at {signature.source}"
+        f"{signature.document} of {format_provider_name(signature.address)} {signature.version} "
+        f"at {format_source(signature.source, signature.address)}"
     )
     yield from render_message(_ALARM, f"{document} is signed by a key that the registry does not publish", width)
     for issuer in signature.issuers:

@@ -8,7 +8,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 from textual.content import Content
 
-from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.evidence.source_answers import Audit, Problem, format_source
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.configuration_lines import format_configuration_line
 from lockwarden.core.reports.model.policy_lines import describe_context
@@ -174,7 +174,8 @@ def render_provider_problems(provider: ProviderReview, width: int) -> Iterator[C
 def render_source_results(provider: ProviderReview, width: int) -> Iterator[Content]:
     for result in () if provider.audit is None else provider.audit.source_answers:
         indicator, label = describe_source_result(provider, result)
-        text = ": ".join(part for part in (result.source.id, label or "responded", result.detail) if part)
+        source = format_source(result.source.id, provider.address)
+        text = ": ".join(part for part in (source, label or "responded", result.detail) if part)
         yield from render_message(indicator, text, width)
 
 

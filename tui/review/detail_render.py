@@ -109,7 +109,7 @@ def _render_rereleases(rereleases: Sequence[Rerelease], width: int) -> Iterator[
 def _render_disposition(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
     disposition = row.disposition
     signers = [format_fingerprint(fingerprint) for fingerprint in sorted(disposition.signed_by_fingerprints)]
-    signers += [f"{signer.name} ({signer.scheme})" for signer in sorted(disposition.signed_otherwise_by)]
+    signers += [f"{signer.label} ({signer.scheme})" for signer in sorted(disposition.signed_otherwise_by)]
     yield from render_heading("Verification", width)
     unchecked = row.verdict is Verdict.UNCHECKED
     if not signers and (archive_signers := find_archive_signers(row, provider.rows)):
@@ -166,7 +166,7 @@ def _render_gpg_signature(observation: SignedBy, width: int) -> Iterator[Content
 
 
 def _render_other_signature(signature: SeenSignature, width: int) -> Iterator[Content]:
-    yield from render_field("signer", signature.signer.name or "not specified", width)
+    yield from render_field("signer", signature.signer.label or "not specified", width)
     yield from render_field("signature", f"{signature.scheme}: {signature.state.label}", width)
     if signature.detail:
         yield from render_field("reason", signature.detail, width)

@@ -23,6 +23,7 @@ from lockwarden.core.evidence.events import (
     RequestSent,
     RetryScheduled,
 )
+from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.amounts import format_count, format_size
 from lockwarden.core.values.versions import Version
@@ -99,7 +100,7 @@ def get_event_release(event: ReleaseEvent) -> tuple[ProviderAddress, Version]:
 def advance_provider(before: ProviderProgress, event: ReleaseEvent) -> ProviderProgress:
     match event:
         case LookupStarted():
-            return replace(before, activity=f"querying {event.source}")
+            return replace(before, activity=f"querying {format_source(event.source, event.address)}")
         case PackageProgress():
             return replace(before, activity=f"{event.platform}", received=event.received, total=event.total)
         case PackageChecked():

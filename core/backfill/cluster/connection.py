@@ -164,7 +164,9 @@ async def _check_versions(client: Any, tasks: ClusterTasks, local_version: str) 
     deadline = asyncio.get_running_loop().time() + _STARTUP_TIMEOUT
     while not await list_workers(client):
         if asyncio.get_running_loop().time() > deadline:
-            raise ToolError("the scheduler has no workers", hint="start a worker with `dask worker ADDRESS`")
+            raise ToolError(
+                "the scheduler has no workers", hint=f"start a worker with `dask worker {client.scheduler.address}`"
+            )
         await asyncio.sleep(0.1)
     versions: Any = await client.get_versions()
     for name, node_info in {"the scheduler": versions["scheduler"], **versions["workers"]}.items():

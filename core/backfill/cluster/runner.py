@@ -26,6 +26,7 @@ from lockwarden.core.backfill.pipeline import MayBegin, OnLine
 from lockwarden.core.backfill.settings import WorkSettings
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
 from lockwarden.core.registry_metadata.plan import PlannedPackage
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import ToolError
 
 HOST_PAUSE_TOPIC: Final = "lockwarden-host-pauses"
@@ -191,5 +192,7 @@ def _validate_response(batch: _Batch, response: bytes) -> tuple[JournalLine, ...
                 hint="inspect that worker. The whole batch was discarded",
             )
     if pending:
-        raise ToolError(f"a worker returned {len(lines)} results for {len(batch.packages)} packages")
+        raise ToolError(
+            f"a worker returned {format_count(len(lines), 'result')} for {format_count(len(batch.packages), 'package')}"
+        )
     return lines

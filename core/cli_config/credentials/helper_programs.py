@@ -12,6 +12,7 @@ from msgspec import Struct
 
 from lockwarden.core.system import processes as programs
 from lockwarden.core.system.processes import NotStartedError, ProcessLimitError, StopReason
+from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
@@ -76,5 +77,5 @@ def _build_limit_error(stop: StopReason, program: Path, limits: HelperLimits) ->
     if stop is StopReason.SIZE:
         reason = f"was killed after printing more than {limits.output_bytes} bytes"
         return build_helper_error(program, reason, code=ProblemCode.HELPER_OUTPUT)
-    reason = f"timed out after {limits.seconds:g} seconds"
+    reason = f"timed out after {format_seconds(limits.seconds)}"
     return build_helper_error(program, reason, code=ProblemCode.HELPER_TIMEOUT)

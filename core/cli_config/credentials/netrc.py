@@ -26,10 +26,12 @@ class Netrc(Struct, frozen=True):
     """Base64-encoded `login:password` pairs by host."""
 
     logins: Mapping[str, Secret]
+    path: str = ""
+    """Empty if no file was read."""
 
     def without_default(self) -> "Netrc":
         """Return only the entries that name a machine."""
-        return Netrc({host: login for host, login in self.logins.items() if host != _DEFAULT})
+        return Netrc({host: login for host, login in self.logins.items() if host != _DEFAULT}, self.path)
 
     def find_login(self, url: str) -> Secret | None:
         """Return the credentials for a URL. As in the clients, a port in the URL is part of the machine name."""
@@ -65,7 +67,7 @@ def load_netrc(client_env: ClientEnvironment, files: ConfigFiles, *, allow_defau
         data = b"" if path is None else files.read(Path(path))
     except (OSError, ValueError, SyntaxProblem):
         data = b""
-    return parse_netrc(data, allow_default=allow_default)
+    return Netrc(parse_netrc(data, allow_default=allow_default).logins, str(path) if data else "")
 
 
 def _encode_login(fields: Mapping[bytes, bytes]) -> Secret:

@@ -5,6 +5,8 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Final
 
+from lockwarden.core.values.amounts import format_count
+
 _RESERVE: Final = 400
 """Bytes reserved for each truncation notice."""
 _DEFAULT_NAME: Final = "others"
@@ -75,7 +77,7 @@ class MarkdownPage:
         lines = [line for section in self._sections for line in section.lines]
         if omitted:
             counts = ", ".join(f"{number} {name}" for name, number in omitted.items())
-            notice = f"{sum(omitted.values())} entries omitted ({counts})"
+            notice = f"{format_count(sum(omitted.values()), 'entry', 'entries')} omitted ({counts})"
             lines += ["", f"{notice}. Use `--format text` for the full report."]
         return "".join(f"{line}\n" for line in (*lines, *self.footer))
 

@@ -123,7 +123,7 @@ def _build_failure_finding(
     finding = Finding(
         code=problem.code,
         severity=problem.severity,
-        message=format_problem_message(problem),
+        message=format_problem_message(problem, provider.address),
         lines=tuple(lines),
         line=provider.entry.line,
         subject="" if problem.cause is None else problem.cause.id,

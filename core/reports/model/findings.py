@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.source_answers import Problem, format_source
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.reports.model.reason_lines import format_reasons
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
@@ -25,6 +25,7 @@ from lockwarden.core.review.verdicts.incomplete_codes import (
 )
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -192,18 +193,20 @@ def rank_finding(finding: Finding) -> tuple[int, int]:
     return (_SEVERITIES[finding.severity], 1 if is_urgent else _RANKS.get(finding.code, 4))
 
 
-def format_problem_message(problem: Problem | FileProblem) -> str:
+def format_problem_message(problem: Problem | FileProblem, address: ProviderAddress | None = None) -> str:
     """Return the message, appending the source unless it is already named."""
-    source = problem.source if isinstance(problem, Problem) else ""
+    source = format_source(problem.source, address) if isinstance(problem, Problem) else ""
     names_source = not source or re.search(rf"(?<![\w./-]){re.escape(source)}(?!\.?[\w/-])", problem.message)
     return problem.message if names_source else f"{problem.message} ({source})"
 
 
-def _convert_problem(problem: Problem | FileProblem, line: int | None = None) -> Finding:
+def _convert_problem(
+    problem: Problem | FileProblem, line: int | None = None, address: ProviderAddress | None = None
+) -> Finding:
     return Finding(
         code=problem.code,
         severity=problem.severity,
-        message=format_problem_message(problem),
+        message=format_problem_message(problem, address),
         lines=(f"→ {problem.hint}",) if problem.hint else (),
         hint=problem.hint,
         line=problem.line if isinstance(problem, FileProblem) else line,
@@ -213,10 +216,8 @@ def _convert_problem(problem: Problem | FileProblem, line: int | None = None) ->
 
 
 def _iter_provider_findings(provider: ProviderReview) -> Iterator[Finding]:
-    line, added_line = provider.entry.line, _find_first_added_line(provider)
     for problem in provider.problems:
-        # Code review tools annotate only changed lines, and the block header rarely changes.
-        yield _convert_problem(problem, added_line if problem.code in _CHANGE_CODES else line)
+        yield _convert_problem(problem, _find_problem_line(provider, problem), provider.address)
     for row in provider.rows:
         if row.is_blocking:
             yield _convert_row(row, Severity.ERROR)
@@ -227,8 +228,12 @@ def _iter_provider_findings(provider: ProviderReview) -> Iterator[Finding]:
     yield from _report_incomplete(provider)
 
 
-def _find_first_added_line(provider: ProviderReview) -> int:
-    added_lines = (row.line for row in provider.rows if row.moved is Moved.ADDED and row.line is not None)
+def _find_problem_line(provider: ProviderReview, problem: Problem) -> int:
+    if problem.code not in _CHANGE_CODES:
+        return provider.entry.line
+    # Code review tools annotate only changed lines, and the block header rarely changes.
+    rows = (row for row in provider.rows if problem.subject in {"", row.hash.scheme})
+    added_lines = (row.line for row in rows if row.moved is Moved.ADDED and row.line is not None)
     return min(added_lines, default=provider.entry.line)
 
 

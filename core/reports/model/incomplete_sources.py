@@ -6,9 +6,10 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceResult
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceResult, format_source
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
+from lockwarden.core.values.addresses import ProviderAddress
 
 _INCOMPLETE_OUTCOMES: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 
@@ -30,11 +31,13 @@ def iter_open_requests(provider: ProviderReview, *, reported: Collection[Cause] 
     """Yield the open requests whose cause is not in `reported` (default: the causes of the provider's problems)."""
     reported = collect_causes(provider.problems) if reported is None else reported
     for result in () if provider.audit is None else provider.audit.source_answers:
-        yield from _iter_source_requests(result, reported)
+        yield from _iter_source_requests(result, provider.address, reported)
 
 
-def _iter_source_requests(source_result: SourceResult, reported: Collection[Cause]) -> Iterator[OpenRequest]:
-    source = source_result.source.id
+def _iter_source_requests(
+    source_result: SourceResult, address: ProviderAddress, reported: Collection[Cause]
+) -> Iterator[OpenRequest]:
+    source = format_source(source_result.source.id, address)
     results: tuple[SourceResult | PackageFacts, ...] = (source_result, *source_result.packages)
     for result in results:
         if result.outcome in _INCOMPLETE_OUTCOMES and result.cause not in reported:

@@ -7,6 +7,7 @@ from typing import Final, TypeVar
 from msgspec import to_builtins
 
 from lockwarden.core.reports.model.json_text import format_json
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import encode_hint
 
 Bounded = TypeVar("Bounded")
@@ -28,7 +29,7 @@ def truncate_lines(lines: Sequence[str], limit: int) -> tuple[str, ...]:
     """Keep the first `limit` lines and append the number omitted."""
     if len(lines) <= limit:
         return tuple(lines)
-    return (*lines[:limit], f"… ({len(lines) - limit} more lines)")
+    return (*lines[:limit], f"… ({format_count(len(lines) - limit, 'more line')})")
 
 
 class SizeBudget:

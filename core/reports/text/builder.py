@@ -138,4 +138,4 @@ def _describe_inputs(result: RunResult, *, verbose: bool) -> Iterator[str]:
     if result.configuration is not None and (verbose or result.configuration != UsedConfiguration()):
         yield f"Configuration: {describe_configuration(result.configuration, short=not verbose)}"
     if verbose:
-        yield from (f"Source {source.id}: {source.location}" for source in result.sources if source.location)
+        yield from (f"Source {source.id}: {source.location}" for source in result.sources if not source.is_origin)

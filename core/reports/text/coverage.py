@@ -7,6 +7,7 @@ from typing import Final
 from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, Installability
+from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
@@ -42,7 +43,7 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
     groups: defaultdict[tuple[ProblemCode, Platform, str, str], list[str]] = defaultdict(list)
     for cell in cells:
         if cell.installability in _CODES:
-            source = "the configured installation methods" if chain else cell.source
+            source = "the configured installation methods" if chain else format_source(cell.source, provider.address)
             groups[_CODES[cell.installability], cell.platform, cell.reason, cell.hint].append(source)
     for (code, platform, reason, hint), sources in groups.items():
         target = f"{platform} from {', '.join(sources)}" if len(audit.source_answers) > 1 else platform

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator
 
+from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.policy.model import PolicyRequirement
 from lockwarden.core.reports.model.findings import collect_provider_findings, format_problem_message
 from lockwarden.core.reports.model.reason_lines import format_hash_row, format_reasons
@@ -16,6 +17,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.severity import Severity
 
 
@@ -45,7 +47,7 @@ def _describe_entry(provider: ProviderReview) -> Iterator[str]:
     yield f"line {entry.line}, version {entry.version}, constraints {entry.constraints or 'none'}"
     schemes = Counter(hash_.scheme for hash_ in entry.hash_set)
     counts = ", ".join(f"{number} {scheme}" for scheme, number in sorted(schemes.items()))
-    yield f"{len(entry.hash_set)} hashes{f': {counts}' if counts else ''}"
+    yield f"{format_count(len(entry.hash_set), 'hash', 'hashes')}{f': {counts}' if counts else ''}"
     if not entry.protects:
         yield "no hash uses a known scheme, so `init` accepts any package"
 
@@ -59,7 +61,11 @@ def _describe_changes(review: Review, provider: ProviderReview) -> Iterator[str]
             yield describe_unreadable_base(side)
             continue
         before = side.get_previous_entry(provider.address)
-        previous = "not locked" if before is None else f"version {before.version}, {len(before.hash_set)} hashes"
+        previous = (
+            "not locked"
+            if before is None
+            else f"version {before.version}, {format_count(len(before.hash_set), 'hash', 'hashes')}"
+        )
         yield f"{previous} at {side.name}"
     if review.context.can_compare:
         yield from format_changes(provider.changes) if provider.changes else ("nothing changed",)
@@ -93,12 +99,13 @@ def _describe_sources(provider: ProviderReview) -> Iterator[str]:
         yield "the audit has not finished"
         return
     for result in provider.audit.source_answers:
-        yield from format_source_result(result)
+        yield from format_source_result(result, provider.address)
         for hash_list in result.lists:
             complete = "complete" if hash_list.complete else "not complete"
             signers = ", ".join(sorted(signer[-16:] for signer in hash_list.signers))
             authentication = f"signed by {signers}" if hash_list.authenticated else "not authenticated"
-            yield f"  list of {len(hash_list.hashes)} {hash_list.scheme} hashes, {complete}, {authentication}"
+            hashes = format_count(len(hash_list.hashes), f"{hash_list.scheme} hash", f"{hash_list.scheme} hashes")
+            yield f"  list of {hashes}, {complete}, {authentication}"
     if provider.audit.summary is not None:
         yield f"overall: {provider.audit.summary.label}"
 
@@ -111,11 +118,17 @@ def _describe_keys(review: Review, provider: ProviderReview) -> Iterator[str]:
         trust = get_key_trust(review.context.policy, provider.address, use.key.fingerprint)
         yield f"  {describe_key_trust(trust) or 'no keys are pinned for this provider'}"
         for signing in use.signings:
-            coverage = f"covers {len(signing.hashes)} hashes" if signing.is_issuer else "did not sign it"
+            coverage = (
+                f"covers {format_count(len(signing.hashes), 'hash', 'hashes')}"
+                if signing.is_issuer
+                else "did not sign it"
+            )
             detail = f" ({signing.detail})" if signing.detail else ""
-            yield f"  {signing.document} of {signing.source}: {signing.state.label}{detail}, {coverage}"
+            source = format_source(signing.source, provider.address)
+            yield f"  {signing.document} from {source}: {signing.state.label}{detail}, {coverage}"
     for issuer in find_unknown_issuers(audits):
-        yield (f"{issuer.document} from {issuer.source} claims to be signed by unknown key {', '.join(issuer.issuers)}")
+        source = format_source(issuer.source, provider.address)
+        yield f"{issuer.document} from {source} claims to be signed by unknown key {', '.join(issuer.issuers)}"
 
 
 def _describe_hashes(review: Review, provider: ProviderReview) -> Iterator[str]:
@@ -129,7 +142,7 @@ def _describe_problems(provider: ProviderReview) -> Iterator[str]:
     for problem in provider.problems:
         if problem in changes:
             continue
-        yield f"{problem.severity}: {format_problem_message(problem)}"
+        yield f"{problem.severity}: {format_problem_message(problem, provider.address)}"
         if problem.hint:
             yield f"  → {problem.hint}"
 

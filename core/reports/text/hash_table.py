@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.core.evidence.dispositions import HashDisposition
-from lockwarden.core.evidence.source_answers import SourceResult
+from lockwarden.core.evidence.source_answers import SourceResult, format_source
 from lockwarden.core.reports.model.report import Item
 from lockwarden.core.reports.text.keys import summarize_key, summarize_other_signature
 from lockwarden.core.review.provider_review import ProviderReview
@@ -13,6 +13,7 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, format_token_hosts
 from lockwarden.core.review.signers.other_signatures import collect_other_signings
+from lockwarden.core.values.addresses import ProviderAddress
 
 _HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Registry", "Local", "Decision", "Line")
 _YES: Final = "yes"
@@ -25,7 +26,7 @@ def build_hash_table(review: Review, provider: ProviderReview) -> Item:
     summary = f", {audit.summary.label}" if audit is not None and audit.summary is not None else ""
     details: list[str] = []
     if audit is not None:
-        details += (line for result in audit.source_answers for line in format_source_result(result))
+        details += (line for result in audit.source_answers for line in format_source_result(result, provider.address))
         details += (f"key {summarize_key(use.key)}" for use in collect_key_uses([audit]))
         details += (
             f"signature: {summarize_other_signature(signing)}"
@@ -37,18 +38,18 @@ def build_hash_table(review: Review, provider: ProviderReview) -> Item:
     )
 
 
-def format_source_result(result: SourceResult) -> Iterator[str]:
+def format_source_result(result: SourceResult, address: ProviderAddress) -> Iterator[str]:
     """Describe a source's response, its packages and their OCI manifest chains."""
-    yield _format_source(result)
+    yield _format_outcome(result, address)
     yield from (f"  {line}" for line in _format_chains(result))
 
 
-def _format_source(result: SourceResult) -> str:
+def _format_outcome(result: SourceResult, address: ProviderAddress) -> str:
     detail = f": {result.detail}" if result.detail else ""
     packages = ", ".join(f"{package.platform} {package.outcome.label}" for package in result.packages)
     source = result.source
-    kind = "" if source.kind == source.id else f" ({source.kind.label})"
-    return f"{source.id}{kind} {result.outcome.label}{detail}{f'; {packages}' if packages else ''}"
+    name = f"{format_source(source.id, address)} ({'origin registry' if source.is_origin else source.kind.label})"
+    return f"{name} {result.outcome.label}{detail}{f'; {packages}' if packages else ''}"
 
 
 def _format_chains(result: SourceResult) -> Iterator[str]:
@@ -74,5 +75,5 @@ def _build_cells(review: Review, provider: ProviderReview, row: HashRow) -> tupl
 
 
 def _format_signers(disposition: HashDisposition) -> str:
-    others = (f"{signer.scheme} {signer.name}" for signer in sorted(disposition.signed_otherwise_by))
+    others = (f"{signer.scheme} {signer.label}" for signer in sorted(disposition.signed_otherwise_by))
     return ", ".join((*sorted(disposition.signed_by_gpg_key_ids), *others))

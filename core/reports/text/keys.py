@@ -4,10 +4,12 @@ from collections.abc import Callable, Iterable, Iterator
 from datetime import UTC, datetime
 
 from lockwarden.core.evidence.seen_signatures import describe_other_signature, list_signature_evidence
+from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer
 from lockwarden.core.review.signers.other_signatures import OtherSigning
 from lockwarden.core.review.signers.trusted_keys import KeyTrust, describe_key_trust
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.signing_keys import KeySeen
 
 
@@ -33,7 +35,8 @@ def format_unknown_issuers(issuers: Iterable[UnknownIssuer]) -> Iterator[str]:
     """Describe signatures whose issuer is not among the published keys."""
     for issuer in issuers:
         yield ""
-        yield f"Unknown issuer: {issuer.document} of {issuer.address} {issuer.version} at {issuer.source}"
+        source = format_source(issuer.source, issuer.address)
+        yield f"Unknown issuer: {issuer.document} of {issuer.address} {issuer.version} at {source}"
         yield from (f"  signed by {format_fingerprint(issuer)}" for issuer in issuer.issuers)
         yield from (f"  published key: {format_fingerprint(offered)}" for offered in issuer.offered)
 
@@ -43,11 +46,12 @@ def format_other_signatures(signings: Iterable[OtherSigning]) -> Iterator[str]:
     for signing in signings:
         yield ""
         signature = signing.signature
-        release = f"{signing.address} {signing.version}"
-        yield f"{signature.scheme} signature for {release} at {signing.source}: {signature.state.label}"
+        release = f"{signing.address} {signing.version} at {format_source(signing.source, signing.address)}"
+        yield f"{signature.scheme} signature for {release}: {signature.state.label}"
         yield f"  {describe_other_signature(signature)}"
         yield from (f"  {line}" for line in list_signature_evidence(signature))
-        yield f"  covers {len(signing.hashes)} hashes{'' if signature.counts else ', but is not accepted'}"
+        hashes = format_count(len(signing.hashes), "hash", "hashes")
+        yield f"  covers {hashes}{'' if signature.counts else ', but is not accepted'}"
         if signature.rule:
             yield f"  {signature.rule} trusts the signer"
 
@@ -55,7 +59,7 @@ def format_other_signatures(signings: Iterable[OtherSigning]) -> Iterator[str]:
 def summarize_other_signature(signing: OtherSigning) -> str:
     signature = signing.signature
     rule = f"; {signature.rule} trusts the signer" if signature.rule else ""
-    return f"{describe_other_signature(signature)}; covers {len(signing.hashes)} hashes{rule}"
+    return f"{describe_other_signature(signature)}; covers {format_count(len(signing.hashes), 'hash', 'hashes')}{rule}"
 
 
 def summarize_key(key: KeySeen) -> str:
@@ -78,7 +82,8 @@ def _format_signings(use: KeyUse) -> Iterator[str]:
     if not any(signing.is_issuer for signing in use.signings):
         yield "signed none of the checked releases"
     for signing in use.signings:
-        document = f"{signing.address} {signing.version}: {signing.document} of {signing.source}"
+        source = format_source(signing.source, signing.address)
+        document = f"{signing.address} {signing.version}: {signing.document} from {source}"
         if not signing.is_issuer:
             yield f"published for {document} ({signing.state.label})"
             continue
@@ -87,7 +92,7 @@ def _format_signings(use: KeyUse) -> Iterator[str]:
             f"signed {document}, on {_format_date(signing.signed_at)}: "
             f"{signing.state.label}{detail}{_format_validity(signing)}"
         )
-        yield f"  covers {len(signing.hashes)} hashes"
+        yield f"  covers {format_count(len(signing.hashes), 'hash', 'hashes')}"
         if signing.signing_fingerprint != use.key.fingerprint:
             yield f"  using subkey {format_fingerprint(signing.signing_fingerprint)}"
 

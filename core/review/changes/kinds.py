@@ -64,6 +64,8 @@ class Change(Struct, frozen=True, kw_only=True):
     severity: Severity
     message: str
     hint: str = ""
+    scheme: str = ""
+    """Set if the change concerns the added hashes of one scheme."""
     relaxed: bool = False
     """Whether this would be an error if the base were enforced."""
 
@@ -77,7 +79,9 @@ class Change(Struct, frozen=True, kw_only=True):
 
     @property
     def problem(self) -> Problem:
-        return Problem(code=self.kind.code, severity=self.severity, message=self.message, hint=self.hint)
+        return Problem(
+            code=self.kind.code, severity=self.severity, message=self.message, hint=self.hint, subject=self.scheme
+        )
 
 
 class ChangeContext(Struct, frozen=True, kw_only=True):

@@ -165,6 +165,6 @@ def report_other_version_hashes(entry: LockedProvider, foreign: Mapping[Hash, Ve
     return Problem(
         code=ProblemCode.HASHES_OF_ANOTHER_VERSION,
         severity=Severity.ERROR,
-        message=f"{entry.address} is locked at {entry.version}, but {count} {detail}",
+        message=f"the entry is locked at {entry.version}, but {count} {detail}",
         hint=_REGENERATE_OR_REVERT_HINT if ambiguous is None else ambiguous.hint,
     )

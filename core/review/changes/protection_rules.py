@@ -1,7 +1,6 @@
 """Detect changes that remove all hashes of a scheme or platform."""
 
 from collections.abc import Collection, Iterable, Iterator
-from typing import Final
 
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
@@ -12,19 +11,31 @@ from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.severity import Severity
 
-_LOCK_HINT: Final = Hint("run `lockwarden lock` with `--platform` for each platform you use", Action.LOCK_PLATFORMS)
+
+def suggest_lock_command(hashes: Iterable[Hash], evidence: Evidence | None) -> str:
+    """Return the command that locks the platforms of these h1 hashes, naming them if all are known."""
+    known = [evidence.get_platforms(hash_) for hash_ in hashes if hash_.scheme == H1] if evidence else []
+    return _format_lock_command(set[Platform]().union(*known) if all(known) else ())
+
+
+def _format_lock_command(platforms: Iterable[Platform]) -> str:
+    options = " ".join(f"--platform {platform}" for platform in sorted(platforms, key=by_popularity))
+    return (
+        f"`lockwarden lock {options}`" if options else "`lockwarden lock` with `--platform` for each platform you use"
+    )
 
 
 def find_removed_protection(
     before: LockedProvider, after: LockedProvider, change: EntryChange, context: ChangeContext
 ) -> Iterator[Change]:
     """Yield losses of all hashes, then of a scheme, then of platforms."""
+    lock_hint = Hint(f"run {suggest_lock_command(before.hash_set, context.evidence)}", Action.LOCK_PLATFORMS)
     if before.protects and not after.protects:
         yield Change(
             kind=ChangeKind.PROTECTION_REMOVED,
             severity=Severity.ERROR,
-            message=f"{after.address} has no usable hash left, so `init` will accept any package",
-            hint="restore the hashes" if change.same_packages else _LOCK_HINT,
+            message="the entry has no usable hash left, so `init` will accept any package",
+            hint="restore the hashes" if change.same_packages else lock_hint,
         )
         return
     for scheme, consequence in (
@@ -38,9 +49,9 @@ def find_removed_protection(
             yield Change(
                 kind=ChangeKind.PROTECTION_REMOVED,
                 severity=Severity.WARNING if relocked else Severity.ERROR,
-                message=f"the last {scheme} hash of {after.address} "
+                message=f"the last {scheme} hash "
                 + ("that could match a package was removed" if only_malformed else f"was removed: {consequence}"),
-                hint=_LOCK_HINT,
+                hint=lock_hint,
             )
     lost, lost_h1 = (_find_lost_platforms(change, context.evidence, schemes) for schemes in (PREFERRED_SCHEMES, {H1}))
     if lost:
@@ -64,13 +75,12 @@ def _format_platforms(platforms: Iterable[Platform]) -> str:
 
 
 def _report_lost_platforms(message: str, platforms: Iterable[Platform] = ()) -> Change:
-    options = " ".join(f"--platform {platform}" for platform in sorted(platforms, key=by_popularity))
     return Change(
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
         hint=Hint(
-            f"if you still need the hashes, run `lockwarden lock {options}`" if options else str(_LOCK_HINT),
+            f"if you still need the hashes, run {_format_lock_command(platforms)}",
             Action.LOCK_REMOVED_PLATFORMS,
         ),
     )

@@ -10,7 +10,7 @@ from lockwarden.core.policy.pins import has_checksum_documents, signers_by_docum
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.changes.other_versions import VersionHashes, indicates_wrong_version
-from lockwarden.core.review.changes.protection_rules import find_removed_protection
+from lockwarden.core.review.changes.protection_rules import find_removed_protection, suggest_lock_command
 from lockwarden.core.review.changes.similar_names import LookalikeName, describe_non_ascii_letters, find_lookalike_names
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values.addresses import ProviderAddress
@@ -132,23 +132,24 @@ def _check_swapped_hashes(change: EntryChange, context: ChangeContext) -> Iterat
                 f". The added hashes were locked for {_format_version(change)} earlier in the history of "
                 f"{context.side.name}"
             )
+        command = suggest_lock_command((*added, *removed), context.evidence)
         yield Change(
             kind=ChangeKind.HASHES_SWAPPED,
+            scheme=scheme,
             severity=Severity.WARNING if is_restored or is_repair else Severity.ERROR,
             message=f"{scheme} hashes changed but the version is still "
             f"{_format_version(change)}: {len(removed)} removed "
             f"(such as {removed[0]}), {len(added)} added (such as {added[0]}){detail}",
-            hint=_build_swap_hint(scheme, is_repair=is_repair, is_restored=is_restored),
+            hint=_build_swap_hint(scheme, command, is_repair=is_repair, is_restored=is_restored),
         )
 
 
-def _build_swap_hint(scheme: str, *, is_repair: bool, is_restored: bool) -> str:
+def _build_swap_hint(scheme: str, command: str, *, is_repair: bool, is_restored: bool) -> str:
     if is_repair:
         return "removing the old hashes fixes the entry. Check the verdicts of the new ones"
     if is_restored and scheme == H1:
         return Hint(
-            "regenerating a lock file on another platform can cause this. Run `lockwarden lock` with "
-            "`--platform` for each platform you use",
+            f"regenerating a lock file on another platform can cause this. Run {command}",
             Action.LOCK_SWAPPED_PLATFORMS,
         )
     return "find out who changed the hashes and why before merging. A release's hashes should never change"

@@ -253,7 +253,7 @@ def _describe_signers(row: HashRow) -> Iterator[str]:
     for observation in row.observations:
         if isinstance(observation, OtherSignature) and observation.vouches:
             signature = observation.signature
-            yield f"{signature.signer.name} ({signature.scheme}), trusted by {signature.rule}"
+            yield f"{signature.signer.label} ({signature.scheme}), trusted by {signature.rule}"
 
 
 def apply_decisions(review: Review, provider: ProviderReview) -> LockedProvider:

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from lockwarden.core.evidence.source_answers import HashList
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import Hash
 
 
@@ -38,8 +39,8 @@ def explain_disowned(hash_: Hash, evidence: Evidence) -> Reason:
     return Reason(
         kind=ReasonKind.NOT_IN_SIGNED_LIST,
         tone=Tone.AGAINST,
-        text=f"this hash is not among the {count} signed checksums that {evidence.origin_name} publishes for "
-        f"{evidence.release}",
+        text=f"this hash is not among the {format_count(count, 'signed checksum')} that {evidence.origin_name} "
+        f"publishes for {evidence.release}",
         evidence=(*documents, *signers),
     )
 

@@ -19,6 +19,8 @@ from lockwarden.core.evidence.observations import (
     SignedBy,
 )
 from lockwarden.core.evidence.seen_signatures import describe_other_signature, list_signature_evidence
+from lockwarden.core.evidence.source_answers import format_source
+from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signing_keys import SignatureState
@@ -107,7 +109,13 @@ def format_fingerprint(fingerprint: str) -> str:
 
 
 def describe_observation(
-    hash_: Hash, observation: Observation, *, sufficient: bool, contradiction: str, rule: str = ""
+    hash_: Hash,
+    observation: Observation,
+    *,
+    sufficient: bool,
+    contradiction: str,
+    rule: str = "",
+    address: ProviderAddress | None = None,
 ) -> Reason:
     """Convert an observation to a reason.
 
@@ -115,7 +123,7 @@ def describe_observation(
     """
     tone = Tone.FOR if sufficient else Tone.AGAINST if contradiction or observation.refused else Tone.NOTE
     caveat = contradiction or observation.refused
-    text, evidence = _describe(hash_, observation)
+    text, evidence = _describe(hash_, observation, format_source(observation.source, address))
     if rule:
         text = f"{text} ({rule} {_describe_trust(observation)})"
     return Reason(
@@ -133,23 +141,21 @@ def _describe_trust(observation: Observation) -> str:
             return "trusts this mirror"
 
 
-def _describe(hash_: Hash, observation: Observation) -> tuple[str, tuple[str, ...]]:
+def _describe(hash_: Hash, observation: Observation, source: str) -> tuple[str, tuple[str, ...]]:
     match observation:
         case SignedBy():
             return _describe_gpg_signature(observation)
         case ReportedByRegistry():
             return _describe_registry_listing(hash_, observation)
         case ReportedByTrustedMirror():
-            return f"listed by the trusted mirror {observation.source}", (_format_document(observation.document),)
+            return f"listed by the trusted mirror {source}", (_format_document(observation.document),)
         case ListedByMirror():
             suffix = f" for {observation.platform}" if observation.platform else ""
-            return f"listed by {observation.source}{suffix} (not proof of authenticity)", (
-                _format_document(observation.document),
-            )
+            return f"listed by {source}{suffix} (not proof of authenticity)", (_format_document(observation.document),)
         case ComputedLocally():
-            return _describe_computed(observation)
+            return _describe_computed(observation, source)
         case OtherSignature():
-            return _describe_non_gpg_signature(observation)
+            return _describe_non_gpg_signature(observation, source)
         case _:
             assert_never(observation)
 
@@ -173,9 +179,9 @@ def _describe_gpg_signature(observation: SignedBy) -> tuple[str, tuple[str, ...]
     return text, tuple(evidence)
 
 
-def _describe_non_gpg_signature(observation: OtherSignature) -> tuple[str, tuple[str, ...]]:
+def _describe_non_gpg_signature(observation: OtherSignature, source: str) -> tuple[str, tuple[str, ...]]:
     signature = observation.signature
-    return f"{describe_other_signature(signature)} (from {observation.source})", list_signature_evidence(signature)
+    return f"{describe_other_signature(signature)} (from {source})", list_signature_evidence(signature)
 
 
 def _describe_registry_listing(hash_: Hash, observation: ReportedByRegistry) -> tuple[str, tuple[str, ...]]:
@@ -191,19 +197,19 @@ def _describe_registry_listing(hash_: Hash, observation: ReportedByRegistry) -> 
     return f"reported by the origin registry{suffix} in its “{observation.shape}” metadata{unsigned}", evidence
 
 
-def _describe_computed(observation: ComputedLocally) -> tuple[str, tuple[str, ...]]:
+def _describe_computed(observation: ComputedLocally, source: str) -> tuple[str, tuple[str, ...]]:
     basis = "directory" if observation.basis is Basis.DIRECTORY else "package"
-    text = f"computed locally from the {observation.platform} {basis} (source: {observation.source})"
+    text = f"computed locally from the {observation.platform} {basis} (source: {source})"
     if observation.recorded:
         day = "" if observation.computed_on is None else f" on {observation.computed_on:%Y-%m-%d}"
         text = (
             f"computed{day} by the evidence bundle's author, not locally, from the {observation.platform} "
-            f"{basis} (source: {observation.source})"
+            f"{basis} (source: {source})"
         )
     elif observation.computed_on is not None:
         text = (
             f"computed locally on {observation.computed_on:%Y-%m-%d} (cached). The {observation.platform} "
-            f"{basis} (source: {observation.source}) is listed with the same checksum and was not downloaded "
+            f"{basis} (source: {source}) is listed with the same checksum and was not downloaded "
             "again"
         )
     evidence = [observation.location] if observation.location else []

@@ -138,7 +138,7 @@ def _evaluate_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Evalua
     if signature is not None:
         verified = signature.signature
         text = (
-            f"signed by {verified.signer.name}, which {verified.rule} trusts. Terraform and OpenTofu do not read this "
+            f"signed by {verified.signer.label}, which {verified.rule} trusts. Terraform and OpenTofu do not read this "
             "signature"
         )
         return Evaluation(
@@ -164,6 +164,7 @@ def _describe_observations(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...
             sufficient=evidence.is_sufficient(hash_, observation),
             contradiction=evidence.find_contradiction(hash_, observation),
             rule=evidence.find_trust_rule(observation),
+            address=evidence.audit.address,
         )
         for observation in evidence.get_observations(hash_)
     ]

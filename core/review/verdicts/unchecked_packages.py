@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult, format_source
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import Platform, by_popularity
@@ -27,7 +27,7 @@ def explain_unavailable_source(name: str, result: SourceResult) -> Reason:
 def explain_unchecked_packages(result: SourceResult, excluded: frozenset[Platform] = frozenset()) -> Iterator[Reason]:
     if result.platforms is None:
         yield make_open_reason(
-            ReasonKind.PLATFORMS_UNKNOWN, f"{result.source.id} does not list the release's platforms"
+            ReasonKind.PLATFORMS_UNKNOWN, f"{format_source(result.source.id)} does not list the release's platforms"
         )
     for platform, package in list_unchecked_packages(result, excluded):
         if package is None or package.outcome is Outcome.NOT_ASKED:

@@ -40,6 +40,7 @@ from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
     make_missing_label_error,
 )
 from lockwarden.core.sources.package_content import describe_missing_executable, find_executable_problem, has_executable
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.archive_faults import image_code
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, SourceError, Stage
@@ -190,7 +191,9 @@ class ImagePackages:
         if len(descriptors) > MAX_LAYERS:
             raise _make_image_error(f"the image has {len(descriptors)} layers; the limit is {MAX_LAYERS}")
         if len(descriptors) != len(diff_ids):
-            raise _make_image_error(f"the image has {len(descriptors)} layers, but its config lists {len(diff_ids)}")
+            raise _make_image_error(
+                f"the image has {format_count(len(descriptors), 'layer')}, but its config lists {len(diff_ids)}"
+            )
         total = sum(layer.size for layer in descriptors)
         layers: list[Layer] = []
         downloaded = 0
