@@ -70,6 +70,7 @@ def build_servers(scenarios: Iterable[DemoScenario]) -> World:
     mirrored = [scenario.mirrored for scenario in scenarios if scenario.mirrored is not None]
     overrides = ((scenario.release.host, scenario.overrides) for scenario in scenarios)
     releases = tuple(scenario.release for scenario in scenarios)
+    releases += tuple(scenario.previous for scenario in scenarios if scenario.previous is not None)
     return World.from_sites([*build_registry_sites(releases), build_mirror_site(MIRROR_URL, mirrored), *overrides])
 
 

@@ -32,6 +32,8 @@ class DemoScenario:
     description: str
     release: Release
     lock: LockEntry
+    previous: Release | None = None
+    """The version locked in the last commit, if the working tree upgrades it."""
     mirrored: MirroredRelease | None = None
     """The release on the network mirror, if any."""
     on_disk: MirroredRelease | None = None

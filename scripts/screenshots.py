@@ -32,6 +32,7 @@ from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.terminals import GlyphSet
 from lockwarden.demo.builder import DemoWorld, build_demo
+from lockwarden.demo.history import commit_previous_versions
 from lockwarden.demo.scenario import FOUR_PLATFORMS, build_demo_packages
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Site
@@ -69,6 +70,11 @@ _MODULES: Final[_Shots] = (
     ("modules-120x36", (120, 36), ("M", "r", "down", "up")),
     ("modules-80x24", (80, 24), ("M", "r", "down", "up")),
     ("module-diff", (100, 30), ("M", "r", "d")),
+)
+_UNCOMMITTED: Final[_Shots] = (
+    ("uncommitted", (100, 30), ()),
+    ("uncommitted-diff", (100, 30), ("d",)),
+    ("keys", (100, 30), ("K",)),
 )
 _SIGNED: Final[_Shots] = (("signers", (110, 30), ("K",)),)
 _PULL_REQUEST: Final[_Shots] = (
@@ -203,6 +209,9 @@ def main() -> None:
         os.chdir(world.lock_file.parent)
         site = moved_modules(Path())
         draw_all(_MODULES, folder, lambda: of_modules(world, site))
+        upgraded = build_demo(Path(place) / "upgraded", now=now)
+        commit_previous_versions(upgraded, search_path=os.environ.get("PATH", os.defpath))
+        draw_all(_UNCOMMITTED, folder, lambda: of_demo(upgraded))
         signed = signed_index(
             Path(place) / "signed" / "infra",
             build_demo_packages("registry.opentofu.org/acme/widget", "1.4.0", FOUR_PLATFORMS, size=9_000),

@@ -19,6 +19,7 @@ from lockwarden.tui.render.file_status import describe_read_failure
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
+from lockwarden.tui.state.session import apply_context
 
 NO_PROGRAMS = "external programs are not available in this session"
 
@@ -114,6 +115,8 @@ class Launcher:
         session = self._app.files.sessions[path]
         name = self._app.setup.title or str(path)
         if session.review is not None and not session.failed:
+            if session.review.context.view_only:  # A report that names a base implies that the base was enforced.
+                session = apply_context(session, session.review.context.without_view())
             return FileResult(path=name, review=session.review)
         reason = describe_read_failure(session) or "the lock file has not been read yet"
         problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=reason)

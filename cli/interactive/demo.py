@@ -25,6 +25,7 @@ from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.lock_files import load_lock_file
 from lockwarden.demo.builder import DemoWorld, build_demo
+from lockwarden.demo.history import commit_previous_versions
 from lockwarden.demo.transport import WorldTransport
 
 _TITLE = "demo: infra/.terraform.lock.hcl"
@@ -71,6 +72,7 @@ def build_demo_runtime(world: DemoWorld, *, latency: float) -> Runtime:
 
 def _run_tui(world: DemoWorld, settings: UserSettings) -> int:
     runtime = build_demo_runtime(world, latency=_LATENCY)
+    commit_previous_versions(world, search_path=runtime.environ["PATH"])
     return run_app(
         LaunchOptions(
             paths=(world.lock_file,),

@@ -85,7 +85,9 @@ def describe_head_rejection(review: Review) -> str:
 def render_head_file_errors(review: Review, width: int) -> Iterator[Content]:
     """Render the errors against HEAD that concern the whole file, such as a removed entry."""
     for problem in _list_head_file_errors(review):
-        yield from render_message(SEVERITIES[Severity.ERROR], f"`check --base HEAD` would fail: {problem.message}", width)
+        yield from render_message(
+            SEVERITIES[Severity.ERROR], f"`check --base HEAD` would fail: {problem.message}", width
+        )
 
 
 def _list_head_file_errors(review: Review) -> list[Problem]:

@@ -16,6 +16,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.render.counts import build_counts
 from lockwarden.tui.render.file_status import STATUS_WIDTH, FileLine, FilesSummary
+from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_heading, render_message, wrap_hanging
 from lockwarden.tui.render.review import STALE, render_placeholder
 from lockwarden.tui.render.styles import STATUS_INDICATORS, STYLES, UNWRITTEN, ColorRole, Indicator
@@ -151,6 +152,7 @@ def render_summary(
         )
     if summary.changed:
         text = f"{CHANGED.glyph} {summary.changed:,} changed"
+        text += expand_keys(" (⟨files changes⟩ shows all)") if changes_only else ""
         parts.append(_render_clickable(text, CHANGED.style, {META_ACTION: "changes_only"}, active=changes_only))
     if summary.drifting:
         verb = "drifts" if summary.drifting == 1 else "drift"

@@ -31,6 +31,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "left": ("review.pane_left", "left,h"),
         "right": ("review.pane_right", "right,l"),
         "files ask again": ("files.ask_again", "r"),
+        "files changes": ("files.changes_only", "v"),
         "files back": ("files.back", "escape"),
         "files leave": ("files.leave", "q"),
         "ask modules": ("modules.ask", "r"),

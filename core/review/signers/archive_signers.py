@@ -17,6 +17,8 @@ def find_archive_signers(row: HashRow, rows: Iterable[HashRow]) -> tuple[str, ..
         for observation in row.observations
         if isinstance(observation, ComputedLocally) and observation.vouches
     }
-    dispositions = [archive.disposition for archive in rows if archive.hash in archives and not archive.verdict.is_finding]
+    dispositions = [
+        archive.disposition for archive in rows if archive.hash in archives and not archive.verdict.is_finding
+    ]
     key_ids = {key_id for disposition in dispositions for key_id in disposition.signed_by_gpg_key_ids}
     return tuple(sorted(key_ids))
