@@ -11,7 +11,7 @@ from msgspec import Struct
 from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, Installability
-from lockwarden.core.evidence.source_answers import Audit, SourceRef
+from lockwarden.core.evidence.source_answers import Audit, SourceRef, format_source
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.platforms import Platform
@@ -106,7 +106,7 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
 
     def _label_cells(self, cells: list[Coverage]) -> Iterator[str]:
         for platform in self.platforms:
-            sources = [cell.source for cell in cells if cell.platform == platform]
+            sources = [format_source(cell.source) for cell in cells if cell.platform == platform]
             if sources:
                 yield f"{platform} from {' and '.join(sources)}"
 

@@ -29,7 +29,7 @@ def test_progress_and_results_show_while_others_are_awaited() -> None:
         await at_the_gate(d, audit)
         assert "2/6 providers" in d.text
         assert "━" in d.lines[0]
-        assert "querying direct" in d.text
+        assert "querying registry" in d.text
         assert "4 waiting" in d.text
         assert d.review.get_provider(NULL.address).audit is not None
         audit.gate.set()

@@ -105,7 +105,7 @@ def test_results_arrive_in_the_list_and_in_the_file_that_is_open() -> None:
         assert "Passed" in line_with(d, "infra/lone/ ")
         await d.press("j", "enter")
         assert "1/3 providers" in d.lines[0]
-        assert "querying direct" in d.text
+        assert "querying registry" in d.text
         audit.gate.set()
         await d.settle()
         assert "3/3 providers" in d.lines[0]

@@ -81,7 +81,7 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     assert f"signing subkey      {grouped}" in text
     assert f"signed with subkey {grouped}" in text
     assert "valid now           ✓ yes" in text
-    assert "published, but did not sign SHA256SUMS from direct" in told_of(expiring, made)
+    assert "published, but did not sign SHA256SUMS from " in told_of(expiring, made)
 
     unknown = audited(workshop, tmp_path, by_subkey, workshop.armor(expiring))
     (stranger,) = find_unknown_issuers([unknown])

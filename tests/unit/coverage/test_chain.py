@@ -58,7 +58,7 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
     ("said", "standing", "source", "words"),
     [
         ((has(MIRROR), DIRECT), WORKS, "mirror", "mirror is the first"),
-        ((has(MIRROR), silent(ORIGIN, Stage.VERSIONS)), FAILS, "direct", "direct failed"),
+        ((has(MIRROR), silent(ORIGIN, Stage.VERSIONS)), FAILS, "direct", "registry.example.test failed"),
         ((has(MIRROR), lacks(ORIGIN, stage=Stage.DISCOVERY)), FAILS, "direct", "not there"),
         ((has(MIRROR), replace(DIRECT, problems=(replace(OURS, code="versions-invalid"),))), FAILS, "direct", "plain"),
         ((has(MIRROR), lacks(ORIGIN, stage=Stage.VERSIONS)), WORKS, "mirror", "is the first"),
@@ -165,4 +165,4 @@ def test_matrix_summarizes_the_chain() -> None:
     table = CoverageMatrix.from_audit(locked(*LOCKED), together, settings=ClientSettings(), platforms=[LINUX])
     assert table.worst is FAILS
     assert "linux_amd64" in table.summary
-    assert "direct failed" in table.summary
+    assert "registry.example.test failed" in table.summary

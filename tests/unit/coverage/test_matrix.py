@@ -77,8 +77,8 @@ def test_summary_lists_worst_outcome_first() -> None:
     assert table.summary == (
         "`init` would fail on darwin_arm64 from mirror and folder; "
         "`init` would accept any package on linux_amd64 from folder; "
-        "`init` would need to add an h1 hash on linux_amd64 from direct and mirror; "
-        "unknown for darwin_arm64 from direct"
+        "`init` would need to add an h1 hash on linux_amd64 from the origin registry and mirror; "
+        "unknown for darwin_arm64 from the origin registry"
     )
 
 
@@ -101,7 +101,10 @@ def test_uniform_outcome_is_summarized_once() -> None:
 def test_long_summary_is_truncated() -> None:
     many = tuple(Platform("os", str(number)) for number in range(5))
     table = matrix(origin_with(LINUX, *many), hashes=hashes_of(LINUX), platforms=(LINUX, *many))
-    assert table.summary == ("`init` would fail on os_0 from direct, os_1 from direct, os_2 from direct, and 2 more")
+    assert table.summary == (
+        "`init` would fail on os_0 from the origin registry, os_1 from the origin registry, "
+        "os_2 from the origin registry, and 2 more"
+    )
 
 
 def test_a_table_without_sources_or_platforms_is_empty() -> None:

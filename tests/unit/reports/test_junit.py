@@ -147,7 +147,7 @@ def test_what_was_not_checked_is_skipped_with_its_reason() -> None:
     (case,) = suite.iter("testcase")
     assert counts(suite) == ("1", "0", "0", "1")
     assert "connection refused" in (outcome(case, "skipped").get("message") or "")
-    assert "? direct: unavailable: connection refused" in (outcome(case, "skipped").text or "")
+    assert "? registry.example.test: unavailable: connection refused" in (outcome(case, "skipped").text or "")
 
 
 def test_a_case_that_fails_is_not_skipped_and_tells_what_is_open_all_the_same() -> None:

@@ -171,14 +171,14 @@ def test_what_was_not_checked_warns_and_the_run_is_no_success() -> None:
     (told,) = invocation["toolExecutionNotifications"]
     assert (told["level"], told["message"]["text"]) == (
         "warning",
-        "acme/widget 1.2.3: direct: unavailable: connection refused",
+        "acme/widget 1.2.3: registry.example.test: unavailable: connection refused",
     )
 
 
 def test_a_package_that_did_not_come_is_a_result_also_where_every_hash_is_confirmed() -> None:
     (found,) = results(half_answered())
     assert (found["ruleId"], found["level"], line(found)) == ("incomplete", "warning", 1)
-    assert "direct, darwin_arm64 package: unavailable: status 503" in found["message"]["text"]
+    assert "registry.example.test, darwin_arm64 package: unavailable: status 503" in found["message"]["text"]
 
 
 def test_a_run_that_found_something_was_a_success_and_says_its_exit_code() -> None:

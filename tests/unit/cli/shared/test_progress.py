@@ -35,7 +35,7 @@ def heard(*events: AuditEvent) -> tuple[SharedProgress, list[float]]:
 def test_the_line_tells_what_is_done_until_somebody_keeps_silent() -> None:
     hearing, times = heard(PLANNED, LOOKUP, SENT)
 
-    assert hearing.format_status() == "corp/edge 2.0.0: querying direct"
+    assert hearing.format_status() == "corp/edge 2.0.0: querying registry.opentofu.org"
     times[0] = 4.5
     assert hearing.format_status() == "4 s · waiting for mirror.example.test (package, 4 s)"
     hearing.report(BytesArrived(number=1, received=2_000, total=None))
@@ -58,9 +58,9 @@ def test_a_reason_from_outside_acts_on_no_terminal() -> None:
 def test_a_line_of_a_log_tells_how_far_it_is() -> None:
     hearing, times = heard(PLANNED, SENT)
     times[0] = 40.0
-    assert format_log_line(hearing) == "0 of 1 providers; 40 s; waiting for mirror.example.test (package, 40 s)"
+    assert format_log_line(hearing) == "0 of 1 provider; 40 s; waiting for mirror.example.test (package, 40 s)"
 
     audit = next(each for each in every_verdict().audits if each.address == EDGE.address)
     hearing.report(ProviderAudited(audit=audit))
     hearing.report(RequestEnded(number=1))
-    assert format_log_line(hearing) == "1 of 1 providers; 40 s"
+    assert format_log_line(hearing) == "1 of 1 provider; 40 s"

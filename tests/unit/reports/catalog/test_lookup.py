@@ -50,4 +50,4 @@ def test_a_text_is_cut_only_beyond_its_limit() -> None:
 
 def test_lines_are_cut_only_beyond_their_limit() -> None:
     assert truncate_lines(["a", "b"], 2) == ("a", "b")
-    assert truncate_lines(["a", "b", "c"], 2) == ("a", "b", "… (1 more lines)")
+    assert truncate_lines(["a", "b", "c"], 2) == ("a", "b", "… (1 more line)")

@@ -146,7 +146,7 @@ def test_unchecked_hashes_are_grouped_by_reason() -> None:
 
 
 def test_a_package_that_did_not_come_is_among_what_was_not_checked() -> None:
-    assert "direct, `darwin_arm64` package: unavailable: status 503" in render(half_answered())
+    assert "`registry.example.test`, `darwin_arm64` package: unavailable: status 503" in render(half_answered())
 
 
 def test_approved_hashes_are_told_with_who_and_until_when() -> None:

@@ -41,7 +41,8 @@ def test_only_platforms_that_were_asked_for_are_told_of() -> None:
 
 def test_sources_with_one_reason_share_a_line_with_its_remedy() -> None:
     assert lines(origin_with(LINUX, DARWIN), mirror(LINUX, DARWIN), hashes=LINUX_HASHES) == [
-        "✗ unusable on darwin_arm64 from direct, mirror: hashes are locked only for other platforms: linux_amd64",
+        "✗ unusable on darwin_arm64 from registry.example.test, mirror: "
+        "hashes are locked only for other platforms: linux_amd64",
         "  → review the package, then add its hashes with `lockwarden lock --platform darwin_arm64`",
     ]
 
@@ -50,10 +51,10 @@ def test_sources_with_different_reasons_have_lines_of_their_own() -> None:
     unpacked = answer(FOLDER, packages=[folder("linux_amd64")], platforms=[LINUX])
     told = lines(origin_with(LINUX), unpacked, hashes=(zh("linux_amd64"),), platforms=(LINUX,))
     assert [line.partition(": ")[0] for line in told if not line.startswith("  ")] == [
-        "▲ on linux_amd64 from direct",
+        "▲ on linux_amd64 from registry.example.test",
         "▲ on linux_amd64 from folder",
     ]
-    assert told[0].startswith("▲ on linux_amd64 from direct: the locked zh matches")
+    assert told[0].startswith("▲ on linux_amd64 from registry.example.test: the locked zh matches")
     assert told[2].startswith("▲ on linux_amd64 from folder: `init` accepts any package")
 
 

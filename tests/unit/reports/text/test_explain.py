@@ -52,7 +52,7 @@ def test_it_begins_with_the_provider_and_what_its_exit_code_means() -> None:
 
 def test_where_nobody_answered_no_client_has_anything_to_say() -> None:
     assert section(well(), "Sources")[-1] == "overall: signed"
-    assert section(silent(), "Sources") == ["direct unavailable: connection refused"]
+    assert section(silent(), "Sources") == ["registry.example.test (origin registry) unavailable: connection refused"]
 
 
 def test_another_provider_is_not_mixed_in() -> None:
@@ -69,7 +69,7 @@ def test_the_entry_is_told_with_its_line_and_its_hashes() -> None:
     entry = replace(locked(Hash("x9:odd"), line=8), constraints="")
     assert section(review_of([entry], audit(origin())), "Entry") == [
         "line 8, version 1.2.3, constraints none",
-        "1 hashes: 1 x9",
+        "1 hash: 1 x9",
         "no hash uses a known scheme, so `init` accepts any package",
     ]
     assert section(review_of([locked()], audit(origin())), "Entry")[1] == "0 hashes"
@@ -121,12 +121,12 @@ def test_the_rules_of_the_policy_that_speak_of_it_are_named() -> None:
 def test_each_source_says_what_it_answered() -> None:
     folder = answer(MIRROR, (h1("other"), computed(LINUX, source=MIRROR, package_zh=zh("other"))))
     lines = section(review_of([locked(*RIGHT)], audit(origin(), folder)), "Sources")
-    assert lines[0] == "direct available; linux_amd64 available"
-    assert lines[1] == "  list of 1 zh hashes, complete, signed by 89ABCDEF01234567"
+    assert lines[0] == "registry.example.test (origin registry) available; linux_amd64 available"
+    assert lines[1] == "  list of 1 zh hash, complete, signed by 89ABCDEF01234567"
     assert lines[2] == "mirror (network mirror) available"
     assert lines[-1] == "overall: signed"
     unsigned = section(review_of([locked(*RIGHT)], audit(origin_with(LINUX, authenticated=False))), "Sources")
-    assert unsigned[1] == "  list of 1 zh hashes, complete, not authenticated"
+    assert unsigned[1] == "  list of 1 zh hash, complete, not authenticated"
     (signed_list,) = origin().lists
     partly = replace(origin(), lists=(replace(signed_list, complete=False),))
     assert ", not complete, " in section(review_of([locked(*RIGHT)], audit(partly)), "Sources")[1]
@@ -144,7 +144,7 @@ def test_each_source_says_what_it_answered() -> None:
 def test_each_key_says_who_trusts_it_and_what_it_signed(policy: Policy, expected: str) -> None:
     lines = section(well(standards(policy=policy)), "Keys")
     assert lines[0].startswith("0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567  Example Releases")
-    assert lines[1:] == [f"  {expected}", "  SHA256SUMS of direct: good, covers 1 hashes"]
+    assert lines[1:] == [f"  {expected}", "  SHA256SUMS from registry.example.test: good, covers 1 hash"]
 
 
 def test_a_signature_that_is_no_keys_is_told_with_its_issuer() -> None:
@@ -158,8 +158,8 @@ def test_a_signature_that_is_no_keys_is_told_with_its_issuer() -> None:
     )
     said = replace(origin(), signatures=(replace(SIGNATURE, judgements=(bad,)), unknown))
     lines = section(review_of([locked(*RIGHT)], audit(said)), "Keys")
-    assert "  SHA256SUMS of direct: bad signature (no), did not sign it" in lines
-    assert lines[-1] == f"other from direct claims to be signed by unknown key {'F' * 40}"
+    assert "  SHA256SUMS from registry.example.test: bad signature (no), did not sign it" in lines
+    assert lines[-1] == f"other from registry.example.test claims to be signed by unknown key {'F' * 40}"
 
 
 def test_every_hash_has_its_verdict_its_reasons_and_its_evidence() -> None:
@@ -179,7 +179,11 @@ def test_problems_stand_with_their_hint_and_changes_only_once() -> None:
     )
     bare = replace(problem, message="it is bare", hint="", source="")
     review = review_of([locked(*RIGHT)], audit(replace(origin(), problems=(problem, bare))))
-    assert section(review, "Problems") == ["warning: it is odd (direct)", "  → look", "warning: it is bare"]
+    assert section(review, "Problems") == [
+        "warning: it is odd (registry.example.test)",
+        "  → look",
+        "warning: it is bare",
+    ]
     assert "Problems" not in told(swapped())
 
 
@@ -200,7 +204,7 @@ def test_the_exit_code_is_explained() -> None:
         "0 for the lock file: passed",
     ]
     (open_question,) = [line for line in section(half_answered(), "Exit code") if line.startswith("  ? ")]
-    assert open_question.endswith(": direct, darwin_arm64 package: unavailable: status 503")
+    assert open_question.endswith(": registry.example.test, darwin_arm64 package: unavailable: status 503")
 
 
 def test_the_exit_code_of_the_file_may_be_worse_than_that_of_the_provider() -> None:

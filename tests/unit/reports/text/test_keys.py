@@ -47,7 +47,8 @@ def test_the_lines_have_fingerprint_owner_dates_and_what_was_signed() -> None:
         "  ID 89ABCDEF01234567, rsa4096, created 2024-01-02, never expires, valid now",
         "  user ID (unverified): Example Releases <releases@example.test>",
         (
-            "  signed registry.example.test/acme/widget 1.2.3: SHA256SUMS of direct, on 2026-05-01: good"
+            "  signed registry.example.test/acme/widget 1.2.3: SHA256SUMS from registry.example.test, "
+            "on 2026-05-01: good"
             ", key valid at signing time"
         ),
         "    covers 2 hashes",
@@ -147,7 +148,7 @@ def test_a_signature_by_a_key_that_nobody_offered_stands_beside_the_keys_that_we
     assert (found.issuers, found.offered) == ((SUBKEY,), (KEY.fingerprint, OTHER.fingerprint))
     assert list(format_unknown_issuers([found])) == [
         "",
-        "Unknown issuer: SHA256SUMS of registry.example.test/acme/widget 1.2.3 at direct",
+        "Unknown issuer: SHA256SUMS of registry.example.test/acme/widget 1.2.3 at registry.example.test",
         "  signed by " + " ".join(["FFFF"] * 10),
         "  published key: 0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567",
         "  published key: " + " ".join(["9999"] * 10),

@@ -98,7 +98,9 @@ def test_hashes_that_stay_open_for_the_same_reason_are_told_together() -> None:
 
 def test_a_package_that_did_not_come_is_named_with_its_platform() -> None:
     origin = answer(ORIGIN, packages=[package(DARWIN, outcome=Outcome.NO_ANSWER, detail="503")], platforms=[DARWIN])
-    assert any("direct, darwin_arm64 package: unavailable: 503" in line for line in told(zh("a"), origin=origin))
+    assert any(
+        "registry.example.test, darwin_arm64 package: unavailable: 503" in line for line in told(zh("a"), origin=origin)
+    )
 
 
 def test_new_hashes_are_a_count_and_the_command_that_adds_them() -> None:

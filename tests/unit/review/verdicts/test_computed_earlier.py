@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from builders.audits import LINUX, ORIGIN, computed, h1, zh
+from builders.audits import LINUX, computed, h1, zh
 from msgspec.structs import replace
 
 from lockwarden.core.reports.json.observations import ComputedLocallyJson
@@ -18,7 +18,7 @@ def test_cached_hash_reason_includes_the_date() -> None:
     reason = describe_observation(h1("a"), EARLIER, sufficient=True, contradiction="")
     assert "2026-03-04" in reason.text
     assert str(LINUX) in reason.text
-    assert ORIGIN.id in reason.text
+    assert "origin registry" in reason.text
     assert "not downloaded again" in reason.text
     assert reason.evidence[-1] == f"archive {zh('a')}"
     assert "2026" not in describe_observation(h1("a"), TODAY, sufficient=True, contradiction="").text

@@ -42,7 +42,7 @@ def told(observation: Observation, *, counts: bool = True, contradiction: str = 
         (trusted(LINUX), "listed by the trusted mirror mirror"),
         (listed(LINUX), "listed by mirror for linux_amd64 (not proof of authenticity)"),
         (listed(), "listed by mirror (not proof of authenticity)"),
-        (computed(LINUX), "computed locally from the linux_amd64 package (source: direct)"),
+        (computed(LINUX), "computed locally from the linux_amd64 package (source: the origin registry)"),
         (
             computed(LINUX, source=FOLDER, basis=Basis.DIRECTORY),
             "computed locally from the linux_amd64 directory (source: folder)",

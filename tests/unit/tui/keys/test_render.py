@@ -75,7 +75,7 @@ def test_a_good_key_is_valid_now_and_was_valid_when_it_signed() -> None:
     assert "created             2024-01-02" in text
     assert "expires             2031-01-02" in text
     assert "valid now           ✓ yes" in text
-    assert "✓ acme/kiln 2.2.0: good signature, on SHA256SUMS from direct" in text
+    assert "✓ acme/kiln 2.2.0: good signature, on SHA256SUMS from registry.opentofu.org" in text
     assert "signed on 2025-03-01, key valid at that time  covers 2 hashes" in text
     assert zh("a").text in text
 
@@ -85,7 +85,10 @@ def test_a_key_that_expired_after_signing_was_valid_then_and_is_not_now() -> Non
     text = told(EXPIRED, signing(SignatureState.EXPIRED_KEY, detail=detail))
 
     assert "valid now           ! no, expired: the key expired on 2025-12-31" in text
-    assert "! acme/kiln 2.2.0: expired key, the key expired on 2025-12-31, on SHA256SUMS from direct" in text
+    assert (
+        "! acme/kiln 2.2.0: expired key, the key expired on 2025-12-31, on SHA256SUMS from registry.opentofu.org"
+        in " ".join(text.split())
+    )
     assert "signed on 2025-03-01, key valid at that time" in text
     assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY))[1] == "  FCAC63569E8F3F24  expired, signed 1"
 
@@ -115,7 +118,10 @@ def test_a_revoked_key_says_why(reason: str) -> None:
     text = told(REVOKED, signing(SignatureState.REVOKED, detail=reason, hashes=frozenset()))
 
     assert f"valid now           ✗ no, revoked{': ' if reason else ''}{reason}\n" in text
-    assert f"✗ acme/kiln 2.2.0: revoked key{', ' if reason else ''}{reason}, on SHA256SUMS from direct" in text
+    assert (
+        f"✗ acme/kiln 2.2.0: revoked key{', ' if reason else ''}{reason}, on SHA256SUMS from registry.opentofu.org"
+        in text
+    )
     assert row(REVOKED, signing(SignatureState.REVOKED))[0].startswith("✗ ")
 
 
@@ -138,7 +144,7 @@ def test_of_two_keys_one_signed_and_the_other_was_merely_offered() -> None:
     offered = signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="", signed_at=None, hashes=frozenset())
 
     lines = told(key(), offered).splitlines()
-    assert "· acme/kiln 2.2.0: key is published, but did not sign SHA256SUMS from direct" in lines
+    assert "· acme/kiln 2.2.0: key is published, but did not sign SHA256SUMS from registry.opentofu.org" in lines
     assert row(key(), offered)[1] == "  FCAC63569E8F3F24  no signatures"
     assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  signed 1"
 
@@ -147,7 +153,7 @@ def test_bad_signature_is_not_attributed_to_the_key() -> None:
     bad = signing(SignatureState.BAD, valid_when_signed=False, hashes=frozenset())
     text = told(key(), bad)
 
-    assert "✗ acme/kiln 2.2.0: bad signature, on SHA256SUMS from direct" in text
+    assert "✗ acme/kiln 2.2.0: bad signature, on SHA256SUMS from registry.opentofu.org" in text
     assert "signed on" not in text
     assert row(key(), bad)[1] == "  FCAC63569E8F3F24  no signatures"
 
@@ -224,7 +230,10 @@ def test_unknown_issuer_is_shown_with_the_published_keys() -> None:
     )
     text = render_unknown_issuer_detail(stranger, 100).plain
 
-    assert "✗ SHA256SUMS of acme/kiln 2.2.0 at direct is signed by a key that the registry does not publish" in text
+    assert (
+        "✗ SHA256SUMS of acme/kiln 2.2.0 at registry.opentofu.org is signed by a key that the registry does not publish"
+        in " ".join(text.split())
+    )
     assert "claimed issuer      0B5E 7C9F" in text
     assert f"published key       {GROUPED}" in text
     assert "published key       none" in render_unknown_issuer_detail(replace(stranger, offered=()), 100).plain

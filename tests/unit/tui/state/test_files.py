@@ -203,7 +203,7 @@ def test_progress_is_counted_once_for_each_release_and_told_for_each_file() -> N
     assert (now.progress.done, now.progress.total, now.progress.retries) == (1, 4, 1)
     own = now.session.progress
     assert (own.done, own.total) == (1, 3)
-    assert own.get_provider(TIME.address).summary == "querying direct"
+    assert own.get_provider(TIME.address).summary == "querying registry.opentofu.org"
     old = files.select_file(now, OLD).session.progress
     assert old.get_provider(TIME_OLD.address).summary == "waiting"
     assert files.select_file(now, BROKEN).session.progress.total == 0

@@ -59,7 +59,7 @@ def test_at_first_every_provider_waits() -> None:
 
 def test_each_provider_tells_what_it_is_doing_and_how_far_it_is() -> None:
     progress = fold(BEGUN, [LOOKUP])
-    assert progress.get_provider(EDGE.address).summary == "querying direct"
+    assert progress.get_provider(EDGE.address).summary == "querying registry.opentofu.org"
 
     progress = fold(progress, [received(500, 1000)])
     assert progress.get_provider(EDGE.address).summary == "linux_amd64 50%"
