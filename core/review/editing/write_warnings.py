@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from lockwarden.core.coverage.matrix import CoverageMatrix, collect_release_platforms
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.evidence.observations import OtherSignature
-from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.evidence.source_answers import Audit, Problem, format_source
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.changes.kinds import ChangeContext
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
@@ -232,7 +232,7 @@ def _format_targets(sources_by_platform: Mapping[Platform, list[str]]) -> str:
     for platform in sorted(sources_by_platform, key=by_popularity):
         by_sources.setdefault(tuple(sources_by_platform[platform]), []).append(str(platform))
     return "; ".join(
-        f"{', '.join(platforms)} from {' and '.join(sources)}" if sources else ", ".join(platforms)
+        f"{', '.join(platforms)} from {' and '.join(map(format_source, sources))}" if sources else ", ".join(platforms)
         for sources, platforms in by_sources.items()
     )
 

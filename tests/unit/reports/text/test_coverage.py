@@ -41,8 +41,10 @@ def test_only_platforms_that_were_asked_for_are_told_of() -> None:
 
 def test_sources_with_one_reason_share_a_line_with_its_remedy() -> None:
     assert lines(origin_with(LINUX, DARWIN), mirror(LINUX, DARWIN), hashes=LINUX_HASHES) == [
-        "✗ unusable on darwin_arm64 from registry.example.test, mirror: "
-        "hashes are locked only for other platforms: linux_amd64",
+        (
+            "✗ unusable on darwin_arm64 from registry.example.test, mirror: "
+            "hashes are locked only for other platforms: linux_amd64"
+        ),
         "  → review the package, then add its hashes with `lockwarden lock --platform darwin_arm64`",
     ]
 

@@ -69,7 +69,7 @@ def test_keeping_only_the_planted_hash_needs_a_confirmation_and_names_where_init
 
     assert told(decided) == [
         (Consequence.ONLY_UNVERIFIED, "only 1 unverified hash would remain"),
-        (Consequence.INIT_FAILS, "`init` would start to fail on linux_amd64, darwin_arm64 from direct"),
+        (Consequence.INIT_FAILS, "`init` would start to fail on linux_amd64, darwin_arm64 from the origin registry"),
     ]
     assert list_unprotected_providers(collect_write_warnings(decided))
 
@@ -97,7 +97,9 @@ def test_what_nobody_vouched_for_before_strips_nothing() -> None:
 def test_newly_failing_platform_is_reported() -> None:
     decided = deciding(OWN, drop=(zh(str(DARWIN)), h1(str(DARWIN))))
 
-    assert told(decided) == [(Consequence.INIT_FAILS, "`init` would start to fail on darwin_arm64 from direct")]
+    assert told(decided) == [
+        (Consequence.INIT_FAILS, "`init` would start to fail on darwin_arm64 from the origin registry")
+    ]
     assert list_unprotected_providers(collect_write_warnings(decided)) == ()
 
 
@@ -119,7 +121,7 @@ def test_chain_is_reported_as_a_whole() -> None:
     ]
     assert (
         Consequence.INIT_FAILS,
-        "`init` would start to fail on linux_amd64 from mirror; darwin_arm64 from direct",
+        "`init` would start to fail on linux_amd64 from mirror; darwin_arm64 from the origin registry",
     ) in told(deciding(locked, drop=dropped, known=together))
 
 
@@ -132,7 +134,10 @@ def test_removing_listed_hash_may_break_init() -> None:
     assert told(deciding(locked, drop=(windows,), known=known)) == [
         (
             Consequence.INIT_FAILS,
-            "`init` may fail on windows_amd64 from direct: none of the hashes listed there would remain locked",
+            (
+                "`init` may fail on windows_amd64 from the origin registry: "
+                "none of the hashes listed there would remain locked"
+            ),
         )
     ]
 
