@@ -18,7 +18,7 @@ def commit_previous_versions(world: DemoWorld, *, search_path: str) -> None:
     world.lock_file.write_bytes(render_demo_lock_file(map(_build_previous_entry, world.scenarios)).encode())
     try:
         for arguments in (("init", "-b", "main"), ("add", world.lock_file.name), ("commit", "-m", "Lock providers")):
-            subprocess.run((*git, *arguments), cwd=directory, env=environ, check=True, capture_output=True, timeout=30)  # noqa: S603
+            subprocess.run((*git, *arguments), cwd=directory, env=environ, check=True, capture_output=True, timeout=30)
     except (OSError, subprocess.SubprocessError):
         shutil.rmtree(directory / ".git", ignore_errors=True)
     finally:

@@ -95,7 +95,7 @@ class FilesScreen(BaseScreen):
         title = self.query_one("#title", AuditProgress)
         title.title = f"{len(files.sessions):,} lock files"
         title.progress = files.progress
-        title.base_label = files.session.base or format_base_label(files.session)
+        title.base_label = format_base_label(files.session)
         title.sources = tuple(ref.id for ref in name_sources(files.session.sources))
         self.query_one(FileList).show(files)
         summary_key = (files.sessions, files.progress.phase, files.status_filter, files.changes_only)

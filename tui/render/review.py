@@ -77,10 +77,11 @@ def _render_notice(session: Session) -> Content:
 def format_base_label(session: Session) -> str:
     """Name the base revision, or both sides of a merge, abbreviating full commit IDs."""
     if session.review is not None and session.review.context.view_only:
-        return "HEAD (uncommitted)"
+        return "uncommitted"
     sides = () if session.review is None else session.review.context.sides
     names = [side.name for side in sides] or [session.base]
-    return " and ".join(name[:_SHORT_COMMIT_LENGTH] if _COMMIT.fullmatch(name) else name for name in names)
+    revisions = " and ".join(name[:_SHORT_COMMIT_LENGTH] if _COMMIT.fullmatch(name) else name for name in names)
+    return revisions and f"against {revisions}"
 
 
 def _format_retry_hint(session: Session) -> str:

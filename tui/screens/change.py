@@ -13,7 +13,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.changes import render_bump, render_head_file_errors
 from lockwarden.tui.render.prose import render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
-from lockwarden.tui.render.styles import REMOVED, SEVERITIES
+from lockwarden.tui.render.styles import REMOVED, SEVERITIES, WAITING
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
@@ -56,6 +56,8 @@ def _render_summary(review: Review, width: int) -> Iterator[Content]:
         yield from wrap_hanging(Content(""), name, width)
         bumps = find_bumps(provider, review.context.sides)
         lines = [line for bump in bumps for line in render_bump(bump, width - 2, key_hint=False)]
+        if provider.is_pending:
+            lines += render_message(WAITING, "not audited yet when this diff was opened", width - 2)
         for change in provider.changes:
             if not (bumps and change.kind is ChangeKind.UPGRADE):
                 lines += render_message(SEVERITIES[change.severity], change.message, width - 2)

@@ -32,7 +32,7 @@ class AuditProgress(Widget):
     note: reactive[str] = reactive("")
     """Text appended to the title, such as the read-only marker."""
     base_label: reactive[str] = reactive("")
-    """The base revision, or an empty string for none."""
+    """Describes the comparison, such as "against main", or an empty string for none."""
     sources: reactive[tuple[str, ...]] = reactive(())
     progress: reactive[Progress] = reactive(Progress())
 
@@ -55,7 +55,7 @@ class AuditProgress(Widget):
         if not self.base_label:
             return Content.styled(self._shorten_title(available), "bold")
         revision = shorten(
-            f"against {self.base_label}",
+            self.base_label,
             max(0, available - 2 - min(_MIN_PATH_WIDTH, measure_width(self.title + self.note))),
         )
         path = self._shorten_title(available - measure_width(revision) - 2 if revision else available)

@@ -91,6 +91,9 @@ class Screen:
             assert time.monotonic() < deadline, self.shown()[begin:]
         return self.shown()[begin:]
 
+    def asks_before_leaving(self) -> bool:
+        return not self._browser.value("window.dispatchEvent(new Event('beforeunload', {cancelable: true}))")
+
     def drop(self) -> None:
         """Drop the selected hash; what was on the screen only for a moment nobody has seen.
 
@@ -112,7 +115,6 @@ def opened(address: str) -> Iterator[Screen]:
         browser.open(address)
         screen = Screen(browser)
         screen.after("", b"3/3 providers")
-        browser.value("document.querySelector('textarea').focus()")
         yield screen
         own = urlsplit(address).netloc
         assert [
@@ -125,7 +127,9 @@ def test_it_opens_and_decides_and_writes_where_it_may(workspace: Workspace, lock
     before = planted(workspace.lock_file)
     with serving(lockwarden, workspace.folder, "--write") as address, opened(address) as screen:
         assert b"Failed" in screen.shown()
+        assert not screen.asks_before_leaving()
         screen.drop()
+        assert screen.asks_before_leaving()
         screen.after("w", b"drops 1 in 1 provider")
         screen.after("right", b"\x1b[")
         screen.after("enter", b"wrote")

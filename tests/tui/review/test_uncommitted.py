@@ -1,0 +1,69 @@
+"""Review uncommitted changes in a real repository."""
+
+import os
+from datetime import UTC, datetime
+from pathlib import Path
+
+from builders.reading import SECOND_READER, read
+from fakes.driving import Driver, drive
+from fakes.git_commands import git
+from fakes.pull_request import NULL, POLICY, base, change_app, changed
+from msgspec.structs import replace
+
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.uncommitted import UncommittedContextFinder
+from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.state.review_state import get_visible_providers
+
+
+def build_app(root: Path, *names: str) -> LockwardenApp:
+    """Commit a policy and lock files, then modify the first lock file and delete the policy."""
+    paths = tuple(root / name / ".terraform.lock.hcl" for name in names)
+    for path in paths:
+        path.parent.mkdir()
+        path.write_bytes(base().data if path == paths[0] else changed().data)
+    (root / ".lockwarden.hcl").write_bytes(POLICY)
+    git(root, "init", "--quiet")
+    git(root, "add", "--all")
+    git(root, "-c", "user.name=Ada", "-c", "user.email=ada@example.test", "commit", "--quiet", "--message", "Lock")
+    paths[0].write_bytes(changed().data)
+    (root / ".lockwarden.hcl").unlink()
+    store = UncommittedContextFinder(
+        environ={"PATH": os.environ["PATH"]}, directory=root, now=lambda: datetime(2026, 6, 1, tzinfo=UTC), second_reader=SECOND_READER
+    )
+    return LockwardenApp(replace(change_app(against="").setup, paths=paths, load=read, save=save_lock_file, store=store))
+
+
+def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
+    async def scenario(driver: Driver) -> None:
+        assert "uncommitted" in driver.lines[0]
+        assert "s Sources" in driver.lines[-1]
+        assert "would fail" in driver.prose
+        assert not driver.review.context.policy.keys_for(NULL.address)
+        assert len(get_visible_providers(driver.state, driver.review)) == 5
+        await driver.press("v")
+        assert len(get_visible_providers(driver.state, driver.review)) == 6
+        await driver.press("d")
+        assert "different signing key" in driver.prose
+        await driver.press("escape")
+        driver.review_screen.go_to(NULL.address)
+        await driver.handled()
+        dropped = driver.row.hash.text
+        await driver.press("space", "w")
+        assert "the last h1" in driver.prose
+        await driver.press("y")
+        await driver.settle()
+        assert dropped not in driver.app.files.current.read_text()
+
+    drive(build_app(tmp_path, "prod"), scenario, size=(80, 24))
+
+
+def test_file_list_opens_on_the_modified_files(tmp_path: Path) -> None:
+    async def scenario(driver: Driver) -> None:
+        assert [path.parent.name for path in driver.app.files.listed] == ["prod"]
+        await driver.press("v")
+        assert len(driver.app.files.listed) == 2
+        await driver.press("d")
+        await driver.until_shown("5 providers changed")
+
+    drive(build_app(tmp_path, "prod", "dev"), scenario)

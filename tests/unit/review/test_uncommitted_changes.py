@@ -1,0 +1,99 @@
+"""The view of uncommitted changes, bump summaries and write warnings against HEAD."""
+
+import pytest
+from builders.reading import parse
+from fakes import pull_request
+from fakes.pull_request import AMD, ANVIL, ARM, BASE, GAUGE, NULL, SIGNAL, WINDOWS
+from fakes.lock_files import HEADER, MADE_UP, block, signed
+from fakes.releases import audit, origin, release
+
+from lockwarden.core.reports.model.diffs import Sign, compute_diff
+from lockwarden.core.review.bumps import find_bumps
+from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.decisions import Decision, Decisions, HashKey
+from lockwarden.core.review.editing.write_warnings import Consequence, collect_write_warnings
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.signers.archive_signers import find_archive_signers
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.tui.render.changes import describe_head_rejection, render_bump
+
+
+def attach_head(review: Review) -> Review:
+    return review.with_context(review.context.with_committed(pull_request.held().context, review.lock_file.data))
+
+
+def test_view_keeps_the_working_tree_policy_and_every_exit_code() -> None:
+    plain = pull_request.held(against="").with_context(ReviewContext())
+    view = attach_head(plain)
+    assert view.changed
+    assert view.context.policy is plain.context.policy
+    assert [provider.exit_code for provider in view.providers] == [provider.exit_code for provider in plain.providers]
+    swap = view.get_provider(GAUGE.address).changes[0]
+    assert (swap.kind.code, swap.severity) == (ProblemCode.CHANGE_HASHES_SWAPPED, Severity.WARNING)
+    assert describe_head_rejection(view)
+    assert not view.context.without_view().has_base
+
+
+def test_explicit_base_and_unmodified_file_have_no_view() -> None:
+    assert not attach_head(pull_request.held(against=BASE)).context.view_only
+    assert not ReviewContext().with_committed(pull_request.held().context, pull_request.base().data).has_base
+
+
+@pytest.mark.parametrize(
+    ("base", "has_head", "expected"),
+    [("", True, Consequence.FAILS_AGAINST_HEAD), ("", False, Consequence.RULE_BROKEN), (BASE, True, Consequence.RULE_BROKEN)],
+)
+def test_dropping_the_last_h1_warns_once(base: str, has_head: bool, expected: Consequence) -> None:
+    review = pull_request.held(against=base)
+    review = attach_head(review) if has_head else review
+    review = review.with_decisions(Decisions({HashKey.from_hash(NULL.address, NULL.h1(AMD)): Decision.DROP}))
+    assert [warning.consequence for warning in collect_write_warnings(review) if warning.provider == NULL.address] == [expected]
+
+
+def test_uncommitted_approval_and_remaining_errors_warn() -> None:
+    store = pull_request.keeper(approvals=pull_request.record(ANVIL, MADE_UP))
+    warnings = collect_write_warnings(attach_head(pull_request.held(store, against="")))
+    assert {(warning.provider, warning.consequence) for warning in warnings} == {
+        (ANVIL.address, Consequence.FAILS_AGAINST_HEAD),
+        (GAUGE.address, Consequence.FAILS_AGAINST_HEAD),
+        (pull_request.KILN.address, Consequence.STILL_FAILS),
+    }
+
+
+@pytest.mark.parametrize(
+    ("audited", "expected"),
+    [
+        (True, ("same signing key", f"lost {WINDOWS}", f"gained {ARM}")),
+        (False, ("no verified GPG signature on 3.0.0", "unknown for 3.0.0")),
+    ],
+)
+def test_bump_reports_only_what_is_known(audited: bool, expected: tuple[str, ...]) -> None:
+    old = release(str(ANVIL.address), "3.0.0", platforms=(AMD, WINDOWS), signing=ANVIL.key)
+    lock_file = parse((HEADER + block(str(old.address), "3.0.0", [*signed(old), old.h1(AMD)])).encode(), path="old")
+    side = BaseSide(name="HEAD", commit="0" * 40, lock_file=lock_file, audits=(audit(old, origin(old)),) * audited)
+    review = pull_request.held().with_context(ReviewContext(sides=(side,)))
+    (bump,) = find_bumps(review.get_provider(ANVIL.address), (side,))
+    text = " ".join(line.plain for line in render_bump(bump, 200))
+    assert [part for part in expected if part not in text] == []
+
+
+def test_bump_compares_signers() -> None:
+    review = pull_request.held()
+    (bump,) = find_bumps(review.get_provider(SIGNAL.address), review.context.sides)
+    assert (bump.old.signers, bump.new.signers) == ({pull_request.FORMER}, {pull_request.BUILDS})
+    assert find_bumps(review.get_provider(NULL.address), review.context.sides) == ()
+
+
+def test_only_computed_h1_hashes_have_archive_signers() -> None:
+    rows = pull_request.held().get_provider(ANVIL.address).rows
+    signers = {row.hash: keys for row in rows if (keys := find_archive_signers(row, rows))}
+    assert signers == dict.fromkeys((ANVIL.h1(AMD), ANVIL.h1(ARM)), (pull_request.BUILDS[-16:],))
+
+
+def test_hunk_names_the_changed_provider_and_not_its_neighbour() -> None:
+    before = pull_request.base().data
+    for after in (before.replace(b"0.3.7", b"0.3.8"), before.replace(GAUGE.h1(AMD).text.encode(), b"h1:x")):
+        (header,) = (line.text for line in compute_diff(before, after) if line.sign is Sign.HUNK)
+        assert header.endswith(f"@@ {GAUGE.address}")
