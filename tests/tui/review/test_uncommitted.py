@@ -29,9 +29,14 @@ def build_app(root: Path, *names: str) -> LockwardenApp:
     paths[0].write_bytes(changed().data)
     (root / ".lockwarden.hcl").unlink()
     store = UncommittedContextFinder(
-        environ={"PATH": os.environ["PATH"]}, directory=root, now=lambda: datetime(2026, 6, 1, tzinfo=UTC), second_reader=SECOND_READER
+        environ={"PATH": os.environ["PATH"]},
+        directory=root,
+        now=lambda: datetime(2026, 6, 1, tzinfo=UTC),
+        second_reader=SECOND_READER,
     )
-    return LockwardenApp(replace(change_app(against="").setup, paths=paths, load=read, save=save_lock_file, store=store))
+    return LockwardenApp(
+        replace(change_app(against="").setup, paths=paths, load=read, save=save_lock_file, store=store)
+    )
 
 
 def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:

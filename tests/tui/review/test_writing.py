@@ -69,7 +69,7 @@ def test_what_strips_protection_is_told_first_and_asked_once_more_by_name() -> N
         await d.press("right", "enter")
         assert d.shows(ConfirmScreen)
         assert "Remove checksum protection from corp/edge" in d.prose
-        assert "Write corp/edge without protection" in d.prose
+        assert "Write unprotected (y)" in d.prose
         await d.press("enter")
         await d.settle()
         assert not disk.saved

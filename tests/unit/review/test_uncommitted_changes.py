@@ -3,8 +3,8 @@
 import pytest
 from builders.reading import parse
 from fakes import pull_request
-from fakes.pull_request import AMD, ANVIL, ARM, BASE, GAUGE, NULL, SIGNAL, WINDOWS
 from fakes.lock_files import HEADER, MADE_UP, block, signed
+from fakes.pull_request import AMD, ANVIL, ARM, BASE, GAUGE, NULL, SIGNAL, WINDOWS
 from fakes.releases import audit, origin, release
 
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
@@ -43,13 +43,19 @@ def test_explicit_base_and_unmodified_file_have_no_view() -> None:
 
 @pytest.mark.parametrize(
     ("base", "has_head", "expected"),
-    [("", True, Consequence.FAILS_AGAINST_HEAD), ("", False, Consequence.RULE_BROKEN), (BASE, True, Consequence.RULE_BROKEN)],
+    [
+        ("", True, Consequence.FAILS_AGAINST_HEAD),
+        ("", False, Consequence.RULE_BROKEN),
+        (BASE, True, Consequence.RULE_BROKEN),
+    ],
 )
 def test_dropping_the_last_h1_warns_once(base: str, has_head: bool, expected: Consequence) -> None:
     review = pull_request.held(against=base)
     review = attach_head(review) if has_head else review
     review = review.with_decisions(Decisions({HashKey.from_hash(NULL.address, NULL.h1(AMD)): Decision.DROP}))
-    assert [warning.consequence for warning in collect_write_warnings(review) if warning.provider == NULL.address] == [expected]
+    assert [warning.consequence for warning in collect_write_warnings(review) if warning.provider == NULL.address] == [
+        expected
+    ]
 
 
 def test_uncommitted_approval_and_remaining_errors_warn() -> None:
