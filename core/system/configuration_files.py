@@ -6,6 +6,7 @@ Symlinks are followed if they stay inside the root, as is common for a shared `v
 import functools
 import os
 import stat
+from itertools import islice
 from pathlib import Path
 
 from lockwarden.core.system.safe_open import open_to_read
@@ -31,7 +32,7 @@ def read_requirements_from_disk(
     """
     limits = limits or ConfigurationLimits()
     root = Path(os.path.realpath(directory))
-    files = DirectoryFiles(within, limits)
+    files = _OutlineFiles(within, limits)
 
     @functools.cache
     def load_manifest() -> InstalledFinder:
@@ -57,6 +58,8 @@ class DirectoryFiles:
         self.within = within
         self._limits = limits
         self._budget = ReadBudget(limits)
+        self._regular_files: set[str] = set()
+        """Listed files that are not symlinks, so their paths need not be resolved again."""
 
     def resolve(self, path: Path) -> Path:
         """Normalize a path and then resolve symlinks, as the clients do. An invalid path is only normalized."""
@@ -74,12 +77,14 @@ class DirectoryFiles:
         """List a directory, or return None if it is missing. Raises UnreadableProblem."""
         try:
             real = Path(os.path.realpath(path))
-            if real != self.within and self.within not in real.parents:
+            if not self._contains(real):
                 if os.path.lexists(path):
                     raise UnreadableProblem(f"{path.name} is outside the repository")
                 return None
             with os.scandir(real) as entries:
-                names = [entry.name for entry, _ in zip(entries, range(self._limits.names + 1), strict=False)]
+                listed = list(islice(entries, self._limits.names + 1))
+            names = [entry.name for entry in listed]
+            self._regular_files.update(entry.path for entry in listed if entry.is_file(follow_symlinks=False))
         except (FileNotFoundError, NotADirectoryError):
             return None
         except (OSError, ValueError) as error:
@@ -100,14 +105,32 @@ class DirectoryFiles:
         except ValueError as error:  # A NUL or a lone surrogate.
             raise UnreadableProblem("invalid path") from error
 
+    def _contains(self, path: Path) -> bool:
+        return path.parts[: len(self.within.parts)] == self.within.parts
+
     def _read(self, path: Path) -> bytes | None:
-        real = Path(os.path.realpath(path))
-        if self.within not in real.parents:
-            raise UnreadableProblem("the symlink points outside the repository")
-        if real.is_dir():
-            return None
+        real = path
+        if str(path) not in self._regular_files:
+            real = Path(os.path.realpath(path))
+            if not self._contains(real):
+                raise UnreadableProblem("the symlink points outside the repository")
+            if real.is_dir():
+                return None
         self._budget.count_file()
         with os.fdopen(open_to_read(real, follow=False), "rb") as stream:
             if not stat.S_ISREG(os.fstat(stream.fileno()).st_mode):
                 raise UnreadableProblem("not a regular file")
             return self._budget.count_bytes(stream.read(self._limits.file_bytes + 1))
+
+
+class _OutlineFiles(DirectoryFiles):
+    """Parses only what affects requirements, and identical files only once."""
+
+    def parse_file(self, path: Path) -> Body | None:
+        data = self.read(path)
+        return None if data is None else _parse_outline(data, path.name)
+
+
+@functools.lru_cache(maxsize=128)
+def _parse_outline(data: bytes, name: str) -> Body:
+    return parse_configuration(data, name, outline=True)

@@ -7,6 +7,7 @@ from msgspec import Struct
 
 from lockwarden.core.tfconfig.editing import parse_body
 from lockwarden.core.tfconfig.names import is_json
+from lockwarden.core.tfconfig.native_parser import parse_native_body
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 
 
@@ -30,12 +31,14 @@ class DirectoryListing(Struct, frozen=True, kw_only=True):
     """False if the listing was truncated at the limit."""
 
 
-def parse_configuration(data: bytes, name: str) -> Body:
+def parse_configuration(data: bytes, name: str, *, outline: bool = False) -> Body:
     """Parse a file, choosing the syntax by its name. Raises UnreadableProblem."""
     try:
         text = data.decode()
     except UnicodeDecodeError as error:
         raise UnreadableProblem("the file is not valid UTF-8") from error
+    if outline and name.endswith((".tf", ".tofu")):
+        return parse_native_body(text, outline=True)
     return parse_body(text, in_json=is_json(name))
 
 

@@ -28,6 +28,16 @@ _TOKEN: Final = re.compile(
     )""",
     re.VERBOSE,
 )
+_SIMPLE_STRING: Final = r'''"(?:[^"\\$%\n]++|\\.|\$\{[^{}"\#/<]*+\})*+"'''
+_OUTLINE_ARGUMENT: Final = r"[ \t]*+(?:provider|source|version|alias)[ \t]*+=(?![=>])"
+_SKIPPABLE: Final = re.compile(
+    rf"""(?:
+        [^{{}}"\#/<\n]++ | \n(?!{_OUTLINE_ARGUMENT}) | {_SIMPLE_STRING} | (?:\#|//)[^\n]*+
+      | \{{(?:[^{{}}"\#/<]++|{_SIMPLE_STRING})*+\}}
+    )*+""",
+    re.VERBOSE,
+)
+"""Text that cannot end a block or start an argument that affects provider requirements."""
 _QUOTED: Final = re.compile(r'[^"\\$%\r\n]++|\\[^\r\n]|\$\$\{|%%\{|[$%](?!\{)')
 _IN_HEREDOC: Final = re.compile(r"[^$%\n]++|\$\$\{|%%\{|[$%](?!\{)|\n")
 _ESCAPE: Final = re.compile(r"\\(?:u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|(.))|\$\$\{|%%\{", re.DOTALL)
@@ -49,6 +59,9 @@ class ConfigTokenKind(StrEnum):
     MARK = "mark"
     OPERATOR = "operator"
     END = "end"
+
+
+_KINDS: Final = {kind.value: kind for kind in ConfigTokenKind}
 
 
 class ConfigToken(NamedTuple):
@@ -78,7 +91,7 @@ class ConfigScanner:
             match = _TOKEN.match(self._text, self._position)
             if match is None:
                 raise self.build_error("unexpected character")
-            kind = "heredoc" if match["heredoc"] else match.lastgroup or ""
+            kind = match.lastgroup or ""
             self._position = match.end()
             match kind:
                 case "comment":
@@ -88,7 +101,7 @@ class ConfigScanner:
                 case "heredoc":
                     return self._scan_heredoc(match["anchor"], depth)
                 case _:
-                    return ConfigToken(ConfigTokenKind(kind), match[kind])
+                    return ConfigToken(_KINDS[kind], match[kind])
 
     def build_error(self, message: str) -> UnreadableProblem:
         return UnreadableProblem(message, line=self.line)
@@ -114,6 +127,36 @@ class ConfigScanner:
         self._position = start
         self._skip_expression(0)
         return self._position
+
+    def match_ahead(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+        return pattern.match(self._text, self._position)
+
+    def seek(self, position: int) -> None:
+        self._position = position
+
+    def skim_body(self) -> list[int] | None:
+        """Skip past the end of the block just opened, and return the offsets of the arguments that an outline needs.
+
+        Returns None without moving if an argument may start in the middle of a line.
+        """
+        text, start = self._text, self._position
+        if not text.startswith(("\n", "\r\n"), start):
+            return None
+        offsets, depth = [], 1
+        while depth and (skipped := _SKIPPABLE.match(text, self._position)):
+            self._position = skipped.end()
+            character = text[self._position : self._position + 1]
+            if not character or text.startswith("/*", self._position):
+                self._position = start
+                return None
+            if character in "{}\n":
+                self._position += 1
+                depth += (character == "{") - (character == "}")
+                if character == "\n" and depth == 1:
+                    offsets.append(self._position)
+            else:
+                self.next()
+        return offsets
 
     def enter(self, depth: int) -> int:
         """Return the next nesting depth. Raises UnreadableProblem past the limit."""

@@ -1,6 +1,7 @@
 """Classify configuration files by name."""
 
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import Final
 
 from lockwarden.core.values.clients import Client
@@ -40,6 +41,7 @@ def _get_tofu_name(name: str) -> str:
     return f"{name.removesuffix(extension)}{extension.replace('.tf', '.tofu', 1)}" if ".tofu" not in extension else ""
 
 
+@lru_cache(maxsize=4096)
 def _get_extension(name: str) -> str:
     return max(
         (extension for extension in _EXTENSIONS if name.endswith(extension) and name != extension), key=len, default=""

@@ -4,6 +4,7 @@ Other expressions are skipped by matching brackets and are not validated. A clie
 parses here, but it never finds different blocks or attributes.
 """
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -12,19 +13,28 @@ from lockwarden.core.tfconfig.syntax import COMPUTED, Attribute, Block, Body, Re
 
 _CLOSING: Final = {"{": "}", "[": "]", "(": ")"}
 _CLOSES: Final = frozenset(_CLOSING.values())
+_SKIMMED_HEADER: Final = re.compile(
+    r"(?:[ \t\r\n]++|(?:#|//)[^\n]*+)*+(resource|data|module|provider|variable|output|locals|moved)"
+    r'(?: "([\w-]+)")?(?: "([\w-]+)")? \{'
+)
+_IRRELEVANT_BLOCKS: Final = frozenset({"variable", "output", "locals", "moved"})
 
 
-def parse_native_body(text: str) -> Body:
-    """Return the file's top-level body. Raises UnreadableProblem."""
-    return _Parser(ConfigScanner(text)).parse()
+def parse_native_body(text: str, *, outline: bool = False) -> Body:
+    """Return the file's top-level body. Raises UnreadableProblem.
+
+    An `outline` is much faster to parse, but may omit anything that does not affect provider requirements.
+    """
+    return _Parser(ConfigScanner(text), outline=outline).parse()
 
 
 class _Parser:
     """A recursive descent parser with one token of lookahead."""
 
-    def __init__(self, scanner: ConfigScanner) -> None:
+    def __init__(self, scanner: ConfigScanner, *, outline: bool) -> None:
+        self._outline = outline
         self._scanner = scanner
-        self._token = scanner.next()
+        self._token = ConfigToken(ConfigTokenKind.NEWLINE, "")
 
     def parse(self) -> Body:
         body = self._parse_body(0)
@@ -37,6 +47,8 @@ class _Parser:
         attributes: list[Attribute] = []
         blocks: list[Block] = []
         while True:
+            if self._outline and not depth and self._token.kind is ConfigTokenKind.NEWLINE:
+                blocks += self._skim_blocks()
             while self._token.kind is ConfigTokenKind.NEWLINE:
                 self._advance()
             if self._is_at_line_end():
@@ -46,14 +58,40 @@ class _Parser:
             name, line = self._token.value, self._scanner.line
             self._advance()
             if self._is_at("="):
-                start = self._scanner.position
-                value = evaluate_constant([*self._scan_expression(depth)])
-                span = self._scanner.last_string_span if isinstance(value, Text) else None
-                attributes.append(Attribute(name, value, line, span, self._scanner.get_source(start, self._token)))
+                attributes.append(self._parse_attribute(name, depth, line))
             else:
                 blocks.append(self._parse_block(name, depth, line))
             if not self._is_at_line_end():
                 raise self._scanner.build_error("expected a newline")
+
+    def _skim_blocks(self) -> Iterator[Block]:
+        """Yield the outlines of conventionally formatted blocks, up to the first block that needs the full parser."""
+        scanner, newline = self._scanner, self._token
+        while header := scanner.match_ahead(_SKIMMED_HEADER):
+            scanner.seek(header.end())
+            offsets = scanner.skim_body()
+            if offsets is None:
+                scanner.seek(header.start())
+                break
+            if header[1] in _IRRELEVANT_BLOCKS:
+                continue
+            end = scanner.position
+            scanner.seek(header.end())
+            line, attributes = scanner.line, []
+            for offset in offsets:
+                scanner.seek(offset)
+                name = scanner.next().value
+                self._advance()
+                attributes.append(self._parse_attribute(name, 1, scanner.line))
+            scanner.seek(end)
+            yield Block(header[1], tuple(filter(None, header.group(2, 3))), Body(tuple(attributes)), line)
+        self._token = newline
+
+    def _parse_attribute(self, name: str, depth: int, line: int) -> Attribute:
+        start = self._scanner.position
+        value = evaluate_constant([*self._scan_expression(depth)])
+        span = self._scanner.last_string_span if isinstance(value, Text) else None
+        return Attribute(name, value, line, span, self._scanner.get_source(start, self._token))
 
     def _parse_block(self, name: str, depth: int, line: int) -> Block:
         labels: list[str] = []

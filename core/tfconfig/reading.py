@@ -71,18 +71,23 @@ class _ModuleWalker:
         self, files: ConfigurationFiles, client: Client, limits: ConfigurationLimits, cache: ModuleCache
     ) -> None:
         self._within = files.within
+        self._base = files.within
+        """Paths in messages are relative to this directory."""
         self._client = client
         self._limits = limits
         self._files = files
         self._cache = cache
         self._directories: set[Path] = set()
         self._is_certain = True
+        self._is_unit = False
 
     def walk(self, root: Path, find_installed: InstalledFinder) -> ConfigurationRequirements:
-        directory, module = self._read_root(root)
-        if module is None:
+        if self._base == Path("/"):  # There is no repository.
+            self._base = root
+        directory, root_module = self._read_root(root)
+        if root_module is None:
             return ConfigurationRequirements()
-        pending = [(directory, module, "", frozenset({directory}))]
+        pending = [(directory, root_module, "", frozenset({directory}))]
         requirements: set[ProviderRequirement] = set()
         gaps: list[str] = []
         calls = 0
@@ -115,6 +120,8 @@ class _ModuleWalker:
             gaps=tuple(dict.fromkeys(gaps)),
             has_configuration=True,
             directories=frozenset(self._directories - {root}),
+            has_state=root_module.has_state or self._is_unit,
+            configures_providers=root_module.configures_providers,
         )
 
     def _read_root(self, root: Path) -> tuple[Path, Module | None]:
@@ -156,6 +163,7 @@ class _ModuleWalker:
             elif not source_entries:
                 source = self._format_path(local) if local else redact_source(unit.source.value)
                 gaps.append(f"the Terragrunt source {source} is not in the repository")
+        self._is_unit = bool(unit.source or unit.gaps) or any(map(is_configuration, entries))
         entries = source_entries | entries
         for file in unit.generated:
             name = None if file.name is None else os.path.normpath(file.name)
@@ -216,14 +224,14 @@ class _ModuleWalker:
         elif entry.contents is None:
             raise UnreadableProblem("Terragrunt generates it at run time")
         else:
-            body = parse_configuration(entry.contents.encode(errors="replace"), name)
+            body = parse_configuration(entry.contents.encode(errors="replace"), name, outline=True)
             path, offset = entry.path, entry.line
         if body is None:
             return None
         return SourceFile(body=body, path=str(path), line_offset=offset, override=is_override(name), test=is_test(name))
 
     def _locate_gap(self, directory: Path, gap: str) -> str:
-        return gap if directory == self._within else f"{self._format_path(directory)}: {gap}"
+        return gap if directory == self._base else f"{self._format_path(directory)}: {gap}"
 
     def _format_path(self, directory: Path) -> str:
-        return os.path.relpath(directory, self._within)
+        return os.path.relpath(directory, self._base)

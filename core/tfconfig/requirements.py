@@ -40,10 +40,7 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
 
     def parse_constraints(self) -> VersionConstraints | None:
         """Return the constraints, or None if any is computed or invalid."""
-        try:
-            return None if self.constraints is None else VersionConstraints.parse(", ".join(self.constraints))
-        except InvalidVersionError:
-            return None
+        return None if self.constraints is None else _parse_constraints(self.constraints)
 
     @property
     def has_implicit_host(self) -> bool:
@@ -57,6 +54,9 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     has_configuration: bool = False
     directories: frozenset[Path] = frozenset()
     """The directories of the called modules and of Terragrunt's source and includes."""
+    has_state: bool = False
+    """Whether the root has a backend or is a Terragrunt unit."""
+    configures_providers: bool = False
 
     @property
     def is_complete(self) -> bool:
@@ -148,6 +148,8 @@ class Module(Struct, frozen=True, kw_only=True):
     children: tuple[ChildModule, ...]
     own_gaps: tuple[str, ...]
     """Reasons why the requirements may be incomplete even if every child is read."""
+    has_state: bool = False
+    configures_providers: bool = False
 
     @property
     def calls(self) -> tuple[str, ...]:
@@ -199,7 +201,16 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         if (requirement := _build_requirement(source, use, gaps, is_implied=use.name not in declared)) is not None
     )
     children = tuple(_iter_children(blocks, gaps))
-    return Module(requirements=requirements, children=children, own_gaps=tuple(dict.fromkeys(gaps)))
+    settings = (block.body for _, block in blocks if block.type == "terraform")
+    return Module(
+        requirements=requirements,
+        children=children,
+        own_gaps=tuple(dict.fromkeys(gaps)),
+        has_state=any(
+            body.get_blocks(name) or body.get_values(name) for body in settings for name in ("backend", "cloud")
+        ),
+        configures_providers=any(block.type == "provider" and not file.test for file, block in blocks),
+    )
 
 
 def _merge_declarations(files: Iterable[SourceFile]) -> list[tuple[SourceFile, Attribute]]:
@@ -304,6 +315,14 @@ def _iter_children(blocks: Iterable[tuple[SourceFile, Block]], gaps: list[str]) 
                     gaps.append("a module's `source` is missing or not a constant")
                 else:
                     yield ChildModule(name=name, source=source, version=version)
+
+
+@lru_cache(maxsize=1024)
+def _parse_constraints(texts: frozenset[str]) -> VersionConstraints | None:
+    try:
+        return VersionConstraints.parse(", ".join(texts))
+    except InvalidVersionError:
+        return None
 
 
 @lru_cache(maxsize=1024)
