@@ -15,6 +15,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.audit.platform_hints import PlatformHint
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited, Report
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
@@ -37,6 +38,8 @@ DEFAULT_JOBS: Final = 8
 """Number of packages downloaded and hashed concurrently."""
 _MAX_CONCURRENT_RELEASES: Final = 16
 """Higher than the download limit because metadata requests mostly wait on the network."""
+_MAX_HINT_WAIT_SECONDS: Final = 60.0
+_USUAL_MAX_PLATFORMS: Final = 16
 _CANCELLED: Final = "not checked because the audit was cancelled"
 
 
@@ -52,6 +55,10 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     """Source IDs in the order that `init` tries them. Empty unless they are the client's installation methods."""
     problems: tuple[Problem, ...] = ()
     """Problems found during planning, to include in the audit."""
+
+    @property
+    def h1_hashes(self) -> frozenset[Hash]:
+        return frozenset(hash_ for hash_ in self.locked if hash_.scheme == H1 and hash_.usable)
 
 
 class PlatformChoice(Struct, frozen=True, kw_only=True):
@@ -76,7 +83,7 @@ class AuditPlan(Struct, frozen=True, kw_only=True):
     preferred_mirrors: frozenset[str] = frozenset()
     """IDs of the mirrors whose package is checked first whenever the origin's is needed."""
     replayable: bool = False
-    """Whether a bundle is recorded or replayed. The mirrors must then not change which platforms are tried first."""
+    """Whether a bundle is recorded or replayed. Mirrors and other releases must then not reorder the platforms."""
 
 
 async def run_audit(plan: AuditPlan, report: Report) -> tuple[Audit, ...]:
@@ -89,15 +96,27 @@ async def run_audit(plan: AuditPlan, report: Report) -> tuple[Audit, ...]:
     slots = asyncio.Semaphore(plan.jobs)
     total = TotalUsage()
     timeouts = ReleaseTimeouts()
+    hints: dict[tuple[str, int], PlatformHint] = {}
 
     async def audit_release(release: ReleasePlan) -> Audit:
+        key = release.address.hostname.ascii, len(release.h1_hashes)
+        hint = None if plan.replayable else hints.get(key)
+        hints.setdefault(key, PlatformHint())
         async with release_slots:
-            return await _ReleaseAudit(plan, release, report, slots, total).run(timeouts)
+            audit = await _ReleaseAudit(plan, release, report, slots, total, hint).run(timeouts)
+        if hint is None:
+            hints[key].publish(_find_matching_platforms(audit, release.h1_hashes))
+        return audit
 
     async with asyncio.TaskGroup() as group:
         tasks = [group.create_task(audit_release(release)) for release in plan.releases]
     report(AuditFinished())
     return tuple(task.result() for task in tasks)
+
+
+def _find_matching_platforms(audit: Audit, hashes: frozenset[Hash]) -> frozenset[Platform]:
+    packages = (package for result in audit.source_answers for package in result.packages)
+    return frozenset(package.platform for package in packages if package.hashes & hashes)
 
 
 class _ReleaseAudit(Struct, dict=True):
@@ -108,6 +127,7 @@ class _ReleaseAudit(Struct, dict=True):
     report: Report
     slots: asyncio.Semaphore
     total: TotalUsage
+    hint: PlatformHint | None
     opened: dict[str, OpenRelease] = msgspec.field(default_factory=dict)
     queried: set[tuple[str, Platform]] = msgspec.field(default_factory=set)
     timed_out: bool = False
@@ -182,25 +202,35 @@ class _ReleaseAudit(Struct, dict=True):
 
     async def _explain(self) -> None:
         """Check more platforms until every locked `h1` is explained or no platform remains."""
-        round_size = 0
         while unexplained := self._find_unexplained():
             source = self._select_reference_source()
             if source is None:
                 return
+            await self._wait_for_hint(source, unexplained)
             candidates = self._rank_platforms(source, unexplained)
             if not candidates:
                 return
-            round_size = max(len(unexplained), 2 * round_size)
+            round_size = len(unexplained) + self._count_extra_downloads(source)
             await self._check((source, platform) for platform in candidates[:round_size])
+
+    async def _wait_for_hint(self, source: str, unexplained: frozenset[Hash]) -> None:
+        """Wait for another release's matches if the next downloads would otherwise be a guess."""
+        unclaimed = unexplained.difference(*self.opened[source].claimed.values())
+        if self.hint is not None and unclaimed and len(unexplained) < len(self._get_remaining_platforms(source)):
+            await self.hint.wait(min(_MAX_HINT_WAIT_SECONDS, self.plan.limits.seconds / 10))
+
+    def _count_extra_downloads(self, source: str) -> int:
+        """Widen the search if downloads keep failing or the platform list is unusually long, so that it ends soon."""
+        packages = self.opened[source].build_result().packages
+        failures = sum(package.outcome is Outcome.NO_ANSWER for package in packages)
+        return max(failures, len(packages) - _USUAL_MAX_PLATFORMS)
 
     def _find_unexplained(self) -> frozenset[Hash]:
         evidence = Evidence(self.build_audit(), self.plan.platforms.requested)
         return frozenset(
             hash_
-            for hash_ in self.release.locked
-            if hash_.scheme == H1
-            and hash_.usable
-            and not any(evidence.is_sufficient(hash_, observation) for observation in evidence.get_observations(hash_))
+            for hash_ in self.release.h1_hashes
+            if not any(evidence.is_sufficient(hash_, observation) for observation in evidence.get_observations(hash_))
         )
 
     def _select_reference_source(self) -> str | None:
@@ -224,8 +254,10 @@ class _ReleaseAudit(Struct, dict=True):
         }
         remaining = self._get_remaining_platforms(source)
         mirrored = {platform for mirror in mirrors for platform in self._get_remaining_platforms(mirror)}
+        matched = frozenset() if self.hint is None else self.hint.platforms
         return sorted(
-            remaining & mirrored or remaining, key=lambda platform: (platform not in claimed, by_popularity(platform))
+            remaining & mirrored or remaining,
+            key=lambda platform: (platform not in claimed, platform not in matched, by_popularity(platform)),
         )
 
     def build_audit(self) -> Audit:
