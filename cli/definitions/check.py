@@ -43,6 +43,11 @@ class _Check(Command):
 @names_follow_option
 @recursive_option
 @change_options
+@click.option(
+    "--changed-only",
+    is_flag=True,
+    help="With `--base`, authenticate only the provider entries that the change adds or alters.",
+)
 @audit_options
 @evidence_options
 @report_options
@@ -83,10 +88,14 @@ def check(
 
     if quiet and (verbose or explain is not None):
         raise click.UsageError("`--quiet` cannot be combined with `--verbose` or `--explain`")
+    if raw_options["changed_only"] and explain is not None:
+        raise click.UsageError("`--changed-only` cannot be combined with `--explain`")
     if click.get_current_context().meta[NAMES_FOLLOW] and raw_options["base"] == "HEAD":
         from lockwarden.cli.shared.hook_base import select_hook_base
 
         raw_options["base"] = select_hook_base(paths)
+        if raw_options["base"] is None:
+            raw_options["changed_only"] = False  # Every entry of a first commit is new.
     return run_check_command(
         paths,
         build_raw_options(raw_options),

@@ -20,6 +20,7 @@ from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.unchanged_entries import find_skippable_providers
 from lockwarden.core.review.verdicts.recorded_evidence import TRUST_BUNDLE_HINT
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
@@ -107,8 +108,15 @@ async def _audit_with(
             sources |= {ref.id: ref for ref in name_sources(group_specs)}
             pairs = [(file.lock_file, file.context) for file in files if file.lock_file is not None]
             choice = add_policy_platforms(options.platforms, (context for _, context in pairs))
+            skipped = {
+                lock_file.path: find_skippable_providers(lock_file, context, settings)
+                for lock_file, context in pairs
+                if options.changed_only
+            }
             audits = index_by_release(
-                await runner.audit(plan_releases(pairs), specs=group_specs, platforms=choice, settings=settings)
+                await runner.audit(
+                    plan_releases(pairs, skipped), specs=group_specs, platforms=choice, settings=settings
+                )
             )
             evaluator = BatchEvaluator(settings)
             earlier = await audit_previous_versions(runner, pairs, specs=group_specs, settings=settings)
@@ -121,6 +129,7 @@ async def _audit_with(
                     file_platforms,
                     context.with_audits(earlier),
                     shared_evaluator=evaluator,
+                    skipped=skipped.get(lock_file.path, frozenset()),
                 )
                 problems = (*loaded_file.problems, *_check_evidence_signed(review))
                 results[loaded_file.path] = FileResult(path=loaded_file.path, review=review, problems=problems)
@@ -188,11 +197,18 @@ async def audit_previous_versions(
     )
 
 
-def plan_releases(pairs: Iterable[tuple[LockFile, ReviewContext]]) -> tuple[ReleasePlan, ...]:
-    """Return one plan per provider version, covering every hash that the lock files contain or the change removed."""
+def plan_releases(
+    pairs: Iterable[tuple[LockFile, ReviewContext]], skipped: Mapping[str, frozenset[ProviderAddress]] | None = None
+) -> tuple[ReleasePlan, ...]:
+    """Return one plan per provider version, covering every hash that the lock files contain or the change removed.
+
+    `skipped` lists the providers to leave out, by lock file path.
+    """
     locked: dict[LockedRelease, frozenset[Hash]] = {}
     for lock_file, context in pairs:
         for entry in lock_file.entries:
+            if skipped and entry.address in skipped[lock_file.path]:
+                continue
             release = (entry.address, entry.version)
             existing = locked.get(release, frozenset())
             locked[release] = existing | entry.hash_set | context.find_removed_hashes(entry)
@@ -209,16 +225,24 @@ def build_review(
     context: ReviewContext = EMPTY_CONTEXT,
     *,
     shared_evaluator: BatchEvaluator | None = None,
+    skipped: frozenset[ProviderAddress] = frozenset(),
 ) -> Review:
-    """Build the review of a lock file from completed audits of all its providers."""
+    """Build the review of a lock file from completed audits of all its providers, except the `skipped` ones."""
     evaluator = shared_evaluator or BatchEvaluator(settings)
-    audited_entries = ((entry, audits[entry.address, entry.version]) for entry in lock_file.entries)
+    audited_entries = (
+        (entry, audits[entry.address, entry.version]) for entry in lock_file.entries if entry.address not in skipped
+    )
     providers = tuple(
         evaluator.review(entry, audit, platforms=resolve_platforms(choice, audit), context=context)
         for entry, audit in audited_entries
     )
     return Review(
-        lock_file=lock_file, settings=settings, platforms=choice.requested, providers=providers, context=context
+        lock_file=lock_file,
+        settings=settings,
+        platforms=choice.requested,
+        providers=providers,
+        skipped=tuple(entry for entry in lock_file.entries if entry.address in skipped),
+        context=context,
     )
 
 

@@ -52,6 +52,8 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     """An explicit policy file, or None to search for one."""
     base: str = ""
     """The revision to compare with, or empty for no comparison."""
+    changed_only: bool = False
+    """Whether to skip authenticating entries that are the same at the base."""
     client: Client | None = None
     """The client whose rules apply, or None to detect it for each lock file."""
     settings: UsedSettings | None = None
@@ -74,6 +76,7 @@ class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     attestations: tuple[str, ...] = ()
     policy: str | None = None
     base: str | None = None
+    changed_only: bool = False
     client: Client | None = None
     evidence: str | None = None
     evidence_signers: str | None = None
@@ -90,6 +93,8 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
 
     Relative paths are resolved against `directory`. `current` is this machine's platform.
     """
+    if raw_options.changed_only and raw_options.base is None:
+        raise InputError("`--changed-only` requires `--base`", hint="add a revision, for example `--base origin/main`")
     hosts = parse_insecure_hosts(raw_options.insecure_http)
     specs = (parse_source_spec(text, directory=directory, insecure_hosts=hosts) for text in raw_options.source)
     sources = tuple(dict.fromkeys(specs))
@@ -111,6 +116,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         attestations=_load_attestations(raw_options.attestations, directory),
         policy=raw_options.policy,
         base=_parse_base(raw_options.base),
+        changed_only=raw_options.changed_only,
         client=raw_options.client,
     )
 

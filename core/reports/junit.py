@@ -106,6 +106,10 @@ def _add_suite(
             case,
             max_length,
         )
+    for entry in () if file.review is None else file.review.skipped:
+        name = escape_controls(f"{entry.address} {entry.version}")
+        element = ET.SubElement(suite, "testcase", {"classname": escape_controls(file.path), "name": name, "time": "0"})
+        ET.SubElement(element, "skipped", {"message": "unchanged, so not authenticated (--changed-only)"})
     _set_counts(suite, suite.iter("testcase"))
     if file.review is None and file.checked:
         ET.SubElement(suite, "system-out").text = escape_controls(format_headline(file))

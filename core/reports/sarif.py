@@ -21,6 +21,7 @@ from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.model.failures import AffectedProvider, group_findings, list_affected_paths
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding, collect_run_findings, format_release
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS
+from lockwarden.core.reports.model.headline import describe_skipped_entries
 from lockwarden.core.reports.model.incomplete_sources import OpenRequest, iter_open_requests
 from lockwarden.core.reports.model.json_text import Json, format_json
 from lockwarden.core.reports.model.limits import truncate_lines, truncate_text
@@ -252,16 +253,15 @@ def _build_invocation(result: RunResult) -> Json:
         "toolExecutionNotifications": [
             *_build_notifications(files),
             *({"level": "note", "message": build_sarif_message(skipped.message)} for skipped in result.left_out),
-            *(
-                {"level": "note", "message": build_sarif_message(notice)}
-                for notice in _describe_uninstalled_modules(result)
-            ),
+            *({"level": "note", "message": build_sarif_message(notice)} for notice in _describe_omissions(result)),
         ],
         **({} if result.configuration is None else {"properties": _build_properties(result.configuration)}),
     }
 
 
-def _describe_uninstalled_modules(result: RunResult) -> Iterator[str]:
+def _describe_omissions(result: RunResult) -> Iterator[str]:
+    if result.skipped_entries:
+        yield describe_skipped_entries(result.skipped_entries)
     for listing in () if result.modules is None else result.modules.listings:
         if listing.not_installed:
             yield f"modules of {listing.path}: {listing.not_installed} not installed (nested calls not checked)"

@@ -47,6 +47,8 @@ class Review(Struct, frozen=True, kw_only=True):
     """The requested platforms. Others are inspected only to explain locked hashes."""
     providers: tuple[ProviderReview, ...]
     """In file order, followed by the entries that OpenTofu derives."""
+    skipped: tuple[LockedProvider, ...] = ()
+    """Unchanged entries that `--changed-only` did not authenticate. They are not in `providers`."""
     decisions: Decisions = msgspec.field(default_factory=Decisions)
     context: ReviewContext = EMPTY_CONTEXT
 

@@ -122,6 +122,7 @@ def check(
     options: Options = _DEFAULTS,
     *,
     base: str | None = None,
+    changed_only: bool = False,
     modules: bool = False,
 ) -> CheckResult:
     """Verify lock files, like `lockwarden check`.
@@ -130,7 +131,7 @@ def check(
     configuration, policy, approvals or base, and ToolError if git or gpg is needed but missing.
     """
     names = _to_strings(paths)
-    parsed, runtime, notices = _prepare(names, options, base)
+    parsed, runtime, notices = _prepare(names, options, base, changed_only=changed_only)
     return convert_result(run_check(names, parsed, runtime, recursive=options.recursive, with_modules=modules), notices)
 
 
@@ -159,7 +160,7 @@ def add_hashes(
 
 
 def _prepare(
-    paths: tuple[str, ...], options: Options, base: str | None = None
+    paths: tuple[str, ...], options: Options, base: str | None = None, *, changed_only: bool = False
 ) -> tuple[AuditOptions, Runtime, tuple[str, ...]]:
     """Return the parsed options, the runtime, and the notices that the CLI would print on stderr."""
     if not paths:
@@ -179,6 +180,7 @@ def _prepare(
         token_host=_to_strings(options.token_hosts),
         attestations=_to_strings(options.attestations),
         base=base,
+        changed_only=changed_only,
     )
     parsed = parse_audit_options(flags, directory=Path.cwd(), current=current_platform())
     runtime = build_guarded_runtime(parsed, paths, recursive=options.recursive)

@@ -61,6 +61,8 @@ class CheckResult(Struct, frozen=True, kw_only=True):
     findings: tuple[Finding, ...]
     notices: tuple[str, ...]
     """Messages about the run itself, such as ignored configuration or skipped files."""
+    skipped_entries: int = 0
+    """The number of unchanged entries that `changed_only` did not authenticate. They are not in `hashes`."""
 
     @property
     def passed(self) -> bool:
@@ -141,6 +143,7 @@ def convert_result(run: RunResult, notices: tuple[str, ...]) -> CheckResult:
         hashes=hashes,
         findings=tuple(findings),
         notices=(*notices, *(skipped.message for skipped in run.left_out)),
+        skipped_entries=run.skipped_entries,
     )
 
 

@@ -45,6 +45,8 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
     """Null if the lock file cannot be read."""
     problems: list[ProblemJson]
     providers: list[ProviderJson]
+    skipped_providers: list[str] | UnsetType = UNSET
+    """Addresses of the entries that --changed-only did not authenticate. Not in `providers`. Absent if empty."""
 
     @classmethod
     def from_model(cls, result: FileResult, shares: BudgetAllocator) -> Self:
@@ -58,6 +60,7 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
             standards=None if review is None else StandardsJson.from_model(review.context),
             problems=[ProblemJson.from_problem(problem) for problem in problems],
             providers=[] if review is None else _convert_providers(review, shares),
+            skipped_providers=[str(entry.address) for entry in review.skipped] if review and review.skipped else UNSET,
         )
 
 
@@ -163,6 +166,8 @@ class ReportJson(Struct, frozen=True, kw_only=True):
     """The module check. Absent without --modules."""
     rereleases: list[RereleaseJson] | UnsetType = UNSET
     """Previously seen packages that match locked hashes no longer confirmed. Absent if empty or without --verbose."""
+    skipped_entries: int | UnsetType = UNSET
+    """The number of unchanged entries that --changed-only did not authenticate. Absent if zero."""
     omitted: int | UnsetType = UNSET
     """The number of items omitted because of the size limit. Absent if zero."""
 
@@ -212,6 +217,7 @@ def _render(
         evidence=UNSET if result.evidence is None else EvidenceJson.from_evidence(result.evidence),
         modules=modules,
         rereleases=included_rereleases or UNSET,
+        skipped_entries=result.skipped_entries or UNSET,
         omitted=omitted or UNSET,
     )
     return format_json(document), omitted

@@ -14,6 +14,7 @@ from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.severity import Severity
 
 if TYPE_CHECKING:
@@ -120,6 +121,10 @@ def format_verdict_counts(counts: Mapping[Verdict, int], approved: int) -> Itera
             yield f"{accepted} approved"
 
 
+def describe_skipped_entries(count: int) -> str:
+    return f"{format_count(count, 'unchanged entry', 'unchanged entries')} skipped, not authenticated"
+
+
 def _format_counts(review: Review) -> str:
     """Count the verdicts and problems. A failure shared by several providers is one problem."""
     approved = sum(provider.approved_count for provider in review.providers if not provider.is_pending)
@@ -131,6 +136,8 @@ def _format_counts(review: Review) -> str:
     ]
     problems += [*shared, *review.problems]
     counts += _format_problem_counts(problems)
-    if not review.providers:
+    if review.skipped:
+        counts.append(describe_skipped_entries(len(review.skipped)))
+    elif not review.providers:
         counts.append("no providers locked")
     return ", ".join(counts)

@@ -113,6 +113,11 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
         return tuple(file.review for file in self.files if file.review is not None)
 
     @property
+    def skipped_entries(self) -> int:
+        """The number of unchanged entries that `--changed-only` did not authenticate."""
+        return sum(len(review.skipped) for review in self.reviews)
+
+    @property
     def exit_code(self) -> ExitCode:
         """The worst exit code among the files and modules."""
         module_codes = () if self.modules is None else (self.modules.exit_code,)

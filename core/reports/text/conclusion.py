@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Outcome, SourceRef
+from lockwarden.core.reports.model.headline import describe_skipped_entries
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.overview import EXIT_MARKS
@@ -38,10 +39,14 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
     if providers:
         yield from _describe_hashes(result, providers)
         yield from _describe_missing_origins(providers)
+    elif result.skipped_entries:
+        yield "No entries were added or altered"
     elif result.reviews:
         yield "No providers are locked"
     elif not result.files:
         yield "No lock files were checked"
+    if result.skipped_entries:
+        yield f"{describe_skipped_entries(result.skipped_entries)} (`--changed-only`)"
     if others := sum(bool(file.checked) for file in result.files):
         yield f"{format_count(others, 'path')} examined"
     if result.modules is not None:
@@ -66,7 +71,8 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
     confirmed = sum(provider.counts.get(Verdict.CONFIRMED, 0) for provider in providers)
     text = ("" if confirmed == total else f"{confirmed:,} of ") + format_count(total, "hash", "hashes")
     if len(result.reviews) > 1:
-        text += f" in {format_count(len(result.reviews), 'lock file')}"
+        checked_files = sum(bool(review.providers) or not review.skipped for review in result.reviews)
+        text += f" in {format_count(checked_files, 'lock file')}"
     # Give a count for each source that confirmed only part of the hashes.
     sources = " and ".join(name if count == confirmed else f"{name} ({count:,})" for name, count in confirming.items())
     if not sources:

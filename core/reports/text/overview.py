@@ -101,7 +101,7 @@ def _list_changes(reviews: dict[str, Review], names: ProviderNames, *, verbose: 
         unchanged, noun = sum(not review.changed for review in reviews.values()), "lock file"
     else:
         (review,) = reviews.values()
-        unchanged, noun = sum(not provider.changes for provider in review.providers), "provider"
+        unchanged, noun = len(review.skipped) + sum(not provider.changes for provider in review.providers), "provider"
     if unchanged:
         yield Item(f"{format_count(unchanged, noun)} unchanged")
 

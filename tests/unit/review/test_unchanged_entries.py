@@ -1,0 +1,60 @@
+"""Which entries `--changed-only` skips."""
+
+from datetime import timedelta
+
+import pytest
+from builders.audits import ADDRESS, DARWIN, LINUX, WINDOWS, h1, zh
+from builders.policies import TODAY, approval, base, policy, requirement
+from builders.reviews import entry_text, lock_file
+from msgspec.structs import replace
+
+from lockwarden.core.approvals.model import NO_APPROVALS
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.unchanged_entries import find_skippable_providers
+from lockwarden.core.values.clients import ClientSettings
+
+HASHES = h1("linux"), zh("linux")
+LOCKED = lock_file(entry_text(*HASHES))
+SAME = ReviewContext(sides=(base(LOCKED),), today=TODAY)
+
+
+def compare_with(*blocks: str) -> ReviewContext:
+    return ReviewContext(sides=tuple(base(lock_file(block)) for block in blocks))
+
+
+def approve_for(days: int) -> ReviewContext:
+    record = approval(HASHES[0], until=TODAY + timedelta(days=days))
+    return replace(SAME, approvals=replace(NO_APPROVALS, records=(record,)))
+
+
+SKIPPED = {
+    "identical": SAME,
+    "reordered": compare_with(entry_text(*reversed(HASHES))),
+    "valid approval": approve_for(1),
+    "enough hashes": replace(SAME, policy=policy(requirement(platforms=[LINUX], schemes=["h1"]))),
+}
+AUTHENTICATED = {
+    "no base": ReviewContext(),
+    "new file": ReviewContext(sides=(base(None),)),
+    "new entry": compare_with(""),
+    "moved file": ReviewContext(sides=(replace(base(LOCKED), renamed_from="old/.terraform.lock.hcl"),)),
+    "hash added": compare_with(entry_text(HASHES[0])),
+    "hash removed": compare_with(entry_text(*HASHES, zh("darwin"))),
+    "version changed": compare_with(entry_text(*HASHES, version="1.0.0")),
+    "one side of a merge differs": compare_with(entry_text(*HASHES), ""),
+    "proposed policy": replace(SAME, proposed=SAME),
+    "expired approval": approve_for(-1),
+    "forbidden namespace": replace(SAME, policy=policy(requirement(namespaces=["other"]))),
+    "too few h1": replace(SAME, policy=policy(requirement(platforms=[LINUX, DARWIN], schemes=["h1"]))),
+    "too few hashes": replace(SAME, policy=policy(requirement(platforms=[LINUX, DARWIN, WINDOWS]))),
+}
+
+
+@pytest.mark.parametrize("case", SKIPPED)
+def test_entry_is_skipped(case: str) -> None:
+    assert find_skippable_providers(LOCKED, SKIPPED[case], ClientSettings()) == {ADDRESS}
+
+
+@pytest.mark.parametrize("case", AUTHENTICATED)
+def test_entry_is_authenticated(case: str) -> None:
+    assert not find_skippable_providers(LOCKED, AUTHENTICATED[case], ClientSettings())
