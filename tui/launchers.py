@@ -8,13 +8,13 @@ from typing import Any
 
 from textual.app import App, SuspendNotSupported
 
-from lockwarden.core.audit.source_specs import name_sources
 from lockwarden.core.reports.export import export_review
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
+from lockwarden.tui.render.checked_sources import list_sources
 from lockwarden.tui.render.file_status import describe_read_failure
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.review_app import ReviewApp
@@ -106,7 +106,7 @@ class Launcher:
 
     def _build_run_result(self, files: tuple[Path, ...]) -> RunResult:
         return RunResult(
-            sources=name_sources(self._app.session.sources),
+            sources=list_sources(self._app.session.sources, (self._app.files.sessions[path].review for path in files)),
             files=tuple(map(self._build_file_result, files)),
             configuration=self._app.setup.configuration,
         )

@@ -7,7 +7,6 @@ from textual.content import Content
 from textual.screen import Screen
 from textual.widgets import Static
 
-from lockwarden.core.audit.source_specs import name_sources
 from lockwarden.core.review.bumps import find_bumps
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
@@ -16,6 +15,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render import styles
 from lockwarden.tui.render.changes import render_bump
+from lockwarden.tui.render.checked_sources import format_status_label, list_sources
 from lockwarden.tui.render.counts import build_counts, build_unsaved_count
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.reasons import (
@@ -79,7 +79,7 @@ class ReviewRenderer:
         title = self._screen.query_one("#title", AuditProgress)
         title.progress = session.progress
         title.base_label = format_base_label(session)
-        title.sources = tuple(ref.id for ref in name_sources(session.sources))
+        title.sources = tuple(ref.id for ref in list_sources(session.sources, [session.review]))
         banner_content, line = render_banner(session), self._screen.query_one("#banner", Static)
         _update_if_changed(line, banner_content)
         line.set_class(bool(banner_content) and session.placeholder is None, "-shown")
@@ -87,7 +87,9 @@ class ReviewRenderer:
             return
         status = session.review.get_status(running=session.progress.running)
         counts = (*build_unsaved_count(count_unsaved_decisions(session)), *build_counts(session.review))
-        status_text = StatusText(status.label, styles.STATUS_INDICATORS[status].color, counts, state.filter)
+        status_text = StatusText(
+            format_status_label(status, session.review), styles.STATUS_INDICATORS[status].color, counts, state.filter
+        )
         self._screen.query_one(StatusLine).answer = status_text
         self._draw_filter(session.review, state)
 

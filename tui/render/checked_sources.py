@@ -1,0 +1,28 @@
+"""Say which sources a review rests on."""
+
+from collections.abc import Iterable, Sequence
+
+from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.evidence.source_answers import SourceRef
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.status import ReviewStatus
+from lockwarden.core.values.problem_codes import ProblemCode
+
+
+def list_sources(specs: Sequence[SourceSpec], reviews: Iterable[Review | None]) -> tuple[SourceRef, ...]:
+    """Return the selected sources, followed by those that a policy added to the audits."""
+    sources = {ref.id: ref for ref in name_sources(specs)}
+    for review in reviews:
+        if review is not None and any(layer.sources for layer in review.context.policy.layers):
+            for provider in review.providers:
+                for result in () if provider.audit is None else provider.audit.source_answers:
+                    sources.setdefault(result.source.id, result.source)
+    return tuple(sources.values())
+
+
+def format_status_label(status: ReviewStatus, review: Review) -> str:
+    """Return the status label, qualified if a pass rests on an untrusted mirror."""
+    problems = (problem for provider in review.providers for problem in provider.problems)
+    if status is ReviewStatus.GOOD and any(problem.code is ProblemCode.MIRROR_ONLY for problem in problems):
+        return f"{status.label} (mirror only; origin, signatures unchecked)"
+    return status.label
