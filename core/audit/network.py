@@ -25,7 +25,7 @@ from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credenti
 from lockwarden.core.http.interceptor import LIVE, RequestInterceptor
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
-from lockwarden.core.sources.interface import Source
+from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.sources.token_hosts import TokenTrackingSource
@@ -70,7 +70,7 @@ class Network:
 
     def create_registry_source(
         self, ref: SourceRef, method: Method | None, settings: ClientSettings, *, prefers_mirrors: bool = False
-    ) -> Source:
+    ) -> VersionedSource:
         """Create the source for origin registries. Raises ToolError if gpg is missing."""
         source = RegistrySource(
             self._select_http_client(method, settings.client),
@@ -83,7 +83,7 @@ class Network:
         )
         return TokenTrackingSource(source, lambda address: self.http.list_token_recipients(address.hostname.ascii))
 
-    def create_network_mirror(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
+    def create_network_mirror(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> VersionedSource:
         from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 
         mirror = method if isinstance(method, NetworkMirror) else None
@@ -103,7 +103,7 @@ class Network:
         host = get_url_host(httpx.URL(url))
         return TokenTrackingSource(source, lambda _: self.http.list_token_recipients(host))
 
-    def create_oci_mirror(self, ref: SourceRef, names: RepositoryNames, settings: ClientSettings) -> Source:
+    def create_oci_mirror(self, ref: SourceRef, names: RepositoryNames, settings: ClientSettings) -> VersionedSource:
         from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
 
         return OciMirrorSource(self.oci_registries, self._store, names, settings, id=ref.id)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, assert_never
 
@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.configured_sources import (
     apply_dev_override,
     get_repository_template,
+    is_served,
     matches_client_sources,
     report_skipped_sources,
     with_sources,
@@ -28,11 +29,13 @@ from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
-from lockwarden.core.sources.interface import Source
+from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.system.budget import AuditLimits
+from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.errors import NoAnswerError, Stage
+from lockwarden.core.values.errors import NoAnswerError, NotThereError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.versions import Version
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.evidence_recording import RecordedPlan
@@ -110,6 +113,17 @@ class AuditRunner:
             await asyncio.to_thread(self._history.record, audits, now=self._runtime.now().timestamp())
         return audits
 
+    async def list_versions(
+        self, address: ProviderAddress, specs: Sequence[SourceSpec], settings: ClientSettings
+    ) -> frozenset[Version]:
+        """Return the versions in the sources that `init` would use. Raises a SourceError if any of them fails."""
+        versions: frozenset[Version] = frozenset()
+        for ref, spec in zip(name_sources(specs), specs, strict=True):
+            if not spec.added and is_served(spec, address, reader=settings.reader):
+                with suppress(NotThereError):
+                    versions |= await self._create_source(ref, spec, settings).list_versions(address)
+        return versions
+
     async def list_repositories(self, names: RepositoryNames) -> tuple[OciRepository, ...]:
         """List the OCI repositories that match a mirror's template.
 
@@ -163,7 +177,7 @@ class AuditRunner:
             )
         return self._optional_network
 
-    def _create_source(self, ref: SourceRef, spec: SourceSpec, settings: ClientSettings) -> Source:
+    def _create_source(self, ref: SourceRef, spec: SourceSpec, settings: ClientSettings) -> VersionedSource:
         evidence, method = self._runtime.evidence, spec.method
         match ref.kind:
             case SourceKind.DIRECT | SourceKind.NETWORK_MIRROR | SourceKind.OCI_MIRROR if self._options.offline:

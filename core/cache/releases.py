@@ -114,8 +114,9 @@ class ReleaseCache:
         if not hash_texts or (previous is not None and set(hash_texts) <= set(previous.hashes)):
             return
         retained = [*records.items()][-(MAX_RELEASES - 1) :]
+        signers = tuple(sorted(signers))
         release = _ReleaseRecord(
-            hashes=hash_texts, on=int(now), signers=tuple(sorted(signers)), before=_build_history(previous, hash_texts)
+            hashes=hash_texts, on=int(now), signers=signers, before=_build_history(previous, hash_texts, signers)
         )
         content = msgspec.json.encode({**dict(retained), str(version): release})
         sealed = self._key.seal(_build_purpose(address), content)
@@ -158,12 +159,14 @@ def _decode_release(version: Version, record: _ReleaseRecord | _StateRecord) -> 
     )
 
 
-def _build_history(previous: _ReleaseRecord | None, hash_texts: Iterable[str]) -> tuple[_StateRecord, ...]:
-    """Return the earlier states. The previous record becomes one only if one of its `zh` hashes disappeared."""
+def _build_history(
+    previous: _ReleaseRecord | None, hash_texts: Iterable[str], signers: Iterable[str]
+) -> tuple[_StateRecord, ...]:
+    """Return the earlier states. The previous record becomes one only if a `zh` hash or a signer disappeared."""
     if previous is None:
         return ()
     archives = {hash_ for hash_ in previous.hashes if hash_.startswith(_ZH_PREFIX)}
-    if archives <= set(hash_texts):
+    if archives <= set(hash_texts) and set(previous.signers) <= set(signers):
         return previous.before
     last = _StateRecord(hashes=previous.hashes, on=previous.on, signers=previous.signers)
     return (*previous.before, last)[-MAX_STATES:]

@@ -50,6 +50,13 @@ class Source(Protocol):
         """
 
 
+class VersionedSource(Source, Protocol):
+    """A source from which a version can be selected."""
+
+    async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
+        """Return the provider's versions. Raises a SourceError, which is NotThereError for an unknown provider."""
+
+
 class SignatureVerifierPort(Protocol):
     """The signature verifier used by the origin registry source."""
 

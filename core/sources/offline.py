@@ -9,6 +9,7 @@ from lockwarden.core.evidence.source_answers import Outcome, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -25,6 +26,9 @@ class OfflineSource:
         self.ref = ref
         self._reason = reason
         self._hint = hint
+
+    async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:  # noqa: ARG002 - required by VersionedSource
+        raise NoAnswerError(self._reason, stage=Stage.VERSIONS, code=ProblemCode.OFFLINE, hint=self._hint)
 
     async def open(
         self,

@@ -31,6 +31,10 @@ class PackageDirectory:
         self._packed = packed
         self._providers: SingleFlight[ProviderAddress, LocalProvider] = SingleFlight()
 
+    async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
+        provider = await asyncio.to_thread(self._search, address)
+        return frozenset(package.version for package in provider.packages)
+
     async def open(
         self,
         address: ProviderAddress,

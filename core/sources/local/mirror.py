@@ -45,6 +45,9 @@ class FilesystemMirrorSource:
         self._reader = reader or DiskDirectoryReader(directory, store)
         self._directory = PackageDirectory(self._reader, self.ref, packed=True)
 
+    async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
+        return await self._directory.list_versions(address)
+
     async def open(
         self,
         address: ProviderAddress,

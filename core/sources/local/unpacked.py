@@ -37,6 +37,9 @@ class UnpackedProvidersSource:
         self._reader = reader or DiskDirectoryReader(directory)
         self._directory = PackageDirectory(self._reader, self.ref, packed=False)
 
+    async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
+        return await self._directory.list_versions(address)
+
     async def open(
         self,
         address: ProviderAddress,

@@ -54,6 +54,9 @@ class NetworkMirrorSource:
         self._store = store
         self._trust_all = trusted and settings.client is Client.OPENTOFU
 
+    async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
+        return frozenset((await self._documents.fetch_index(address)).versions)
+
     async def open(
         self,
         address: ProviderAddress,

@@ -46,6 +46,10 @@ class OciMirrorSource:
         self._settings = settings
         self._tags: SingleFlight[OciRepository, TagList] = SingleFlight()
 
+    async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
+        access = self._registries.get_pull_auth(self._resolve_repository(address))
+        return frozenset((await list_tags(self._registries, access)).versions)
+
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
     ) -> OpenRelease:

@@ -160,6 +160,9 @@ class RegistrySource:
         self._settings = settings
         self._client = RegistryClient(http, store, client=settings.client, services=services, probes=probes)
 
+    async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
+        return frozenset((await self._client.fetch_versions(address)).versions)
+
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
     ) -> OpenRelease:
