@@ -23,7 +23,7 @@ from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.screens.review_app import ReviewApp
-from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
+from lockwarden.tui.screens.workers import find_expected_error, run_in_worker, wait_for_worker
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.file_comparison import compare_files
 from lockwarden.tui.state.files import LoadedFile
@@ -194,13 +194,3 @@ class AuditController:
         """Cancel the running audit and wait for cleanup."""
         self.cancel()
         await wait_for_worker(self._worker)
-
-
-def find_expected_error(error: BaseException) -> LockwardenError | None:
-    """Return the first `LockwardenError` in an exception tree, or None if the tree contains any other error."""
-    if isinstance(error, LockwardenError):
-        return error
-    if isinstance(error, BaseExceptionGroup):
-        errors = [find_expected_error(exception) for exception in error.exceptions]
-        return errors[0] if all(errors) else None
-    return None

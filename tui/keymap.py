@@ -4,6 +4,7 @@ import string
 import unicodedata
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
+from itertools import count
 from typing import Final
 
 from textual.binding import Binding
@@ -12,6 +13,7 @@ from textual.keys import KEY_NAME_REPLACEMENTS, Keys
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.screens.bindings import (
     FILES_BINDINGS,
+    MIRROR_BINDINGS,
     MODULES_BINDINGS,
     RESOLVING_BINDINGS,
     REVIEW_BINDINGS,
@@ -23,6 +25,7 @@ _ALL_BINDINGS: Final = (
     *REVIEW_BINDINGS,
     *SIGNING_KEY_BINDINGS,
     *SOURCES_BINDINGS,
+    *MIRROR_BINDINGS,
     *MODULES_BINDINGS,
     *RESOLVING_BINDINGS,
     *FILES_BINDINGS,
@@ -31,6 +34,8 @@ BINDINGS_BY_ID: Final[Mapping[str, Binding]] = {
     binding.id: binding for binding in _ALL_BINDINGS if binding.id is not None
 }
 """The bindings that users can remap."""
+_YIELDING_DEFAULTS: Final = ("review.with_origin", "files.with_origin", "sources.approve_mirror")
+"""Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [
     unicodedata.name(character).lower().replace("-", "_").replace(" ", "_") for character in string.punctuation
 ]
@@ -80,6 +85,10 @@ def validate_keymap(raw_keymap: Mapping[str, str]) -> dict[str, str]:
             if not _is_key(key):
                 raise KeymapError(name, f"unknown key “{escape_controls(key)}”", token=key, candidates=_EXAMPLES)
         keymap[name] = ",".join(keys)
+    for name in _YIELDING_DEFAULTS:
+        if name not in keymap and set(_find_bindings_with_key(BINDINGS_BY_ID[name].key, name, keymap)) != {name}:
+            spare_keys = (f"f{number}" for number in count(2))
+            keymap[name] = next(key for key in spare_keys if not any(_find_bindings_with_key(key, name, keymap)))
     for name in keymap:
         for key in _iter_keys(name, keymap):
             if others := sorted(other for other in _find_bindings_with_key(key, name, keymap) if other != name):

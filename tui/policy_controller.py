@@ -1,7 +1,7 @@
 """Change the policy, approvals or base revision. File edits are previewed before they are written."""
 
 import asyncio
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
@@ -12,20 +12,26 @@ from textual.app import App
 from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.policy.edit import with_mirror, with_signing_key
+from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.diffs import compute_diff
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.recording import build_approval
 from lockwarden.core.review.editing.stale_rows import are_rows_unchanged, build_hash_keys
+from lockwarden.core.review.mirrors.comparison import find_mismatching_providers
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.prose import render_message
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.render.styles import TONES
+from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen, render_hashes
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
@@ -118,63 +124,68 @@ class PolicyController:
         offered = dict.fromkeys(signing.address for signing in use.signings)
         review = self._app.session.review
         owner = use.key.user_ids[0] if use.key.user_ids else ""
+        warning = "" if review is None else build_trust_warning(review.context.policy, use)
 
-        def build_content(review: Review, patterns: tuple[ProviderPattern, ...]) -> bytes:
-            return with_signing_key(review.context.editable_policy, use.key.fingerprint, owner, patterns)
+        def on_dismiss(patterns: tuple[ProviderPattern, ...] | None) -> None:
+            if patterns:
+                self._change_policy(
+                    lambda policy: with_signing_key(policy, use.key.fingerprint, owner, patterns),
+                    "Only keys listed in the policy will be accepted for these providers",
+                    warning,
+                )
 
-        self._change_policy(
-            f"Trust key {use.key.key_id} for which providers?",
-            signed or offered,
-            build_content,
-            "Only keys listed in the policy will be accepted for these providers",
-            warning="" if review is None else build_trust_warning(review.context.policy, use),
-        )
+        title = f"Trust key {use.key.key_id} for which providers?"
+        self._host.push_screen(PatternsScreen(title, tuple(signed or offered), warning=warning), on_dismiss)
 
     def trust_mirror(self, spec: SourceSpec) -> None:
-        """Add a policy rule that trusts a mirror in place of the origin registry."""
-        review = self._app.session.review
-        addresses = [provider.address for provider in review.providers] if review is not None else []
+        """Add a policy rule that trusts a mirror in place of the origin registry. A known mismatch needs a reason."""
+        if (review := self._app.session.review) is not None:
+            run_in_worker(self._host, partial(self._trust_mirror, spec, review), group="trust")
 
-        def build_content(review: Review, patterns: tuple[ProviderPattern, ...]) -> bytes:
-            return with_mirror(review.context.editable_policy, spec.location, True, patterns)
-
+    async def _trust_mirror(self, spec: SourceSpec, review: Review) -> None:
+        mismatching = find_mismatching_providers(review, spec.location)
+        names = ", ".join(map(format_provider_name, mismatching))
+        mismatch = f"Package mismatch: this mirror differs from the origin registry for {names}." if names else ""
+        advice = expand_keys(" To approve individual packages instead, go back and press ⟨compare mirror⟩.")
+        patterns = await self._host.push_screen_wait(
+            PatternsScreen(
+                f"Trust {name_sources((spec,))[0].id} for which providers?",
+                tuple(provider.address for provider in review.providers),
+                warning=mismatch and f"✗ {mismatch}{advice}",
+                unselected=mismatching,
+            )
+        )
+        if not patterns:
+            return
+        comment = ""
+        if any(pattern.matches(address) for pattern in patterns for address in mismatching):
+            get_identity = partial(self._store.get_identity, review.lock_file)
+            body = partial(render_message, TONES[Tone.AGAINST], mismatch)
+            draft: ApprovalDraft | None = await self._host.push_screen_wait(
+                ApprovalScreen(body, today=None, get_identity=get_identity)
+            )
+            if draft is None:
+                return
+            comment = f"Package mismatch accepted by {draft.by} on {review.context.today}: {draft.reason}"
         self._change_policy(
-            f"Trust {name_sources((spec,))[0].id} for which providers?",
-            addresses,
-            build_content,
+            lambda policy: with_mirror(policy, spec.location, True, patterns, comment=comment),
             "Packages from this mirror will be trusted for these providers, even if they differ from the "
             "origin registry",
         )
 
-    def _change_policy(
-        self,
-        title: str,
-        addresses: Iterable[ProviderAddress],
-        build_content: Callable[[Review, tuple[ProviderPattern, ...]], bytes],
-        consequence: str,
-        *,
-        warning: str = "",
-    ) -> None:
-        def on_dismiss(patterns: tuple[ProviderPattern, ...] | None) -> None:
-            review = self._app.session.review
-            if not patterns or review is None:
-                return
-            policy = review.context.editable_policy
-
-            def save(data: bytes) -> None:
-                self._store.save_policy(review.lock_file, data, before=policy)
-
-            self._start_preview(
-                _Change(
-                    build_content=lambda: build_content(review, patterns),
-                    before=policy.data,
-                    path=lambda: self._store.get_policy_path(review.lock_file),
-                    notes=("Adds one rule to the policy", consequence, *([warning] if warning else [])),
-                    save=save,
-                )
+    def _change_policy(self, build_content: Callable[[Policy], bytes], *notes: str) -> None:
+        if (review := self._app.session.review) is None:
+            return
+        policy = review.context.editable_policy
+        self._start_preview(
+            _Change(
+                build_content=partial(build_content, policy),
+                before=policy.data,
+                path=partial(self._store.get_policy_path, review.lock_file),
+                notes=("Adds one rule to the policy", *filter(None, notes)),
+                save=partial(self._store.save_policy, review.lock_file, before=policy),
             )
-
-        self._host.push_screen(PatternsScreen(title, tuple(addresses), warning=warning), on_dismiss)
+        )
 
     def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None:
         """Prompt for a reason, preview the change and record an approval of the hashes."""
@@ -219,7 +230,10 @@ class PolicyController:
 
         get_identity = partial(self._store.get_identity, review.lock_file)
         self._host.push_screen(
-            ApprovalScreen(provider, rows, today=review.context.today, get_identity=get_identity), on_dismiss
+            ApprovalScreen(
+                partial(render_hashes, provider, rows), today=review.context.today, get_identity=get_identity
+            ),
+            on_dismiss,
         )
 
     def _require_unchanged(self, displayed: Review, keys: tuple[HashKey, ...]) -> None:

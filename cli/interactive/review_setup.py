@@ -43,7 +43,7 @@ from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.lock_file_reading import FileChangeDetector
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.uncommitted import UncommittedContextFinder
-from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, ReviewSetup
+from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, MirrorAccess, ReviewSetup
 
 RuntimeFactory = Callable[[AuditOptions], Runtime]
 """Builds a runtime for new options. May block or raise LockwardenError."""
@@ -96,6 +96,7 @@ class ReviewRun:
             programs=LocalPrograms(runtime.untrusted, editor=self.settings.editor),
             differs=FileChangeDetector().differs,
             find_rereleases=self._find_rereleases,
+            mirrors=None if options.offline or runtime.evidence is not None else self._create_mirror_comparer,
             appearance=self.look,
             save_theme=partial(remember_theme, settings=self.settings),
         )
@@ -135,6 +136,11 @@ class ReviewRun:
         from lockwarden.core.compare.rerelease_search import find_provider_rereleases
 
         return await find_provider_rereleases((provider,), self.options, self.runtime, self.journal)
+
+    def _create_mirror_comparer(self) -> MirrorAccess:
+        from lockwarden.core.commands.compare_mirror import MirrorComparer
+
+        return MirrorComparer(self.options, self.runtime)
 
     def _parse_source(self, text: str) -> SourceSpec:
         spec = parse_source_spec(text, directory=Path.cwd(), insecure_hosts=self.options.insecure_hosts)

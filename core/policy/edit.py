@@ -16,6 +16,7 @@ from lockwarden.core.policy.read import MIRROR, SIGNING_KEY, SOURCES, read_polic
 from lockwarden.core.values.errors import OwnFileEditError, PolicyError
 from lockwarden.core.values.fingerprints import read_fingerprint
 from lockwarden.core.values.mirror_locations import mirror_location
+from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 HEADER: Final = """\
@@ -45,8 +46,10 @@ def with_signing_key(policy: Policy, fingerprint: str, owner: str, patterns: Ite
     return _append_rule(policy, format_hcl_block(SIGNING_KEY, key.fingerprint, settings), key)
 
 
-def with_mirror(policy: Policy, location: str, trusted: bool, patterns: Iterable[ProviderPattern]) -> bytes:
-    """Return the policy's content with a `mirror` block appended.
+def with_mirror(
+    policy: Policy, location: str, trusted: bool, patterns: Iterable[ProviderPattern], *, comment: str = ""
+) -> bytes:
+    """Return the policy's content with a `mirror` block appended, below an optional one-line comment.
 
     A relative `location` is relative to the policy file. Raises InputError for an invalid location, and
     OwnFileEditError if the result does not parse as expected.
@@ -58,7 +61,8 @@ def with_mirror(policy: Policy, location: str, trusted: bool, patterns: Iterable
         ("trusted", trusted),
         ("providers", tuple(provider.text for provider in mirror.providers)),
     ]
-    return _append_rule(policy, format_hcl_block(MIRROR, label, settings), mirror)
+    heading = f"# {escape_controls(comment)}\n" if comment else ""
+    return _append_rule(policy, heading + format_hcl_block(MIRROR, label, settings), mirror)
 
 
 def with_sources(

@@ -104,7 +104,7 @@ def _evaluate_with_policy(
             *static_problems,
             *violations,
             *audit.problems,
-            *find_contradictions(evidence),
+            *find_contradictions(evidence, find_approval),
             *source_problems,
         )
         problems = report_withheld(problems, rows, entry, evidence)

@@ -25,6 +25,8 @@ class Action(Enum):
     DIFF_MODULE = auto()
     FREE_CACHE_SPACE = auto()
     GO_ONLINE = auto()
+    COMPARE_MIRROR = auto()
+    REVIEW_MISMATCH = auto()
     INSPECT_MIRROR_PACKAGE = auto()
     INSPECT_SIGNATURES = auto()
     INSTALL_AND_LOCK_MODULE = auto()

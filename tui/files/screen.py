@@ -23,7 +23,13 @@ from lockwarden.tui.files.file_list import FileList
 from lockwarden.tui.render.file_status import find_next_file_to_review
 from lockwarden.tui.render.files import META_ACTION, META_FILTER, META_STATUS, render_file, render_summary
 from lockwarden.tui.render.review import format_base_label
-from lockwarden.tui.review.navigation import explain_modules_disabled, open_export, open_modules, open_sources
+from lockwarden.tui.review.navigation import (
+    audit_with_origin,
+    explain_modules_disabled,
+    open_export,
+    open_modules,
+    open_sources,
+)
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import FILES_BINDINGS
@@ -239,6 +245,9 @@ class FilesScreen(BaseScreen):
     def action_drift(self) -> None:
         """Focus the pane that shows the selected file's drift."""
         self.query_one("#file-detail").focus()
+
+    def action_with_origin(self) -> None:
+        audit_with_origin(self)
 
     def action_sources(self) -> None:
         open_sources(self)

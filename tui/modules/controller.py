@@ -17,8 +17,8 @@ from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.reports.model.diffs import compute_diff, compute_file_diffs
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.modules.render import build_package_diff, summarize_package_diff
 from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.file_diff import RESULTS_CHANGED, FileDiffScreen
 from lockwarden.tui.screens.review_app import ReviewApp
@@ -165,7 +165,7 @@ class ModulesController:
         screen = FileDiffScreen(
             build_package_diff(diff),
             title=f"Changes in {listed.key}",
-            notes=summarize_package_diff(diff),
+            notes=summarize_package_diff(diff, before="accepted", after="current"),
             writing=False,
         )
         self._host.push_screen(screen)

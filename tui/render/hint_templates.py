@@ -14,7 +14,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct`",
     Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ and add {url}",
     Action.ADD_OCI_SOURCE: "press ⟨sources⟩ and add the repository as oci://REGISTRY/REPOSITORY",
-    Action.ADD_ORIGIN: "press ⟨sources⟩ and add `direct` to check the origin registry",
+    Action.ADD_ORIGIN: "press ⟨with origin⟩ to check the origin registry too",
     Action.ADD_SOURCE: "press ⟨sources⟩ and add a source to check against, such as `direct`",
     Action.ALLOW_HTTP: (
         "use HTTPS, or restart with `--insecure-http`; by default plain HTTP is allowed only for loopback addresses"
@@ -33,6 +33,8 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     ),
     Action.FREE_CACHE_SPACE: ("free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`"),
     Action.GO_ONLINE: "restart without `--offline`",
+    Action.COMPARE_MIRROR: "press ⟨sources⟩, then ⟨compare mirror⟩ to compare and approve the mirror's packages",
+    Action.REVIEW_MISMATCH: "press ⟨sources⟩, then ⟨compare mirror⟩ to see how the package differs",
     Action.INSPECT_MIRROR_PACKAGE: (
         "press ⟨sources⟩ to check the {platform} package, and ask the mirror's operator about the mismatch"
     ),

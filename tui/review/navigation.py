@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final
 
+from lockwarden.core.audit.added_sources import add_origin
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.tui.screens.base_screen import BaseScreen
@@ -76,3 +77,14 @@ def open_export(screen: BaseScreen, subject: str, paths: Callable[[], Iterable[P
             screen.lockwarden.launcher.export(Path(name), paths())
 
     screen.app.push_screen(ExportScreen(subject), on_dismiss)
+
+
+def audit_with_origin(screen: BaseScreen) -> None:
+    """Add the origin registry to the sources and run the audit again."""
+    app = screen.lockwarden
+    sources = add_origin(app.session.sources)
+    if len(sources) == len(app.session.sources):
+        app.show_message("the origin registry is already a source")
+    else:
+        app.audits.start(sources)
+        app.show_message("added the origin registry to the sources")

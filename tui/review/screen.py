@@ -22,6 +22,7 @@ from lockwarden.tui.review.drawing import ReviewRenderer
 from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.lock_file_writing import open_diff, open_revert_diff
 from lockwarden.tui.review.navigation import (
+    audit_with_origin,
     explain_modules_disabled,
     open_bases,
     open_conflict,
@@ -333,6 +334,9 @@ class ReviewScreen(BaseScreen):
         self._filter_line.set_shown(shown=bool(self.state.filter.text))
 
     # Other screens, writing and quitting
+
+    def action_with_origin(self) -> None:
+        audit_with_origin(self)
 
     def action_sources(self) -> None:
         open_sources(self, self.state.provider)

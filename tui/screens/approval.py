@@ -50,15 +50,14 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
     ]
 
     def __init__(
-        self, provider: ProviderReview, rows: tuple[HashRow, ...], *, today: date, get_identity: Callable[[], str]
+        self, render_body: Callable[[int], Iterator[Content]], *, today: date | None, get_identity: Callable[[], str]
     ) -> None:
-        """`today` (UTC) is the earliest valid expiry date.
+        """`today` (UTC) is the earliest valid expiry date, or None if the approval cannot expire.
 
         `get_identity` blocks. If it returns an empty string, the user is prompted for a name.
         """
         super().__init__()
-        self._provider = provider
-        self._rows = rows
+        self._render_body = render_body
         self._today = today
         self._get_identity = get_identity
         self._approver: str | None = None
@@ -77,7 +76,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
             with Horizontal(classes="line"):
                 yield Label("Reason")
                 yield LineInput(id="reason", placeholder="why you trust these hashes", compact=True)
-            with Horizontal(classes="line"):
+            with Horizontal(id="expiry", classes="line"):
                 yield Label("Until")
                 yield LineInput(id="until", placeholder="YYYY-MM-DD (default: one year)", compact=True)
             yield Static(id="problem", markup=False)
@@ -91,6 +90,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
             field.cursor_blink = False
         for hidden in ("#problem", "#no-identity", "#name"):
             self.query_one(hidden).display = False
+        self.query_one("#expiry").display = self._today is not None
         self._load_identity()
         self.query_one(ProseView).show(lambda width: join_lines(*self._render_body(width)))
 
@@ -105,20 +105,9 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
         if self._submit_pending:
             self._finish()
 
-    def _render_body(self, width: int) -> Iterator[Content]:
-        name = f"{format_provider_name(self._provider.address)} {self._provider.entry.version}"
-        yield from wrap_hanging(Content(""), render_plain(name), width)
-        for row in self._rows:
-            indicator, label = describe_row_verdict(row)
-            yield from wrap_hanging(
-                Content.styled(f"{indicator.glyph} {label} ", indicator.style), render_plain(row.hash.text), width
-            )
-        if self._provider.key_changed:
-            yield from wrap_hanging(Content(""), render_plain(_KEY_CHANGED_WARNING, "$text-error"), width)
-
     @on(Input.Submitted)
     def _handle_submit(self, event: Input.Submitted) -> None:
-        next_field = {"by": "#reason", "reason": "#until"}.get(event.input.id or "")
+        next_field = {"by": "#reason", "reason": "#until" if self._today else None}.get(event.input.id or "")
         if next_field is None:
             self._finish()
         else:
@@ -145,7 +134,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
             self._show_error("enter a reason so that others can review this approval", "#reason")
         elif text and until is None:
             self._show_error("enter the date as YYYY-MM-DD, for example 2027-01-31", "#until")
-        elif until is not None and until < self._today:
+        elif until is not None and self._today is not None and until < self._today:
             self._show_error(f"the date is in the past (today is {self._today} in UTC)", "#until")
         else:
             self.dismiss(ApprovalDraft(reason=reason, until=until, by=by))
@@ -165,3 +154,15 @@ def _parse_date(text: str) -> date | None:
         return date.fromisoformat(text)
     except ValueError:
         return None
+
+
+def render_hashes(provider: ProviderReview, rows: tuple[HashRow, ...], width: int) -> Iterator[Content]:
+    name = f"{format_provider_name(provider.address)} {provider.entry.version}"
+    yield from wrap_hanging(Content(""), render_plain(name), width)
+    for row in rows:
+        indicator, label = describe_row_verdict(row)
+        yield from wrap_hanging(
+            Content.styled(f"{indicator.glyph} {label} ", indicator.style), render_plain(row.hash.text), width
+        )
+    if provider.key_changed:
+        yield from wrap_hanging(Content(""), render_plain(_KEY_CHANGED_WARNING, "$text-error"), width)

@@ -17,6 +17,7 @@ APP: Final = Binding.Group("General")
 GROUPS: Final = (NAVIGATION, INSPECTION, DECISIONS, WRITING, AUDIT, APP)
 SIGNING_KEYS: Final = Binding.Group("Signing keys screen")
 SOURCES: Final = Binding.Group("Sources screen")
+MIRROR: Final = Binding.Group("Mirror approval screen")
 FILES: Final = Binding.Group("Lock file list")
 MODULES: Final = Binding.Group("Modules screen")
 RESOLVING: Final = Binding.Group("Merge conflict screen")
@@ -55,6 +56,7 @@ REVIEW_BINDINGS: Final = [
         "slash", "filter", "Filter", INSPECTION, "Filter by text, verdict, platform, key, change or problem", show=True
     ),
     _bind_review("r", "ask_again", "Re-run", AUDIT, "Run the audit again with the same sources", show=True),
+    _bind_review("O", "with_origin", "Origin", AUDIT, "Add the origin registry to the sources and audit again"),
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
     _bind_review("v", "changes_only", "Changes", INSPECTION, "Toggle between changed providers and all providers"),
     _bind_review(
@@ -95,6 +97,7 @@ def _bind(
 
 _bind_keys = partial(_bind, "keys", SIGNING_KEYS)
 _bind_sources = partial(_bind, "sources", SOURCES)
+_bind_mirror = partial(_bind, "mirror", MIRROR)
 _bind_files = partial(_bind, "files", FILES)
 _bind_modules = partial(_bind, "modules", MODULES)
 _bind_conflict = partial(_bind, "resolving", RESOLVING)
@@ -105,7 +108,18 @@ SIGNING_KEY_BINDINGS: Final = [
     _bind_keys("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
     _bind_keys("escape,q", "close", "Back", "Go back to the review"),
 ]
+MIRROR_BINDINGS: Final = [
+    _bind_mirror("a", "approve", "Approve", "Preview and write the approval of the selected packages"),
+    _bind_mirror("space", "select", "Select", "Select or deselect this package"),
+    _bind_mirror("d", "diff", "Diff", "Compare this package's files with the origin's"),
+    _bind_mirror("A", "select_repackaged", "All repackaged", "Select all repackaged packages"),
+    _bind_mirror("i", "edit", "URL", "Enter another mirror, or compare this one again"),
+    _bind_mirror("p", "save_source", "Policy", "Choose whether to save the mirror in the policy"),
+    _bind_mirror("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
+    _bind_mirror("escape,q", "close", "Back", "Cancel the download, or go back without writing"),
+]
 SOURCES_BINDINGS: Final = [
+    _bind_sources("a", "approve_mirror", "Approve mirror", "Compare a mirror with the origin and approve its packages"),
     _bind_sources("i,plus", "add", "Add", "Add a source"),
     _bind_sources("x,delete", "remove", "Remove", "Remove the selected source"),
     _bind_sources("t", "trust", "Trust", "Trust this mirror in the policy"),
@@ -169,6 +183,7 @@ FILES_BINDINGS: Final = [
     _bind_files("r", "ask_again", "Re-run", "Reload unreadable lock files and run the audit again"),
     _bind_files("e", "edit", "Edit", "Open this lock file in your editor"),
     _bind_files("E", "export", "Export", "Export all reviews and decisions as Markdown, JSON or HTML"),
+    _bind_files("O", "with_origin", "Origin", "Add the origin registry to the sources and audit again"),
     _bind_files("m", "resolve", "Resolve", "Resolve a merge conflict in the lock file"),
     _bind_files("M", "modules", "Modules", "Review, accept or pin the modules in this directory"),
     Binding(

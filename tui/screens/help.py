@@ -26,6 +26,8 @@ from lockwarden.tui.screens.bindings import (
     FILES,
     FILES_BINDINGS,
     GROUPS,
+    MIRROR,
+    MIRROR_BINDINGS,
     MODULES,
     MODULES_BINDINGS,
     RESOLVING,
@@ -138,6 +140,7 @@ class HelpScreen(ModalScreen[None]):
             *REVIEW_BINDINGS,
             *SIGNING_KEY_BINDINGS,
             *SOURCES_BINDINGS,
+            *MIRROR_BINDINGS,
             *MODULES_BINDINGS,
             *FILES_BINDINGS,
             *RESOLVING_BINDINGS,
@@ -152,7 +155,7 @@ class HelpScreen(ModalScreen[None]):
             yield _Entry(section="On this screen", term=self._format_keys(binding, active), text=binding.tooltip)
         file_groups = (FILES,) if get_review_app(self).files.has_multiple else ()
         for group in sorted(
-            (*GROUPS, SIGNING_KEYS, SOURCES, MODULES, RESOLVING, *file_groups),
+            (*GROUPS, SIGNING_KEYS, SOURCES, MIRROR, MODULES, RESOLVING, *file_groups),
             key=lambda candidate: candidate not in active_groups,
         ):
             for binding in all_bindings:

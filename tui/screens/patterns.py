@@ -1,5 +1,6 @@
 """The dialog for choosing the providers or namespaces that a policy rule applies to."""
 
+from collections.abc import Collection
 from typing import ClassVar
 
 from textual import on
@@ -28,13 +29,20 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
         Binding("right", "app.focus_next", "Next", show=False, id="patterns.next"),
     ]
 
-    def __init__(self, title: str, addresses: tuple[ProviderAddress, ...], *, warning: str = "") -> None:
-        """Preselect `addresses` and offer their namespaces too. `warning` appears below the title."""
+    def __init__(
+        self,
+        title: str,
+        addresses: tuple[ProviderAddress, ...],
+        *,
+        warning: str = "",
+        unselected: Collection[ProviderAddress] = (),
+    ) -> None:
+        """Offer `addresses` and their namespaces, preselecting the addresses that are not in `unselected`."""
         super().__init__()
         self._title = title
         self._warning = warning
         self._patterns = _build_patterns(addresses)
-        self._selected = {str(address) for address in addresses}
+        self._selected = {str(address) for address in addresses if address not in unselected}
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):

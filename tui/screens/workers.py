@@ -7,6 +7,8 @@ from typing import Any
 from textual.app import App
 from textual.worker import Worker, WorkerCancelled, WorkerFailed
 
+from lockwarden.core.values.errors import LockwardenError
+
 
 def run_in_worker(
     host: App[int], task: Callable[[], Coroutine[Any, Any, None]], *, group: str, exclusive: bool = True
@@ -20,3 +22,13 @@ async def wait_for_worker(worker: Worker[None] | None) -> None:
     if worker is not None and not worker.is_finished:
         with contextlib.suppress(WorkerCancelled, WorkerFailed):
             await worker.wait()
+
+
+def find_expected_error(error: BaseException) -> LockwardenError | None:
+    """Return the first `LockwardenError` in an exception tree, or None if the tree contains any other error."""
+    if isinstance(error, LockwardenError):
+        return error
+    if isinstance(error, BaseExceptionGroup):
+        errors = [find_expected_error(exception) for exception in error.exceptions]
+        return errors[0] if all(errors) else None
+    return None

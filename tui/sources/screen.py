@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import ClassVar, Final
 
+from msgspec.structs import replace
 from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import BindingType
@@ -11,11 +12,12 @@ from textual.content import Content
 from textual.widgets import Button, Input, Label, OptionList, Static
 from textual.widgets.option_list import Option
 
+from lockwarden.core.audit.added_sources import add_saved_sources
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.platforms import Platform
+from lockwarden.tui.mirrors.screen import MirrorScreen
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.text import join_lines, join_spaced, render_plain
@@ -26,14 +28,13 @@ from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.sources.repository_view import RepositoryView
 from lockwarden.tui.sources.source_lines import build_source_lines, render_source_line
 from lockwarden.tui.sources.type_ahead import TypeAhead
-from lockwarden.tui.state.source_choice import PlatformMode, SourceChoice, list_platform_options
+from lockwarden.tui.state.source_choice import MIRROR_KINDS, PlatformMode, SourceChoice, list_platform_options
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.line_input import LineInput, split_nonblank_lines
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.picker import Picker, VimList
 
 _SOURCE_EXAMPLES: Final = "direct, https://mirror/, oci://registry/{namespace}/{type} or a path"
-_MIRRORS: Final = frozenset({SourceKind.NETWORK_MIRROR, SourceKind.FILESYSTEM_MIRROR, SourceKind.OCI_MIRROR})
 _RERUN: Final = Alternative("r", "Re-run audit")
 _DISCARD: Final = Alternative("y", "Discard")
 _AUTO_MODE_SUFFIX: Final = "plus others needed to check all locked hashes"
@@ -105,12 +106,20 @@ class SourcesScreen(BaseScreen):
         option_list = self.query_one("#sources", OptionList)
         index = option_list.highlighted
         width = max(20, self.size.width - 6)
-        rows = build_source_lines(self._choice, session.sources, session.review, self._selected)
+        listed = replace(self._choice, sources=self._append_saved(self._choice.sources))
+        rows = build_source_lines(listed, self._append_saved(session.sources), session.review, self._selected)
         name = "" if self._selected is None else f"{self._selected.namespace}/{self._selected.type}"
         option_list.set_options(Option(render_source_line(line, width, name)) for line in rows)
         if option_list.option_count:
             option_list.highlighted = min(index or 0, option_list.option_count - 1)
         self._show_repositories()
+
+    def _append_saved(self, sources: tuple[SourceSpec, ...]) -> tuple[SourceSpec, ...]:
+        """Append the sources that the policy adds to every audit."""
+        review = self.lockwarden.session.review
+        return (
+            sources if review is None else sources + add_saved_sources(sources, review.context.policy)[len(sources) :]
+        )
 
     def _get_addresses(self) -> tuple[ProviderAddress, ...]:
         review = self.lockwarden.session.review
@@ -119,7 +128,8 @@ class SourcesScreen(BaseScreen):
     @property
     def _highlighted_source(self) -> SourceSpec | None:
         index = self.query_one("#sources", OptionList).highlighted
-        return self._choice.sources[index] if index is not None and index < len(self._choice.sources) else None
+        sources = self._append_saved(self._choice.sources)
+        return sources[index] if index is not None and index < len(sources) else None
 
     @on(OptionList.OptionHighlighted, "#sources")
     def _show_repositories(self) -> None:
@@ -158,11 +168,19 @@ class SourcesScreen(BaseScreen):
         problem.set_class(bool(message), "-shown")
 
     @on(Input.Submitted)
-    def _handle_submit(self, event: Input.Submitted) -> None:
+    async def _handle_submit(self, event: Input.Submitted) -> None:
         if event.input.id == "new-platform":
             self._add_platform(event.input)
-        elif event.value.strip():
-            self._add_source(event.input)
+        elif not event.value.strip():
+            if self._is_mirror_highlighted:
+                await self.perform("approve_mirror")
+        elif self._add_source(event.input) and self._is_mirror_highlighted and self.lockwarden.setup.mirrors:
+            self.show_message("press enter to compare and approve this mirror, or esc for the list")
+
+    @property
+    def _is_mirror_highlighted(self) -> bool:
+        source = self._highlighted_source if self.is_mounted else None
+        return source is not None and source.kind in MIRROR_KINDS
 
     def _add_source(self, field: Input) -> bool:
         """Add the entered source. If it is invalid, show an error and return False."""
@@ -276,10 +294,23 @@ class SourcesScreen(BaseScreen):
         field.cursor_position = len(field.value)
 
     def explain_disabled(self, action: str) -> str:
-        """Disable the trust action unless a mirror is selected."""
-        source = self._highlighted_source if action == "trust" and self.is_mounted else None
-        mirror = source is not None and source.kind in _MIRRORS
-        return "" if action != "trust" or mirror else "select a mirror first; only mirrors can be marked as trusted"
+        """Approving needs a lock file and the network. Trusting needs a selected mirror."""
+        if action == "approve_mirror":
+            if self.lockwarden.setup.mirrors is None:
+                return "comparing a mirror needs network access to the origin registry"
+            session = self.lockwarden.session
+            return "" if session.review and not session.placeholder else "select a lock file with providers first"
+        if action == "trust" and not self._is_mirror_highlighted:
+            return "select a mirror first; only mirrors can be marked as trusted"
+        return ""
+
+    def action_approve_mirror(self) -> None:
+        """Open the guided approval, suggesting the selected mirror or else the first one."""
+        access, review = self.lockwarden.setup.mirrors, self.lockwarden.session.review
+        sources = (self._highlighted_source, *self._append_saved(self._choice.sources))
+        suggested = next((source for source in sources if source and source.kind in MIRROR_KINDS), None)
+        if access is not None and review is not None:
+            self.app.push_screen(MirrorScreen(access(), review, suggested, self._choice.choice, self.dismiss))
 
     def action_trust(self) -> None:
         """Trust the selected mirror in the policy."""
@@ -295,5 +326,7 @@ class SourcesScreen(BaseScreen):
 
     def action_remove(self) -> None:
         if (source := self._highlighted_source) is not None:
+            if source.saved:
+                self.show_message("this source is saved in the policy; edit its `sources` block to remove it")
             self._choice = self._choice.without_source(source)
             self._draw_sources()

@@ -9,13 +9,16 @@ from textual.content import Content
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.cli_config.describe_methods import describe_selection
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
+from lockwarden.core.review.mirrors.comparison import find_mismatching_providers
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET, render_message, wrap_hanging
-from lockwarden.tui.render.styles import OUTCOMES, TONES, WAITING, Indicator
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.render.styles import OUTCOMES, SEVERITIES, TONES, WAITING, Indicator
 from lockwarden.tui.render.text import join_spaced, render_plain, shorten
 from lockwarden.tui.state.source_choice import SourceChoice
 
@@ -45,6 +48,11 @@ def build_source_lines(
     rows: list[SourceLine] = []
     for spec, ref in zip(choice.sources, name_sources(choice.sources), strict=True):
         indicator, status = _summarize_results(_collect_results(review, ids.get(spec, "")))
+        if review is not None and (mismatching := find_mismatching_providers(review, spec.location)):
+            failed = [address for address, severity in mismatching.items() if severity is Severity.ERROR]
+            indicator = SEVERITIES[Severity.ERROR if failed else Severity.WARNING]
+            names = ", ".join(map(format_provider_name, failed or mismatching))
+            status = f"{'package' if failed else 'accepted'} mismatch: {names}"
         rows.append(
             SourceLine(
                 spec=spec,
@@ -53,6 +61,8 @@ def build_source_lines(
                 status=status,
                 configured=f"{describe_selection(spec.method)}, {spec.method.origin}"
                 if spec.method is not None
+                else "saved in the policy"
+                if spec.saved
                 else "",
                 serves=_serves_provider(spec, selected, _find_audit(review, selected), ids)
                 if selected and has_routing

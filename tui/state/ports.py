@@ -39,6 +39,8 @@ if TYPE_CHECKING:
     from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
     from lockwarden.core.modules.model.pins import PinnedFile
     from lockwarden.core.policy.model import Policy
+    from lockwarden.core.review.mirrors.comparison import MirrorPackage
+    from lockwarden.core.review.package_diff import PackageDiff
     from lockwarden.core.review.rereleases.model import Rerelease
 
 REACTION_SECONDS: Final = 0.3
@@ -136,6 +138,16 @@ class RereleaseLookup(Protocol):
 
         Raises LockwardenError if a cached package is unusable.
         """
+
+
+class MirrorAccess(Protocol):
+    """Compares a mirror with the origin registries. Both methods may raise LockwardenError."""
+
+    async def audit(self, review: Review, mirror: SourceSpec, platforms: PlatformChoice, report: Report) -> Review:
+        """Return the review with new audits of the origin and the mirror."""
+
+    async def diff(self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: Report) -> PackageDiff:
+        """Compare the files of the origin's package and the mirror's."""
 
 
 class ModuleReader(Protocol):
@@ -281,6 +293,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """Checks whether a file on disk differs from the given bytes. Blocks. None if the files are not on disk."""
     find_rereleases: RereleaseLookup | None = None
     """None if there is no package cache."""
+    mirrors: Callable[[], MirrorAccess] | None = None
+    """None if the origin registries cannot be queried."""
     modules: ModuleAccess | None = None
     """None if there is no configuration to read modules from."""
     conflicts: ConflictFiles | None = None

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import StrEnum
-from typing import Self, assert_never
+from typing import Final, Self, assert_never
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.platforms import POPULARITY, Platform, by_popularity
+
+MIRROR_KINDS: Final = frozenset({SourceKind.NETWORK_MIRROR, SourceKind.FILESYSTEM_MIRROR, SourceKind.OCI_MIRROR})
 
 
 class PlatformMode(StrEnum):

@@ -193,7 +193,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "A mirror serves a different package than the origin registry for the same version and platform.",
         "Ask the mirror operator why it differs before approving its hash.",
         severity=Severity.ERROR,
-        severity_note="A warning if the mirror is configured as trusted.",
+        severity_note="A warning if the policy trusts the mirror or an approval names this exact package.",
     ),
     ProblemCode.REGISTRY_H1_DIFFERS: ProblemDescription(
         "registry h1 mismatch",

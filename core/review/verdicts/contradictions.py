@@ -1,25 +1,30 @@
 """Detect inconsistencies between sources, and between a registry's metadata and its packages."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final
 
+from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, ReportedByTrustedMirror
 from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _MAX_LISTED_HASHES: Final = 3
+_MISMATCH_HINT: Final = Hint(
+    "ask the source's operator why the package differs before you approve its hash", Action.REVIEW_MISMATCH
+)
 
 
-def find_contradictions(evidence: Evidence) -> tuple[Problem, ...]:
+def find_contradictions(evidence: Evidence, approved: Callable[[Hash], Approval | None]) -> tuple[Problem, ...]:
     """Return the distinct contradictions among an audit's reported, listed and computed hashes."""
     problems = (
         *_check_reported_h1(evidence),
-        *_check_package_mismatch(evidence),
+        *_check_package_mismatch(evidence, approved),
         *_check_mirror_listings(evidence),
         *_check_release_exists(evidence),
         *_check_missing_platforms(evidence),
@@ -44,18 +49,21 @@ def _check_reported_h1(evidence: Evidence) -> Iterator[Problem]:
                 )
 
 
-def _check_package_mismatch(evidence: Evidence) -> Iterator[Problem]:
+def _check_package_mismatch(evidence: Evidence, approved: Callable[[Hash], Approval | None]) -> Iterator[Problem]:
+    """Report mismatches as errors, unless the mirror is trusted or an approval names the exact package."""
     for hash_, observations in evidence.audit.observations.items():
         for observation in observations:
             if isinstance(observation, ComputedLocally) and evidence.find_contradiction(hash_, observation):
                 rule = evidence.trusted_mirrors.get(observation.source, "")
                 trust = f". The policy trusts this mirror ({rule})" if rule else ""
+                if approval := approved(observation.package_zh or hash_):
+                    trust = f". Approved by {approval.by}: {approval.reason} ({approval})"
                 yield Problem(
                     code=ProblemCode.OTHER_BYTES,
-                    severity=Severity.WARNING if rule else Severity.ERROR,
+                    severity=Severity.WARNING if rule or approval else Severity.ERROR,
                     message=f"package mismatch: {evidence.release} ({observation.platform}) on {observation.source} "
                     f"differs from the one on {evidence.origin_name}{trust}",
-                    hint="ask the source's operator why the package differs before you approve its hash",
+                    hint="" if approval else _MISMATCH_HINT,
                     source=observation.source,
                 )
 

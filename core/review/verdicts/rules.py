@@ -9,7 +9,7 @@ from enum import StrEnum
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ReportedByRegistry
+from lockwarden.core.evidence.observations import ListedByMirror, ReportedByRegistry
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.verdicts.disowned import explain_disowned, is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -17,6 +17,8 @@ from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, 
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone, describe_observation
 from lockwarden.core.review.verdicts.recorded_evidence import describe_bundle_provenance
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
+from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values.platforms import Platform
 
 
 class Verdict(StrEnum):
@@ -146,6 +148,17 @@ def _evaluate_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Evalua
             reasons=(Reason(kind=ReasonKind.TRUSTED_SIGNER, tone=Tone.FOR, text=text), *observed),
             policy_signer_only=True,
         )
+    if blocker and (platform := _find_uncompared_platform(hash_, evidence)):
+        text = f"not verified yet: the mirror's {platform} package was not compared with the origin's"
+        hint = Hint(f"verify the package with `--platform {platform}`", Action.COMPARE_MIRROR)
+        return Evaluation(
+            verdict=Verdict.OFFERED,
+            reasons=(
+                Reason(kind=ReasonKind.NOT_SELECTED, tone=Tone.OPEN, text=text),
+                *observed,
+                Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=hint),
+            ),
+        )
     reason = (
         blocker
         or "not added automatically: `providers lock` would not add this hash for the selected platforms and sources"
@@ -154,6 +167,17 @@ def _evaluate_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Evalua
     return Evaluation(
         verdict=Verdict.OFFERED, reasons=(Reason(kind=ReasonKind.NOT_SELECTED, tone=tone, text=reason), *observed)
     )
+
+
+def _find_uncompared_platform(hash_: Hash, evidence: Evidence) -> Platform | None:
+    """Return the platform of an `h1` that only mirrors list, if no package for that platform was hashed."""
+    observations = evidence.get_observations(hash_)
+    only_listed = all(
+        isinstance(observation, ListedByMirror) and not observation.refused for observation in observations
+    )
+    hashed = {package.platform for result in evidence.audit.source_answers for package in result.packages}
+    applies = only_listed and hash_.usable and hash_.scheme == H1 and evidence.origin_has_release
+    return min(evidence.get_platforms(hash_) - hashed, default=None) if applies else None
 
 
 def _describe_observations(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:

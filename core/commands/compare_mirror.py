@@ -1,0 +1,134 @@
+"""Download what is needed to compare a mirror with the origin registry."""
+
+import asyncio
+from collections.abc import Callable, Iterable
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.configured_sources import ORIGINS
+from lockwarden.core.audit.network import open_network
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.cache.local_packages import StoredPackage
+from lockwarden.core.cache.package_files import IncomingFile
+from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.compare.package_trees import inspect_package_path, inspect_package_tree
+from lockwarden.core.evidence.events import Report
+from lockwarden.core.evidence.source_answers import Audit, PackageFacts, SourceKind
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.module_audit.fetch.trees import read_package_tree
+from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_unsettled_platforms
+from lockwarden.core.review.package_diff import PackageDiff, PackageTree, diff_packages
+from lockwarden.core.review.review import Review
+from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.platforms import Platform
+
+
+class MirrorComparer:
+    """Queries a mirror and the origin registries, regardless of the configured sources."""
+
+    def __init__(self, options: AuditOptions, runtime: Runtime) -> None:
+        # A cached result would not show what the mirror serves now.
+        self._options, self._runtime = replace(options, fresh=True), runtime
+
+    async def audit(self, review: Review, mirror: SourceSpec, platforms: PlatformChoice, report: Report) -> Review:
+        """Return the review with new audits of the origin and the mirror.
+
+        An origin package is downloaded only if the mirror's archive does not match its checksum.
+        """
+        settings = review.settings
+        plans = [_plan_release(provider.entry) for provider in review.providers]
+        async with open_audit_runner(self._options, self._runtime.select_client(settings.client), report) as runner:
+
+            async def query_origin(releases: list[ReleasePlan], download: Iterable[Platform]) -> tuple[Audit, ...]:
+                choice = PlatformChoice(requested=frozenset(download))
+                return await runner.audit(releases, specs=[ORIGINS], platforms=choice, settings=settings)
+
+            origins = await query_origin(plans, ())
+            mirrors = await runner.audit(plans, specs=[_serve_all(mirror)], platforms=platforms, settings=settings)
+            for plan, at_origin, on_mirror in zip(plans, origins, mirrors, strict=True):
+                audit = _merge(at_origin, on_mirror)
+                if unsettled := find_unsettled_platforms(audit):
+                    audit = _merge((await query_origin([plan], unsettled))[0], on_mirror)
+                review = review.with_audit(audit)
+        return review
+
+    async def diff(self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: Report) -> PackageDiff:
+        """Download both packages and compare their files. Raises LockwardenError if either is unreadable."""
+        original, mirrored = package.at_origin, package.on_mirror
+        assert original is not None and mirrored is not None  # noqa: S101, PT018 - only downloaded packages have a diff
+        options, runtime = self._options, self._runtime.select_client(review.settings.client)
+        is_local = mirror.kind is SourceKind.FILESYSTEM_MIRROR
+        async with (
+            _RetainingStore(None, now=lambda: runtime.now().timestamp()) as store,
+            open_network(options, runtime, store, report) as network,
+        ):
+            runner = AuditRunner(options=options, runtime=runtime, network=network, store=store, report=report)
+            for spec in [ORIGINS] if is_local else [ORIGINS, _serve_all(mirror)]:
+                await runner.audit(
+                    [_plan_release(package.provider.entry)],
+                    specs=[spec],
+                    platforms=PlatformChoice(requested=frozenset(package.platforms)),
+                    settings=review.settings,
+                )
+            before = await _read_download(store, original)
+            after = await (asyncio.to_thread(_read_local, mirrored) if is_local else _read_download(store, mirrored))
+        if mirrored.zh is None:  # Modes are not read from a directory.
+            before = replace(before, files={path: replace(file, mode=None) for path, file in before.files.items()})
+        return await asyncio.to_thread(diff_packages, before, after)
+
+
+class _RetainingStore(PackageStore):
+    """Stores every download, even if its source lists no hash for it."""
+
+    async def keep(
+        self,
+        incoming: IncomingFile,
+        size: int,
+        *,
+        promised: Callable[[Hash], bool] = bool,  # noqa: ARG002
+    ) -> StoredPackage:
+        return await super().keep(incoming, size)
+
+
+def _plan_release(entry: LockedProvider) -> ReleasePlan:
+    return ReleasePlan(address=entry.address, version=entry.version, locked=entry.hash_set)
+
+
+def _serve_all(mirror: SourceSpec) -> SourceSpec:
+    """Remove the `include` and `exclude` patterns of a configured mirror."""
+    return mirror if mirror.method is None else replace(mirror, method=replace(mirror.method, include=(), exclude=()))
+
+
+def _merge(at_origin: Audit, on_mirror: Audit) -> Audit:
+    return replace(at_origin, source_answers=(*at_origin.source_answers, *on_mirror.source_answers))
+
+
+async def _read_download(store: PackageStore, package: PackageFacts) -> PackageTree:
+    zh = package.zh
+    if zh and (
+        stored := await store.read(zh, lambda file, stop: inspect_package_tree(file, zh, package.location, stop))
+    ):
+        return stored.tree
+    raise _build_changed_error(package)
+
+
+def _read_local(package: PackageFacts) -> PackageTree:
+    if package.zh is None:
+        return read_package_tree(Path(package.location), name=package.location)
+    try:
+        inspected = inspect_package_path(Path(package.location), package.location)
+    except OSError as error:
+        raise _build_changed_error(package) from error
+    if inspected.zh != package.zh:
+        raise _build_changed_error(package)
+    return inspected.tree
+
+
+def _build_changed_error(package: PackageFacts) -> LockwardenError:
+    return LockwardenError(f"{package.location} has changed or is no longer available", hint="compare the mirror again")

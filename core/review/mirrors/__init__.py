@@ -1,0 +1,1 @@
+"""Compare a mirror with the origin registry and approve its packages."""

@@ -1,0 +1,39 @@
+"""Build the lock file and approval records for the selected packages of a mirror."""
+
+from collections.abc import Iterable
+from datetime import date, datetime
+
+from msgspec.structs import replace
+
+from lockwarden.core.approvals.record import append_approval
+from lockwarden.core.review.decisions import Decision, Decisions, HashKey
+from lockwarden.core.review.editing.recording import build_approval
+from lockwarden.core.review.mirrors.comparison import MirrorPackage
+from lockwarden.core.review.review import Review
+
+
+def lock_packages(review: Review, packages: Iterable[MirrorPackage]) -> Review:
+    """Return the review with the decision to add each package's `h1`, and no other decision.
+
+    A mismatch's `zh` is never locked: the origin's signed checksums would disown it.
+    """
+    additions = (
+        (HashKey.from_hash(package.provider.address, row.hash), Decision.ADD)
+        for package in packages
+        for row in package.rows
+        if package.on_mirror and row.hash in package.on_mirror.h1s
+    )
+    return review.with_decisions(Decisions().decide(additions))
+
+
+def record_mismatches(
+    review: Review, packages: Iterable[MirrorPackage], *, reason: str, by: str, at: datetime, until: date | None
+) -> bytes:
+    """Return the approvals file with one record per package. Raises OwnFileEditError."""
+    approvals = review.context.editable_approvals
+    for package in packages:
+        approval = build_approval(review, package.provider, package.rows, reason=reason, by=by, at=at, until=until)
+        # The release's signers did not sign this package.
+        approval = replace(approval, verdict=str(package.status), signers=())
+        approvals = replace(approvals, data=append_approval(approvals, approval))
+    return approvals.data

@@ -1,0 +1,180 @@
+"""Classify each package on a mirror by how it relates to the origin registry's package."""
+
+from collections.abc import Iterator
+from enum import StrEnum
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
+from lockwarden.core.review.context import ReviewContext, build_evidence
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.platforms import Platform, by_popularity
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+
+
+class MirrorStatus(StrEnum):
+    """How a mirror's package compares with the origin's, in display order."""
+
+    DIFFERENT = "different"
+    REJECTED = "rejected"
+    REPACKAGED = "repackaged"
+    MIRROR_ONLY = "mirror only"
+    UNCHECKED = "unchecked"
+    IDENTICAL = "identical"
+    MISSING = "missing"
+
+    @property
+    def needs_reason(self) -> bool:
+        """Whether the package can be approved, but only with a recorded reason."""
+        return self in {MirrorStatus.DIFFERENT, MirrorStatus.REPACKAGED, MirrorStatus.MIRROR_ONLY}
+
+
+class MirrorPackage(Struct, frozen=True, kw_only=True):
+    """The result for one package, or for all the platforms of a provider that the mirror does not serve."""
+
+    provider: ProviderReview
+    platforms: tuple[Platform, ...]
+    """Empty if the result applies to the whole release."""
+    status: MirrorStatus
+    detail: str
+    hint: str = ""
+    on_mirror: PackageFacts | None = None
+    at_origin: PackageFacts | None = None
+    """None unless the origin's package was downloaded."""
+    approved: bool = False
+    """Whether valid approvals already cover all of the package's hashes."""
+
+    @property
+    def rows(self) -> tuple[HashRow, ...]:
+        """The hashes that were computed from the mirror's package."""
+        return tuple(row for row in self.provider.rows if self.on_mirror and row.hash in self.on_mirror.hashes)
+
+    @property
+    def locked(self) -> bool:
+        """Whether the lock file has the `h1` that `init` records for this package."""
+        return self.on_mirror is not None and self.on_mirror.h1_directory in self.provider.entry.hash_set
+
+
+def find_mismatching_providers(review: Review, location: str) -> dict[ProviderAddress, Severity]:
+    """Return the providers with a package mismatch on the mirror at `location`, each with its worst severity."""
+    mismatching: dict[ProviderAddress, Severity] = {}
+    for provider in review.providers:
+        results = provider.audit.source_answers if provider.audit else ()
+        ids = {result.source.id for result in results if result.source.location == location}
+        if severities := {
+            problem.severity
+            for problem in provider.problems
+            if problem.code is ProblemCode.OTHER_BYTES and problem.source in ids
+        }:
+            mismatching[provider.address] = Severity.ERROR if Severity.ERROR in severities else Severity.WARNING
+    return mismatching
+
+
+def find_unsettled_platforms(audit: Audit) -> frozenset[Platform]:
+    """Return the platforms whose origin package must be downloaded, because checksums alone show no match."""
+    return frozenset(
+        package.platform
+        for package in _get_mirror(audit).packages
+        if package.hashes and not _is_origin_archive(package, Evidence(audit))
+    )
+
+
+def compare_mirror(review: Review) -> tuple[MirrorPackage, ...]:
+    """Classify the packages, mismatches first. Each audit must have two sources: the origin and the mirror."""
+    packages = (
+        package
+        for provider in review.providers
+        if provider.audit is not None
+        for package in _compare_release(provider, provider.audit, review.context)
+    )
+    return tuple(sorted(packages, key=lambda package: list(MirrorStatus).index(package.status)))
+
+
+def _get_mirror(audit: Audit) -> SourceResult:
+    [mirror] = [result for result in audit.source_answers if not result.source.is_origin]
+    return mirror
+
+
+def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewContext) -> Iterator[MirrorPackage]:
+    mirror, origin = _get_mirror(audit), audit.origin
+    assert origin is not None  # noqa: S101 - see compare_mirror
+    if mirror.outcome is not Outcome.ANSWERED:
+        status = MirrorStatus.MISSING if mirror.outcome is Outcome.NOT_THERE else MirrorStatus.UNCHECKED
+        yield MirrorPackage(provider=provider, platforms=(), status=status, detail=mirror.detail, hint=mirror.hint)
+        return
+    evidence = build_evidence(context.apply_policy_to(audit), frozenset())
+    missing = set((origin.platforms or frozenset()) - (mirror.platforms or frozenset()))
+    for package in sorted(mirror.packages, key=lambda package: by_popularity(package.platform)):
+        if package.outcome is Outcome.NOT_THERE:
+            missing.add(package.platform)
+            continue
+        missing.discard(package.platform)
+        status, detail = _classify(package, origin, evidence)
+        violations = [row.restriction for row in provider.rows if row.violates_policy and row.hash in package.hashes]
+        if status is MirrorStatus.IDENTICAL and violations and violations[0]:
+            status, detail = MirrorStatus.REJECTED, violations[0].reason
+        original = origin.package(package.platform)
+        approvals = [
+            (context.proposed or context).find_approval(provider.entry, hash_, frozenset({package.platform}))
+            for hash_ in package.hashes
+        ]
+        yield MirrorPackage(
+            provider=provider,
+            platforms=(package.platform,),
+            status=status,
+            detail=detail,
+            hint=package.hint,
+            on_mirror=package,
+            at_origin=original if original is not None and original.hashes else None,
+            approved=status.needs_reason and all(approvals),
+        )
+    if missing:
+        platforms = tuple(sorted(missing, key=by_popularity))
+        detail = f"the mirror has no package for {', '.join(map(str, platforms))}"
+        yield MirrorPackage(provider=provider, platforms=platforms, status=MirrorStatus.MISSING, detail=detail)
+
+
+def _classify(package: PackageFacts, origin: SourceResult, evidence: Evidence) -> tuple[MirrorStatus, str]:
+    if package.client_refusal:
+        return MirrorStatus.REJECTED, f"`init` would reject this package: {package.client_refusal}"
+    if package.h1_directory is None:
+        return MirrorStatus.UNCHECKED, package.detail or "the package's h1 could not be computed"
+    if _is_origin_archive(package, evidence):
+        signed = "signed" if evidence.zh_list is not None and evidence.zh_list.authenticated else "unsigned"
+        return MirrorStatus.IDENTICAL, f"the archive matches the {signed} checksum from {evidence.origin_name}"
+    if _is_origin_archive(package, Evidence(evidence.before_policy)):
+        return MirrorStatus.REJECTED, f"the archive matches {evidence.origin_name}, but the policy rejects its signer"
+    return _compare_contents(package, origin, evidence.origin_name)
+
+
+def _compare_contents(package: PackageFacts, origin: SourceResult, host: str) -> tuple[MirrorStatus, str]:
+    original = origin.package(package.platform)
+    if (original or origin).outcome is Outcome.NOT_THERE:
+        return MirrorStatus.MIRROR_ONLY, f"{host} does not serve this package, so it could not be compared"
+    if original is None or original.h1_directory is None or original.client_refusal:
+        reason = origin.detail if original is None else original.detail or original.client_refusal
+        return MirrorStatus.UNCHECKED, f"the package on {host} could not be verified: {reason}"
+    if original.h1_directory != package.h1_directory:
+        return MirrorStatus.DIFFERENT, f"the files differ from the package on {host}"
+    if package.zh in {None, original.zh}:
+        return MirrorStatus.IDENTICAL, f"the files match the package on {host}"
+    return MirrorStatus.REPACKAGED, f"same file contents as on {host}, but in a different archive"
+
+
+def _is_origin_archive(package: PackageFacts, evidence: Evidence) -> bool:
+    """Return whether the origin confirms the archive for this platform. Another platform's archive does not match."""
+    zh, origin = package.zh, evidence.origin
+    return (
+        zh is not None
+        and origin is not None
+        and any(
+            (observation.source, observation.platform) == (origin.source.id, package.platform)
+            and evidence.is_sufficient(zh, observation)
+            for observation in evidence.get_observations(zh)
+        )
+    )

@@ -1,0 +1,120 @@
+"""Approve the demo's mirror in the TUI, then check the written files."""
+
+from pathlib import Path
+
+import pytest
+from fakes.driving import Driver, drive
+from msgspec.structs import replace
+
+from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
+from lockwarden.cli.interactive.launch import LaunchOptions, build_app
+from lockwarden.core.approvals.read import read_approvals
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.values.platforms import Platform
+from lockwarden.demo.builder import DemoWorld
+from lockwarden.demo.lockfile import NAME, render_demo_lock_file
+from lockwarden.demo.scenario import DemoScenario
+from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.keymap import validate_keymap
+from lockwarden.tui.review.screen import ReviewScreen
+from lockwarden.tui.state.progress import Phase
+
+
+@pytest.fixture
+def ferry(demo_world: DemoWorld, tmp_path: Path) -> DemoScenario:
+    """Lock the provider whose linux_amd64 package was rebuilt on the mirror."""
+    scenario = next(scenario for scenario in demo_world.scenarios if scenario.address.endswith("/ferry"))
+    (tmp_path / NAME).write_text(render_demo_lock_file([scenario.lock]))
+    (tmp_path / ".gitconfig").write_text("[user]\nname = Ann\nemail = ann@example.test\n")
+    return scenario
+
+
+def open_app(world: DemoWorld, directory: Path, *locations: str) -> LockwardenApp:
+    options, runtime = build_demo_options(world), build_demo_runtime(world, latency=0.0)
+    options = replace(
+        options,
+        sources=tuple(source for source in options.sources if source.location in locations),
+        platforms=PlatformChoice(requested=frozenset({Platform("linux", "amd64")}), explain=True),
+    )
+    runtime = replace(runtime, environ={"PATH": runtime.environ["PATH"], "HOME": str(directory)})
+    app = build_app(LaunchOptions(paths=(directory / NAME,), options=options, runtime=runtime, title="demo"))
+    app.reaction_seconds = 0
+    return app
+
+
+async def compare(driver: Driver, url: str) -> None:
+    await driver.press("s", "a")
+    await driver.fill(url)
+    await driver.press("enter")
+    await driver.until_shown("1 different", "3 identical")
+
+
+async def write(driver: Driver) -> None:
+    await driver.until_shown("Write")
+    await driver.press("y")
+    await driver.reach(ReviewScreen)
+    await driver.until(lambda: driver.review.context.policy.sources and driver.phase() is Phase.FINISHED)
+
+
+def test_one_key_approves_only_identical_packages(demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path) -> None:
+    async def scenario(driver: Driver) -> None:
+        await compare(driver, demo_world.mirror_url)
+        await driver.press("a")
+        await driver.until_shown("1 mismatch unapproved")
+        await write(driver)
+        locked = {hash_.text for hash_ in driver.review.providers[0].entry.hash_set}
+        assert locked == {*ferry.lock.hashes, *(package.h1 for package in ferry.release.packages.values())}
+        assert driver.review.exit_code == 1
+
+    drive(open_app(demo_world, tmp_path), scenario, size=(80, 24))
+    assert not (tmp_path / ".lockwarden").exists()
+
+
+def test_mismatch_needs_a_reason(demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path) -> None:
+    async def scenario(driver: Driver) -> None:
+        await compare(driver, demo_world.mirror_url)
+        await driver.press("d")
+        await driver.until_shown("changed: terraform-provider-ferry")
+        await driver.press("q", "space", "a")
+        await driver.until_shown("Reason")
+        await driver.press("enter", "enter")
+        await driver.until_shown("enter a reason")
+        await driver.fill("patched build")
+        await driver.press("enter", "enter")
+        await write(driver)
+        assert driver.review.exit_code == 0
+        assert not driver.review.context.policy.mirrors
+
+    drive(open_app(demo_world, tmp_path), scenario, size=(80, 24))
+    assert ferry.mirrored is not None
+    rebuilt = ferry.mirrored.packages["linux_amd64"]
+    [record] = read_approvals((tmp_path / ".lockwarden/approvals.hcl").read_bytes(), path="approvals").records
+    assert ({hash_.text for hash_ in record.hashes}, record.reason) == ({rebuilt.h1, rebuilt.zh}, "patched build")
+    assert rebuilt.h1 in (tmp_path / NAME).read_text()
+
+
+@pytest.mark.usefixtures("ferry")
+def test_adding_the_origin_shows_the_mismatch_before_trusting(demo_world: DemoWorld, tmp_path: Path) -> None:
+    async def scenario(driver: Driver) -> None:
+        await driver.press("O")
+        await driver.until(lambda: driver.review.exit_code == 1)
+        await driver.press("s")
+        assert "✗ package mismatch: acme/ferry" in driver.text
+        await driver.press("t")
+        await driver.until_shown("Package mismatch", "[ ]")
+        assert "[x]" not in driver.text
+        await driver.press("space", "shift+tab", "enter")
+        await driver.until_shown("Reason")
+        await driver.fill("patched build")
+        await driver.press("enter")
+        await driver.until_shown("Write")
+        await driver.press("y")
+        await driver.until(lambda: driver.review.context.policy.mirrors)
+
+    drive(open_app(demo_world, tmp_path, demo_world.mirror_url), scenario, size=(80, 24))
+    assert ": patched build\nmirror " in (tmp_path / ".lockwarden.hcl").read_text()
+
+
+def test_stored_keymap_wins_over_new_default_keys() -> None:
+    stored = {"sources.add": "a", "review.browse": "O", "review.edit": "f2"}
+    assert validate_keymap(stored) == stored | {"sources.approve_mirror": "f2", "review.with_origin": "f3"}

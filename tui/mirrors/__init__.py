@@ -1,0 +1,1 @@
+"""The guided flow for approving a mirror."""

@@ -1,0 +1,125 @@
+"""Render the comparison of a mirror with the origin registry."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from textual.content import Content
+
+from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
+from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
+from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten, shorten_hash, shorten_start
+
+_INDICATORS: Final = {
+    MirrorStatus.DIFFERENT: Indicator("✗", ColorRole.ERROR),
+    MirrorStatus.REJECTED: Indicator("✗", ColorRole.ERROR),
+    MirrorStatus.REPACKAGED: Indicator("▲", ColorRole.WARNING),
+    MirrorStatus.MIRROR_ONLY: Indicator("▲", ColorRole.WARNING),
+    MirrorStatus.UNCHECKED: Indicator("?", ColorRole.WARNING),
+    MirrorStatus.IDENTICAL: Indicator("✓", ColorRole.SUCCESS),
+    MirrorStatus.MISSING: Indicator(DASH, ColorRole.MUTED),
+}
+_PLATFORM_WIDTH: Final = 13
+_FIXED_COLUMNS_WIDTH: Final = 44
+_INTRODUCTION: Final = (
+    "Enter the mirror's URL or directory, and press enter.",
+    "Review how its packages compare with the origin registry.",
+    "Approve them. You see a preview before anything is written.",
+)
+
+
+def render_introduction(width: int) -> Iterator[Content]:
+    for number, step in enumerate(_INTRODUCTION, start=1):
+        yield from wrap_hanging(Content.styled(f"{number}. ", QUIET), render_plain(step), width)
+
+
+def render_counts(packages: Sequence[MirrorPackage], width: int) -> Iterator[Content]:
+    counts = Counter(package.status for package in packages)
+    parts = (
+        Content.styled(f"{_INDICATORS[status].glyph} {count} {status}", _INDICATORS[status].style)
+        for status, count in counts.items()
+    )
+    return wrap_hanging(Content(""), join_spaced(*parts), width)
+
+
+def format_release(package: MirrorPackage) -> str:
+    return f"{format_provider_name(package.provider.address)} {package.provider.entry.version}"
+
+
+def format_platforms(package: MirrorPackage) -> str:
+    platforms = package.platforms
+    return str(platforms[0]) if len(platforms) == 1 else f"{len(platforms) or 'all'} platforms"
+
+
+def is_selectable(package: MirrorPackage) -> bool:
+    return package.status is MirrorStatus.IDENTICAL or package.status.needs_reason
+
+
+def render_rows(packages: Sequence[MirrorPackage], selected: frozenset[int], width: int) -> Iterator[Content]:
+    """Render one aligned line per package. `selected` holds indexes into `packages`."""
+    longest = max((measure_width(format_release(package)) for package in packages), default=0)
+    name_width = min(longest, max(16, width - _FIXED_COLUMNS_WIDTH))
+    for index, package in enumerate(packages):
+        indicator = _INDICATORS[package.status]
+        name = shorten_start(format_release(package), name_width)
+        style = QUIET if package.status is MirrorStatus.MISSING else ""
+        state = "approved" if package.approved else "locked" if package.locked else "adds h1" * (index in selected)
+        yield Content.assemble(
+            "[x] " if index in selected else "[ ] " if is_selectable(package) else "    ",
+            (f"{indicator.glyph} {package.status:<12} ", indicator.style),
+            (name + " " * (name_width - measure_width(name) + 2), style),
+            (f"{shorten(format_platforms(package), _PLATFORM_WIDTH):<{_PLATFORM_WIDTH}}  ", style),
+            (state, QUIET),
+        ).truncate(width, ellipsis=True)
+
+
+def render_detail(package: MirrorPackage, width: int) -> Iterator[Content]:
+    """Explain a package's status and what the user can do about it."""
+    yield from render_message(_INDICATORS[package.status], package.detail, width)
+    yield from render_hint(_suggest_action(package), width, prefix="→ ")
+    for label, facts in (("origin", package.at_origin), ("mirror", package.on_mirror)):
+        if facts is not None and (
+            hash_ := facts.zh if package.status is MirrorStatus.REPACKAGED else facts.h1_directory
+        ):
+            yield render_plain(f"  {label}  {shorten_hash(hash_.text, width - 10)}", QUIET)
+
+
+def _suggest_action(package: MirrorPackage) -> str:
+    if package.status.needs_reason and not package.approved:
+        diff = "⟨mirror diff⟩ to compare the files, " if package.at_origin else ""
+        return expand_keys(f"press {diff}⟨select package⟩ to select it (needs a reason)")
+    if package.status is MirrorStatus.MISSING:
+        return "`init` cannot install these from the mirror; add them to it if you need them"
+    return package.hint
+
+
+def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[MirrorPackage]) -> str:
+    if not any(map(is_selectable, packages)):
+        return expand_keys("nothing can be approved; press ⟨edit mirror⟩ to change the URL or try again")
+    if not selected:
+        return expand_keys("press ⟨select package⟩ to select the packages to approve")
+    counts = Counter(package.status for package in selected)
+    amounts = ", ".join(f"{count} {status}" for status, count in counts.items())
+    return expand_keys(f"press ⟨approve mirror⟩ to approve {format_count(len(selected), 'package')} ({amounts})")
+
+
+def render_next_step(
+    selected: Sequence[MirrorPackage], packages: Sequence[MirrorPackage], save_source: bool, width: int
+) -> Iterator[Content]:
+    option = expand_keys("Save the mirror in the policy for colleagues and CI (⟨save mirror⟩ to change)")
+    yield from wrap_hanging(Content("[x] " if save_source else "[ ] "), render_plain(option), width)
+    step = render_plain(_describe_next_step(selected, packages), "bold")
+    yield from wrap_hanging(Content.styled("→ ", "$text-accent"), step, width)
+
+
+def render_mismatches(packages: Sequence[MirrorPackage], width: int) -> Iterator[Content]:
+    """List the packages that need a reason, with the hashes that the approval will cover."""
+    for package in packages:
+        text = f"{package.status}: {format_release(package)} ({format_platforms(package)})"
+        yield from render_message(_INDICATORS[package.status], text, width)
+        for row in package.rows:
+            yield from wrap_hanging(Content("  "), render_plain(row.hash.text, QUIET), width)

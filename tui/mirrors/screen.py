@@ -1,0 +1,263 @@
+"""The screen that compares a mirror with the origin registry and selects the packages to approve."""
+
+from collections.abc import Awaitable, Callable, Iterable
+from functools import partial
+from typing import ClassVar
+
+from textual import on
+from textual.app import ComposeResult
+from textual.binding import BindingType
+from textual.containers import Vertical, VerticalScroll
+from textual.content import Content
+from textual.widgets import Input, OptionList
+from textual.worker import Worker, WorkerState
+
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.evidence.events import AuditEvent
+from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
+from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, compare_mirror
+from lockwarden.core.review.review import Review
+from lockwarden.core.values.errors import InputError, LockwardenError
+from lockwarden.core.values.severity import Severity
+from lockwarden.tui.mirrors import render
+from lockwarden.tui.mirrors.writing import approve_mirror
+from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff
+from lockwarden.tui.render.prose import render_hint, render_message
+from lockwarden.tui.render.styles import SEVERITIES, WAITING
+from lockwarden.tui.render.text import render_plain
+from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.screens.bindings import MIRROR_BINDINGS
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.help import HelpScreen
+from lockwarden.tui.screens.workers import find_expected_error
+from lockwarden.tui.state.ports import MirrorAccess
+from lockwarden.tui.state.source_choice import MIRROR_KINDS
+from lockwarden.tui.widgets.activity_line import ActivityLine
+from lockwarden.tui.widgets.footer import KeyFooter
+from lockwarden.tui.widgets.line_input import LineInput
+from lockwarden.tui.widgets.notice import Notice
+from lockwarden.tui.widgets.picker import VimList
+from lockwarden.tui.widgets.prose_view import ProseView
+
+_EXAMPLES = "https://mirror/, oci://registry/{namespace}/{type} or a directory"
+
+
+class MirrorScreen(BaseScreen):
+    """Guides the user from a mirror's URL to the written approval. Only identical packages are preselected."""
+
+    CSS_PATH = "screen.tcss"
+    AUTO_FOCUS = "#mirror-url"
+    BINDINGS: ClassVar[list[BindingType]] = list(MIRROR_BINDINGS)
+
+    def __init__(
+        self,
+        access: MirrorAccess,
+        review: Review,
+        suggested: SourceSpec | None,
+        platforms: PlatformChoice,
+        on_written: Callable[[], object],
+    ) -> None:
+        """With automatic `platforms`, every package on the mirror is compared."""
+        super().__init__()
+        self._access, self._review, self._mirror, self._on_written = access, review, suggested, on_written
+        self._platforms = (
+            PlatformChoice(requested=review.platforms, all_platforms=True) if platforms.explain else platforms
+        )
+        self._packages: tuple[MirrorPackage, ...] = ()
+        self._selected = frozenset[int]()
+        self._save_source = True
+        self._tracker: ProgressTracker | None = None
+        """Set while packages are being downloaded."""
+
+    def compose(self) -> ComposeResult:
+        with Vertical(id="mirror-box", classes="box"):
+            yield LineInput(id="mirror-url", placeholder=_EXAMPLES, compact=True)
+        yield ProseView(id="mirror-status")
+        yield ActivityLine(self._get_progress)
+        with Vertical(id="mirror-results"):
+            yield VimList(id="mirror-packages", classes="box", markup=False)
+            with VerticalScroll(id="mirror-detail", classes="box"):
+                yield ProseView()
+            yield ProseView(id="mirror-next")
+        yield KeyFooter()
+        yield Notice()
+
+    def on_mount(self) -> None:
+        field = self.query_one(Input)
+        field.cursor_blink = False
+        field.value = "" if self._mirror is None else self._mirror.location
+        field.select_all()
+        self.query_one("#mirror-box").border_title = render_plain(
+            f"Approve a mirror for {self.lockwarden.lock_file_title}"
+        )
+        self.query_one(VimList).border_title = Content("Compared with the origin registry")
+        self._draw()
+        self._show_summary()
+
+    def on_resize(self) -> None:
+        self._draw()
+
+    def _show(self, selector: str, lines: Callable[[int], Iterable[Content]]) -> None:
+        self.query_one(selector, ProseView).show(lambda width: tuple(lines(width)))
+
+    def _show_summary(self) -> None:
+        counts = partial(render.render_counts, self._packages)
+        self._show("#mirror-status", counts if self._packages else render.render_introduction)
+
+    def _show_error(self, error: LockwardenError) -> None:
+        indicator = SEVERITIES[Severity.ERROR]
+        self._show(
+            "#mirror-status",
+            lambda width: (*render_message(indicator, error.message, width), *render_hint(error.hint, width)),
+        )
+
+    def _draw(self) -> None:
+        self.query_one("#mirror-results").display = bool(self._packages)
+        options = self.query_one(VimList)
+        rows = list(render.render_rows(self._packages, self._selected, self.app.size.width - 5))
+        if len(rows) == options.option_count:
+            for index, row in enumerate(rows):
+                options.replace_option_prompt_at_index(index, row)
+        else:
+            options.set_options(rows).highlighted = 0
+        self._show("#mirror-next", partial(render.render_next_step, self._selection, self._packages, self._save_source))
+        self._draw_detail()
+
+    @on(OptionList.OptionHighlighted)
+    def _draw_detail(self) -> None:
+        if (package := self._highlighted) is not None:
+            title = f"{package.provider.address} ({render.format_platforms(package)})"
+            self.query_one("#mirror-detail").border_title = render_plain(title)
+            self._show("#mirror-detail ProseView", partial(render.render_detail, package))
+        self.refresh_bindings()
+
+    @property
+    def _highlighted(self) -> MirrorPackage | None:
+        return self._packages[self.query_one(VimList).highlighted or 0] if self._packages else None
+
+    @property
+    def _selection(self) -> tuple[MirrorPackage, ...]:
+        return tuple(self._packages[index] for index in sorted(self._selected))
+
+    def _get_progress(self) -> ProgressSnapshot | None:
+        return None if self._tracker is None else self._tracker.take_snapshot(self.lockwarden.setup.clock())
+
+    def _record_event(self, event: AuditEvent) -> None:
+        if self._tracker is not None:
+            self._tracker.record_event(event, self.lockwarden.setup.clock())
+
+    def _start(self, task: Callable[[], Awaitable[None]], activity: str = "") -> None:
+        """Replace the running task. `activity` describes a download."""
+        self._tracker = ProgressTracker(begun=self.lockwarden.setup.clock()) if activity else None
+        if activity:
+            self._show("#mirror-status", partial(render_message, WAITING, activity))
+        self.refresh_bindings()
+        self.run_worker(task, exclusive=True, exit_on_error=False)
+
+    def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
+        if event.state not in {WorkerState.SUCCESS, WorkerState.ERROR} or self not in self.app.screen_stack:
+            return
+        self._finish_task()
+        if (error := event.worker.error) is not None:
+            if (expected := find_expected_error(error)) is None:
+                self.lockwarden.show_internal_error(error)
+            else:
+                self._show_error(expected)
+
+    def _finish_task(self) -> None:
+        self._tracker = None
+        self.query_one(ActivityLine).poll()
+        self._show_summary()
+        self.refresh_bindings()
+
+    @on(Input.Submitted)
+    def _submit_location(self, event: Input.Submitted) -> None:
+        if location := event.value.strip():
+            self._packages, self._selected = (), frozenset()
+            self._draw()
+            self._start(partial(self._compare, location), "downloading the mirror's packages")
+
+    async def _compare(self, location: str) -> None:
+        mirror = self._mirror
+        if mirror is None or mirror.location != location:
+            mirror = self.lockwarden.setup.parse_source(location)
+        if mirror.kind not in MIRROR_KINDS:
+            raise InputError(f"{location} is not a mirror", hint=f"enter {_EXAMPLES}")
+        self._review = await self._access.audit(self._review, mirror, self._platforms, self._record_event)
+        self._mirror, self._packages = mirror, compare_mirror(self._review)
+        self._selected = self._find_indexes(MirrorStatus.IDENTICAL)
+        self._draw()
+        self.query_one(VimList).focus()
+
+    def _find_indexes(self, status: MirrorStatus) -> frozenset[int]:
+        return frozenset(index for index, package in enumerate(self._packages) if package.status is status)
+
+    def explain_disabled(self, action: str) -> str:
+        if action not in {"approve", "select", "select_repackaged", "diff", "save_source"}:
+            return ""
+        if (package := self._highlighted) is None:
+            return "compare a mirror first"
+        reasons = {
+            "approve": "" if self._selected else "select at least one package",
+            "select": "" if render.is_selectable(package) else f"{package.status} packages cannot be approved",
+            "select_repackaged": "" if self._find_indexes(MirrorStatus.REPACKAGED) else "no package is repackaged",
+            "diff": "" if package.at_origin else "select a different or repackaged package first",
+        }
+        return reasons.get(action, "")
+
+    @on(OptionList.OptionSelected)
+    async def _select_highlighted(self) -> None:
+        await self.perform("select")
+
+    def action_select(self) -> None:
+        self._selected ^= {self.query_one(VimList).highlighted or 0}
+        self._draw()
+
+    def action_select_repackaged(self) -> None:
+        self._selected |= self._find_indexes(MirrorStatus.REPACKAGED)
+        self._draw()
+
+    def action_save_source(self) -> None:
+        self._save_source = not self._save_source
+        self._draw()
+
+    def action_diff(self) -> None:
+        if self._mirror is not None and self._highlighted is not None:
+            self._start(partial(self._diff, self._mirror, self._highlighted), "downloading both packages")
+
+    async def _diff(self, mirror: SourceSpec, package: MirrorPackage) -> None:
+        diff = await self._access.diff(self._review, mirror, package, self._record_event)
+        title = f"{render.format_release(package)} ({render.format_platforms(package)})"
+        notes = summarize_package_diff(diff, before="- origin", after="+ mirror")
+        self.app.push_screen(FileDiffScreen(build_package_diff(diff), title=title, notes=notes, writing=False))
+
+    def action_approve(self) -> None:
+        if self._mirror is not None:
+            self._start(partial(self._approve, self._mirror))
+
+    async def _approve(self, mirror: SourceSpec) -> None:
+        message = await approve_mirror(
+            self, self._review, mirror, self._packages, self._selection, save_source=self._save_source
+        )
+        if message:
+            app = self.lockwarden
+            self.dismiss(None)
+            self._on_written()
+            app.show_message(message)
+
+    def action_edit(self) -> None:
+        self.set_focus(self.query_one(Input))
+
+    def action_help(self) -> None:
+        self.app.push_screen(HelpScreen(self))
+
+    def action_close(self) -> None:
+        """Cancel a download, leave the input, or close the screen."""
+        if self._tracker is not None:
+            self.workers.cancel_node(self)
+            self._finish_task()
+        elif self._packages and isinstance(self.focused, Input):
+            self.query_one(VimList).focus()
+        else:
+            self.dismiss(None)
