@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
 
 COMMAND_GROUPS = {
-    "Everyday commands": (check.check, write.lock, audit.keys, write.resolve, config.explain, review.demo),
+    "Everyday commands": (check.check, write.fix, write.lock, audit.keys, write.resolve, config.explain, review.demo),
     "Policy and evidence": (write.init, write.approve_sign, audit.bundle),
     "Modules and packages": (modules.modules, modules.get, packages.hash_, packages.package_diff),
     "Organisations and registries": (audit.organisation, audit.compare_registries, registry.registry),

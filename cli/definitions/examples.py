@@ -13,6 +13,10 @@ _EXAMPLES: Final = {
         "check -r --base origin/main": "Check a pull request",
         "check --report sarif:lockwarden.sarif": "Also write a SARIF report",
     },
+    "fix": {
+        "fix --dry-run": "Preview the repairs",
+        "fix -r --upgrade hashicorp/aws": "Upgrade one provider in every root module",
+    },
     "lock": {
         "lock --platform linux_amd64 --platform darwin_arm64": "Lock for Linux and Apple silicon",
         "lock --platform all --dry-run": "Preview locking every platform",

@@ -16,6 +16,31 @@ from lockwarden.cli.shared.options import (
 @click.command(cls=Command)
 @lock_file_arguments
 @recursive_option
+@click.option(
+    "--upgrade",
+    multiple=True,
+    metavar="PROVIDER",
+    help="Move this provider to the newest version that the configuration allows. Repeatable.",
+)
+@click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
+@policy_option
+@audit_options
+def fix(paths: tuple[str, ...], recursive: bool, upgrade: tuple[str, ...], dry_run: bool, **raw_options: object) -> int:
+    """Repair, create or upgrade lock files.
+
+    Makes each lock file match its configuration and removes bad hashes, without running `init`. If a release may have
+    been replaced or its signer changed, the entry is left alone and the exit code is 1. The exit code describes the
+    fixed files, also with `--dry-run`.
+    """
+    from lockwarden.cli.commands.fix import run_fix
+    from lockwarden.core.audit.options import build_raw_options
+
+    return run_fix(paths, build_raw_options(raw_options), recursive=recursive, dry_run=dry_run, upgrade=upgrade)
+
+
+@click.command(cls=Command)
+@lock_file_arguments
+@recursive_option
 @policy_option
 @audit_options
 @click.option("--dry-run", is_flag=True, help="Show what would change without writing.")

@@ -57,6 +57,7 @@ class Action(Enum):
     RESOLVE_CONFLICT = auto()
     RESTART_WRITABLE = auto()
     REVIEW_AND_LOCK = auto()
+    REVIEW_ENTRY = auto()
     SEARCH_RECURSIVELY = auto()
     SELECT_POLICY = auto()
     SHOW_FINGERPRINT = auto()

@@ -119,6 +119,8 @@ class ProblemCode(StrEnum):
     # The lock file on disk
     LOCK_FILE_UNREADABLE = "lock-file-unreadable"
     LOCK_FILE_NAME_ALIKE = "lock-file-name-alike"
+    FIX_REFUSED = "fix-refused"
+    FIX_INCOMPLETE = "fix-incomplete"
     NOT_WRITTEN = "not-written"
     # Entries
     INVALID_PROVIDER_SOURCE_ADDRESS = "invalid-provider-source-address"

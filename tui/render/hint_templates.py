@@ -87,6 +87,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "review the package, then add {hashes}: press ⟨sources⟩ to check {platform}, ⟨accept⟩ to accept and "
         "⟨write⟩ to write"
     ),
+    Action.REVIEW_ENTRY: "review the provider's hashes, and press ⟨keys⟩ to see its signing keys",
     Action.SEARCH_RECURSIVELY: ("found {path} in a subdirectory; restart with `--recursive`, or {alternative}"),
     Action.SELECT_POLICY: "take ownership of the file with `chown`, or restart with `--policy` to select it",
     Action.SHOW_FINGERPRINT: "use the full fingerprint; press ⟨keys⟩ to see it",

@@ -180,6 +180,19 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Check that it exists and that you have read permission.",
         severity=Severity.ERROR,
     ),
+    ProblemCode.FIX_REFUSED: ProblemDescription(
+        "entry not fixed",
+        "`lockwarden fix` left an entry unchanged. The release may have been replaced, its signer changed, the policy "
+        "forbids it, or no version matches the configuration.",
+        "Review the entry with `lockwarden`, or correct the cause given in the message.",
+        severity=Severity.ERROR,
+    ),
+    ProblemCode.FIX_INCOMPLETE: ProblemDescription(
+        "fix incomplete",
+        "`lockwarden fix` left an entry unchanged, because it could not read all requirements or a source failed.",
+        "Install the missing modules or restore access to the source, then run the command again.",
+        severity=Severity.WARNING,
+    ),
     ProblemCode.NOT_WRITTEN: ProblemDescription(
         "lock file not written",
         "The lock file could not be saved. The existing file is unchanged.",

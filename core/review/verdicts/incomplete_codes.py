@@ -8,12 +8,13 @@ INCOMPLETE_REMOVAL_CODES: Final = frozenset({ProblemCode.REQUIREMENT_OPEN, Probl
 """A removed entry or lock file could not be checked."""
 INCOMPLETE_CONTEXT_CODES: Final = frozenset(
     {
+        ProblemCode.FIX_INCOMPLETE,
         ProblemCode.POLICY_OF_ANOTHER_USER,
         ProblemCode.BASE_STANDARDS_UNREADABLE,
         ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED,
     }
 )
-"""The applicable policy or approvals could not be determined."""
+"""The applicable policy or approvals could not be determined, or a fix lacked information."""
 INCOMPLETE_MODULE_CODES: Final = frozenset(
     {
         ProblemCode.MODULE_UNKNOWN,

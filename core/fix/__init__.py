@@ -1,0 +1,1 @@
+"""Repair lock files so that they match the configuration and contain only authenticated hashes."""

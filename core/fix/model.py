@@ -1,0 +1,81 @@
+"""The inputs and results of a fix."""
+
+from collections.abc import Mapping
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+
+
+class FixTarget(Struct, frozen=True, kw_only=True):
+    """A lock file to repair or create."""
+
+    lock_file: LockFile
+    """Has no entries if the file is missing. Its `constraints` are already in canonical form."""
+    original: bytes | None
+    """The content on disk, or None if the file is missing."""
+    context: ReviewContext
+    requirements: ConfigurationRequirements
+
+    @property
+    def addresses(self) -> tuple[ProviderAddress, ...]:
+        """The providers that are locked or required."""
+        required = self.requirements.group_by_provider(self.lock_file.client)
+        return tuple(dict.fromkeys((*(entry.address for entry in self.lock_file.entries), *required)))
+
+
+class EntryFix(Struct, frozen=True, kw_only=True):
+    """A change to one provider's entry."""
+
+    before: LockedProvider | None
+    after: LockedProvider
+    removed: Mapping[Hash, str]
+    """The reason for each removal, except for the valid hashes of a version that is no longer locked."""
+    notes: tuple[str, ...] = ()
+
+
+class FixedFile(Struct, frozen=True, kw_only=True):
+    result: FileResult
+    """The audit result after the fix."""
+    before: bytes | None = None
+    after: bytes | None = None
+    """None if the file does not change."""
+    fixes: tuple[EntryFix, ...] = ()
+
+
+class FixResult(Struct, frozen=True, kw_only=True):
+    run: RunResult
+    """The audit result of all files after the fix, including the entries that could not be fixed."""
+    files: tuple[FixedFile, ...]
+
+
+class FixRefusedError(LockwardenError):
+    """An entry must stay as it is."""
+
+    problem_code = ProblemCode.FIX_REFUSED
+    severity = Severity.ERROR
+
+    def to_problem(self, subject: object) -> Problem:
+        return Problem(
+            code=self.problem_code,
+            severity=self.severity,
+            message=f"cannot fix {subject}: {self.message}",
+            hint=self.hint,
+            subject=str(subject),
+        )
+
+
+class FixIncompleteError(FixRefusedError):
+    """The information that a fix needs is unavailable."""
+
+    problem_code = ProblemCode.FIX_INCOMPLETE
+    severity = Severity.WARNING

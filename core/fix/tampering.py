@@ -1,0 +1,145 @@
+"""Tell a damaged entry, which can be repaired, from a release that changed after it was locked."""
+
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.batch import LockedRelease
+from lockwarden.core.audit.release_history import CachedReleaseHistory
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.cache.releases import CachedRelease
+from lockwarden.core.fix.model import FixRefusedError, FixTarget
+from lockwarden.core.fix.releases import Releases
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.changes.other_versions import collect_origin_hashes, collect_origin_signers
+from lockwarden.core.review.changes.rules import compare_signers
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.repair_rules import find_replaced_platforms, find_suspect_hashes
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values.errors import GitError, ToolError
+from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values.versions import Version
+from lockwarden.core.workspace.baseline.baselines import HEAD
+from lockwarden.core.workspace.baseline.history import HistoryCache
+from lockwarden.core.workspace.context_finder import ContextFinder
+
+REVIEW_HINT: Final = Hint("run `lockwarden` in the lock file's directory to review the entry", Action.REVIEW_ENTRY)
+_SIGNER_HINT: Final = REVIEW_HINT + ". If the publisher confirms the new key, pin both keys in the policy"
+_MAX_OTHER_VERSIONS: Final = 20
+"""How many versions are searched for the hashes of an entry whose version was edited."""
+_NO_PLATFORMS: Final = PlatformChoice(requested=frozenset())
+
+
+class TamperingGuard:
+    """Compares releases with the lock files, their Git history and the releases that earlier runs saw."""
+
+    def __init__(self, releases: Releases, finder: ContextFinder, history: CachedReleaseHistory | None) -> None:
+        self._releases, self._finder, self._history = releases, finder, history
+        self._commits = HistoryCache()
+        self._states: dict[LockedRelease, tuple[CachedRelease, ...]] = {}
+        self._replaced: dict[LockedRelease, str] = {}
+
+    async def identify_release(self, provider: ProviderReview, target: FixTarget) -> ProviderReview:
+        """Return the entry's review against the version that its hashes belong to, which is usually its own.
+
+        Raises FixRefusedError if the release may have been replaced or signed by another key.
+        """
+        entry, suspects = provider.entry, find_suspect_hashes(provider)
+        self._check_same_signer(entry, target)
+        if not suspects or not self._releases.get_audit(entry).observations:
+            return provider
+        if any(state.hashes & suspects for state in self._list_states(entry)):
+            self._replaced[entry.address, entry.version] = target.lock_file.path
+            message = f"version {entry.version} was replaced. An earlier run confirmed a hash that is now rejected"
+            raise FixRefusedError(message, hint=REVIEW_HINT)
+        # `providers lock` adds a replacement's hashes next to the old ones, so only the history shows the gap.
+        committed = self._list_committed_entries(provider, target)
+        unlocked = find_replaced_platforms(provider, entry.hash_set)
+        replaced = unlocked.union(
+            *(find_replaced_platforms(provider, past.hash_set) for past in committed if past.version == entry.version)
+        )
+        if not replaced:
+            return provider
+        if not unlocked or not any(row.verdict is Verdict.CONFIRMED and row.platforms for row in provider.rows):
+            known = [past.version for past in committed]
+            known += [record.version for record in target.context.find_foreign_hashes(entry).values()]
+            if owner := await self._find_owner(provider, target, known):
+                return owner
+        self._replaced[entry.address, entry.version] = target.lock_file.path
+        names = sorted(map(str, replaced))
+        raise FixRefusedError(
+            f"version {entry.version} may have been replaced for "
+            f"{', '.join(names) if len(names) <= 3 else f'any of {len(names)} platforms'}. "
+            "Removing the rejected hashes would hide this",
+            hint=REVIEW_HINT,
+        )
+
+    def check_new_release(self, entry: LockedProvider, previous: LockedProvider | None, target: FixTarget) -> None:
+        """Raise FixRefusedError if a release that is about to be locked was replaced, or has another signer."""
+        if path := self._replaced.get((entry.address, entry.version)):
+            raise FixRefusedError(f"version {entry.version} does not match the hashes in {path}", hint=REVIEW_HINT)
+        self._check_same_signer(entry, target)
+        audit = self._releases.get_audit(entry)
+        change = previous and compare_signers(self._releases.get_audit(previous), audit)
+        if change and not target.context.policy.keys_for(entry.address):
+            raise _build_signer_error(entry, change.old, change.new)
+
+    def _check_same_signer(self, entry: LockedProvider, target: FixTarget) -> None:
+        audit = self._releases.get_audit(entry)
+        if audit.origin is None or not audit.origin.lists or target.context.policy.keys_for(entry.address):
+            return  # With pinned keys, the policy decides.
+        signers = collect_origin_signers(audit)
+        for state in self._list_states(entry):
+            if state.signers and state.signers.isdisjoint(signers):
+                raise _build_signer_error(entry, state.signers, signers)
+
+    def _list_states(self, entry: LockedProvider) -> tuple[CachedRelease, ...]:
+        release = entry.address, entry.version
+        if release not in self._states:
+            self._states[release] = self._history.list_states(*release) if self._history else ()
+        return self._states[release]
+
+    def _list_committed_entries(self, provider: ProviderReview, target: FixTarget) -> list[LockedProvider]:
+        path = Path(target.lock_file.path)
+        try:
+            if (repository := self._finder.find_repository(path)) is None:
+                return []
+            head = self._finder.resolve_baselines(path, repository, HEAD)[-1]
+        except (GitError, ToolError):
+            return []  # For example, there is no commit yet.
+        history = self._commits.load(head, self._finder.second_reader)
+        return list(history.find_entries(provider.address, find_suspect_hashes(provider)))
+
+    async def _find_owner(
+        self, provider: ProviderReview, target: FixTarget, known: Iterable[Version]
+    ) -> ProviderReview | None:
+        """Return the review against another version for which the sources confirm every rejected hash."""
+        entry, suspects = provider.entry, find_suspect_hashes(provider)
+        versions = await self._releases.list_versions(entry.address)
+        position = sum(version >= entry.version for version in versions)
+        nearest = [version for _, version in sorted(enumerate(versions), key=lambda pair: abs(pair[0] - position))]
+        candidates = [version for version in dict.fromkeys((*known, *nearest)) if version != entry.version]
+        has_zh = any(hash_.scheme == ZH for hash_ in suspects)
+        # A zh can be looked up in a checksum list. An h1 takes downloads, so only the likeliest version is tried.
+        for version in candidates[: _MAX_OTHER_VERSIONS if has_zh else 1]:
+            hashes = tuple(locked for locked in entry.hashes if locked.hash in suspects)
+            candidate = replace(entry, version=version, hashes=hashes)
+            await self._releases.audit([(replace(candidate, hashes=()), _NO_PLATFORMS)])
+            if has_zh and suspects.isdisjoint(collect_origin_hashes(self._releases.get_audit(candidate))):
+                continue
+            await self._releases.audit([(candidate, _NO_PLATFORMS)])
+            review = self._releases.review(candidate, target.context)
+            if all(row.verdict is Verdict.CONFIRMED for row in review.rows if row.locked):
+                return review
+        return None
+
+
+def _build_signer_error(entry: LockedProvider, old: Iterable[str], new: Iterable[str]) -> FixRefusedError:
+    return FixRefusedError(
+        f"the signer changed. Version {entry.version} is signed by {', '.join(sorted(new)) or 'no accepted key'} "
+        f"instead of {', '.join(sorted(old))}",
+        hint=_SIGNER_HINT,
+    )

@@ -1,0 +1,49 @@
+"""Select provider versions as `init` does."""
+
+from typing import Final
+
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget
+from lockwarden.core.fix.releases import Releases
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.versions import Version
+
+_MODULES_HINT: Final = "if modules are missing, install them with `terraform get` or `tofu get` and try again"
+
+
+async def select_version(
+    address: ProviderAddress, target: FixTarget, releases: Releases, *, upgrade: bool
+) -> tuple[Version, str]:
+    """Return the version and constraints to lock. Raises FixRefusedError.
+
+    A locked version is kept if the configuration allows it, unless `upgrade` is set.
+    """
+    entry, requirements = target.lock_file.entry(address), target.requirements
+    known = requirements.group_by_provider(target.lock_file.client).get(address, ())
+    constraints = requirements.get_constraints(address) if known else None
+    if constraints is None:
+        unused = not known and requirements.has_configuration and requirements.is_complete
+        terms = (term for required in known if (parsed := required.parse_constraints()) for term in parsed.terms)
+        if entry and (unused or not upgrade) and all(term.allows(entry.version) for term in terms):
+            return entry.version, entry.constraints
+        raise build_incomplete_error(requirements)
+    allowed = VersionConstraints.parse(constraints)
+    if entry and not upgrade and allowed.allows(entry.version):
+        return entry.version, constraints
+    versions = await releases.list_versions(address)
+    if version := next(filter(allowed.allows, versions), None):
+        return version, constraints
+    if not versions:
+        raise FixRefusedError("no source has this provider", hint="check its `source` in `required_providers`")
+    raise FixRefusedError(
+        f"no available version matches “{constraints}”" if constraints else "only pre-releases are available",
+        hint=f"check the version constraints of each module. The latest version is {versions[0]}",
+    )
+
+
+def build_incomplete_error(requirements: ConfigurationRequirements) -> FixIncompleteError:
+    if not requirements.has_configuration:
+        return FixIncompleteError("there is no configuration to read the version constraints from")
+    reason = next(iter(requirements.gaps), "a version constraint is invalid or not a constant")
+    return FixIncompleteError(f"the requirements are incomplete ({reason})", hint=_MODULES_HINT)

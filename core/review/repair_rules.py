@@ -1,0 +1,77 @@
+"""Decide whether an entry can be repaired without erasing evidence of tampering."""
+
+from collections.abc import Set as AbstractSet
+from typing import Final
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+
+FIXED_BY_HASHES: Final = frozenset(
+    {
+        ProblemCode.ACCEPTS_ANY_PACKAGE,
+        ProblemCode.ENTRY_READ_AS_OPENTOFUS,
+        ProblemCode.HASHES_OF_ANOTHER_VERSION,
+        ProblemCode.INSTALL_FAILS,
+        ProblemCode.PLATFORM_REQUIRED,
+        ProblemCode.REFUSES_EVERY_ARCHIVE,
+        ProblemCode.SCHEME_REQUIRED,
+        ProblemCode.SIGNATURE_REQUIRED,
+    }
+)
+"""Errors that adding or removing hashes can fix. Any other error needs a review."""
+FIXED_BY_VERSION: Final = FIXED_BY_HASHES | {
+    ProblemCode.NOT_SIGNED,
+    ProblemCode.PLATFORM_MISSING,
+    ProblemCode.VERSION_WITHDRAWN,
+}
+"""Errors that moving to another version can fix."""
+
+
+def find_unfixable_error(provider: ProviderReview, fixable: AbstractSet[ProblemCode]) -> Problem | None:
+    errors = (problem for problem in provider.problems if problem.severity is Severity.ERROR)
+    return next((problem for problem in errors if problem.code not in fixable), None)
+
+
+def find_suspect_hashes(provider: ProviderReview) -> frozenset[Hash]:
+    """Return the blocking hashes that could match a package."""
+    return frozenset(row.hash for row in provider.rows if row.is_blocking and row.hash.usable)
+
+
+def find_replaced_platforms(provider: ProviderReview, locked: AbstractSet[Hash]) -> frozenset[Platform]:
+    """Return the platforms whose package may have been replaced since the hashes in `locked` were recorded.
+
+    A bad hash is surplus only if every published package is locked as well. Otherwise it may be the hash of the
+    package that used to be published. A bad `zh` needs every `zh`, because repacking an archive keeps its `h1`.
+    """
+    schemes = {hash_.scheme for hash_ in find_suspect_hashes(provider) & locked}
+    if not schemes or provider.audit is None:
+        return frozenset()
+    published = {platform for row in provider.rows for platform in row.platforms}
+    for result in provider.audit.source_answers:
+        published |= (result.platforms or frozenset()) - result.absent
+    matching = (
+        row.platforms
+        for row in provider.rows
+        if row.hash in locked and row.verdict is Verdict.CONFIRMED and (row.hash.scheme == ZH or ZH not in schemes)
+    )
+    return frozenset(published.difference(*matching))
+
+
+def find_h1_platforms(provider: ProviderReview) -> frozenset[Platform]:
+    """Return the platforms that have a confirmed or approved `h1` in the entry."""
+    accepted = (row for row in provider.rows if row.verdict is Verdict.CONFIRMED or row.approval is not None)
+    return frozenset(platform for row in accepted if row.hash.scheme == H1 for platform in row.platforms)
+
+
+def can_remove_bad_hashes(provider: ProviderReview) -> bool:
+    """Return whether the review shows the blocking hashes to be surplus. `fix` also consults the history."""
+    return not (
+        provider.key_changed
+        or find_unfixable_error(provider, FIXED_BY_HASHES)
+        or find_replaced_platforms(provider, provider.entry.hash_set)
+    )
