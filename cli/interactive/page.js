@@ -1,7 +1,12 @@
 "use strict";
 
-// The terminal is created by an earlier load handler, which does not focus it.
-window.addEventListener("load", () => document.querySelector("#terminal textarea").focus());
+// The terminal reports focus over its WebSocket, so wait for the first output before focusing it.
+new MutationObserver((_, observer) => {
+  if (document.body.classList.contains("-first-byte")) {
+    observer.disconnect();
+    document.querySelector("#terminal textarea").focus();
+  }
+}).observe(document.body, { attributeFilter: ["class"] });
 
 // Leaving the page ends the session. After any input, it may hold unsaved decisions.
 let hasInput = false;

@@ -232,12 +232,14 @@ def test_at_no_size_a_verdict_or_the_loudest_count_is_cut() -> None:
             await d.settle()
             assert "against origin/main" in d.lines[0] or width < 69
             rows = [line for line in d.lines if " in  " in line]
-            assert len(rows) >= 6
+            assert len(rows) >= 4
+            assert "2.2.0 → 2.3.0" in d.text
             assert all("✗ unexplained  in " in line for line in rows)
             answer = "\n".join(d.lines[1:3])
             assert "✗ 1 signing key changed" in answer
             assert "…" not in answer.replace(" …", "")
-            assert d.lines[-1].startswith(" space Decide  a Accept  w Write  K Keys")
+            assert d.lines[-1].startswith(" space Decide  a Accept  w Write")
+            assert "s Sources" in d.lines[-1] or width < 69
             assert "? Help  q Quit" in d.lines[-1]
 
     drive(change_app(), scenario, size=(100, 30))

@@ -67,7 +67,9 @@ def test_removing_all_hashes_needs_confirmation() -> None:
 def test_keeping_only_the_planted_hash_needs_a_confirmation_and_names_where_init_fails() -> None:
     decided = deciding((*OWN, PLANTED), drop=OWN)
 
-    assert told(decided) == [
+    *warnings, (last_h1, _) = told(decided)
+    assert last_h1 is Consequence.RULE_BROKEN
+    assert warnings == [
         (Consequence.ONLY_UNVERIFIED, "only 1 unverified hash would remain"),
         (Consequence.INIT_FAILS, "`init` would start to fail on linux_amd64, darwin_arm64 from the origin registry"),
     ]
@@ -106,7 +108,8 @@ def test_newly_failing_platform_is_reported() -> None:
 def test_a_platform_that_fails_already_is_not_told() -> None:
     locked = (zh(str(LINUX)), h1(str(LINUX)))
 
-    assert told(deciding(locked, drop=(h1(str(LINUX)),))) == []
+    warnings = collect_write_warnings(deciding(locked, drop=(h1(str(LINUX)),)))
+    assert [warning.consequence for warning in warnings] == [Consequence.RULE_BROKEN]  # For the last h1 only.
 
 
 def test_chain_is_reported_as_a_whole() -> None:
