@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import SourceRef, SourceResult
-from lockwarden.core.sources.interface import OpenRelease, Source
+from lockwarden.core.sources.interface import OpenRelease, VersionedSource
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -19,13 +19,16 @@ TokenRecipientLookup = Callable[[ProviderAddress], Sequence[str]]
 class TokenTrackingSource:
     """Wraps a source to fill in `token_hosts`."""
 
-    def __init__(self, source: Source, hosts: TokenRecipientLookup) -> None:
+    def __init__(self, source: VersionedSource, hosts: TokenRecipientLookup) -> None:
         self._source = source
         self._hosts = hosts
 
     @property
     def ref(self) -> SourceRef:
         return self._source.ref
+
+    async def list_versions(self, address: ProviderAddress) -> frozenset[Version]:
+        return await self._source.list_versions(address)
 
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
