@@ -16,7 +16,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render.checked_sources import list_sources
 from lockwarden.tui.render.file_status import describe_read_failure
-from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
+from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.session import apply_context
@@ -52,7 +52,7 @@ class Launcher:
             self._app.show_message(NO_PROGRAMS)
             return
         except LockwardenError as error:
-            self._show_error("Cannot open the editor", error)
+            self._host.push_screen(build_error_dialog("Cannot open the editor", error))
             return
         if code:
             self._app.show_message(f"the editor exited with status {code}")
@@ -98,9 +98,9 @@ class Launcher:
             await asyncio.to_thread(self._app.setup.store.save_new, Path.cwd() / path, data)
         except FileChangedError:
             exists_error = LockwardenError(f"{path} already exists", hint="choose another name")
-            self._show_error("Nothing was written", exists_error)
+            self._host.push_screen(build_error_dialog("Nothing was written", exists_error))
         except LockwardenError as error:
-            self._show_error("Nothing was written", error)
+            self._host.push_screen(build_error_dialog("Nothing was written", error))
         else:
             self._app.show_message(f"wrote {path} ({format_count(len(data), 'byte')})")
 
@@ -121,8 +121,3 @@ class Launcher:
         reason = describe_read_failure(session) or "the lock file has not been read yet"
         problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=reason)
         return FileResult(path=name, problems=(problem,))
-
-    def _show_error(self, title: str, error: LockwardenError) -> None:
-        self._host.push_screen(
-            ConfirmScreen(Confirmation(title=title, rows=((error.message, error.hint),), safe="Back"))
-        )

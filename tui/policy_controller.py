@@ -31,8 +31,9 @@ from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import render_message
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import TONES
+from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen, render_hashes
-from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
+from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.screens.review_app import ReviewApp
@@ -78,7 +79,7 @@ class PolicyController:
             lock_file = await asyncio.to_thread(setup.store.apply_client_rules, review.lock_file, base=base)
             review_context = await asyncio.to_thread(setup.store.load_context, lock_file, base=base)
         except LockwardenError as error:
-            self._show_error("Cannot compare with this revision", error)
+            self._host.push_screen(build_error_dialog("Cannot compare with this revision", error))
             return
         self._app.setup = setup
         rebased = with_session(self._app.files, path, replace(self._app.files.sessions[path], base=base))
@@ -111,7 +112,7 @@ class PolicyController:
             try:
                 review_context = await asyncio.to_thread(self._store.load_context, lock_file, base=base)
             except LockwardenError as error:
-                self._show_error("Cannot reload the policy or approvals", error)
+                self._host.push_screen(build_error_dialog("Cannot reload the policy or approvals", error))
                 return
             current_review = self._app.files.sessions[path].review or session.review
             self._app.show(
@@ -253,14 +254,14 @@ class PolicyController:
             data = await asyncio.to_thread(change.build_content)
             path = await asyncio.to_thread(change.path)
         except LockwardenError as error:
-            self._show_error("Nothing was written", error)
+            self._host.push_screen(build_error_dialog("Nothing was written", error))
             return
-        screen = FileDiffScreen(compute_diff(change.before, data), title=_format_path(path), notes=change.notes)
+        screen = FileDiffScreen(compute_diff(change.before, data), title=format_relative_path(path), notes=change.notes)
         if await self._host.push_screen_wait(screen):
             try:
                 await asyncio.to_thread(change.save, data)
             except LockwardenError as error:
-                self._show_error("Nothing was written", error)
+                self._host.push_screen(build_error_dialog("Nothing was written", error))
                 return
             await self._reload_contexts()
             self._app.show_message(f"wrote {path.name}{change.follow_up}")
@@ -279,17 +280,6 @@ class PolicyController:
                 LockwardenError(f"{path} already exists", hint="move or delete the existing file"),
             )
         except LockwardenError as error:
-            self._show_error("Nothing was written", error)
+            self._host.push_screen(build_error_dialog("Nothing was written", error))
         else:
             self._app.show_message(f"wrote {path.name}")
-
-    def _show_error(self, title: str, error: LockwardenError) -> None:
-        self._host.push_screen(
-            ConfirmScreen(Confirmation(title=title, rows=((error.message, error.hint),), safe="Back"))
-        )
-
-
-def _format_path(path: Path) -> str:
-    """Return the path relative to the working directory if it is inside it."""
-    directory = Path.cwd()
-    return str(path.relative_to(directory) if directory in path.parents else path)

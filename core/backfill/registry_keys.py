@@ -10,7 +10,7 @@ from lockwarden.core.registry_metadata.findings import MetadataFinding
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.system.walking import walk_directory
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import NoAnswerError, ToolError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -47,14 +47,13 @@ def check_registry_keys(
         if not {provider, provider.partition("/")[0]} & key_owners
     ]
     if without_keys:
-        examples = ", ".join(sorted(without_keys)[:5])
-        more = f" and {len(without_keys) - 5} more" if len(without_keys) > 5 else ""
+        examples = summarize_names(sorted(without_keys), 5)
         yield (
             None,
             _create_finding(
                 Severity.NOTE,
                 f"{format_count(len(without_keys), 'provider has', 'providers have')} no signing key, "
-                f"so signatures cannot be verified: {examples}{more}",
+                f"so signatures cannot be verified: {examples}",
             ),
         )
 

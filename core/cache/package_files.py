@@ -189,11 +189,13 @@ def get_package_path(directory: Path, hex_digest: str) -> Path:
 
 
 def list_package_files(directory: Path) -> tuple[Path, ...]:
-    """List complete and partial package files. A missing directory is treated as empty."""
+    return list_cache_files(directory, _PACKAGE_NAME.match)
+
+
+def list_cache_files(directory: Path, matches: Callable[[str], object]) -> tuple[Path, ...]:
+    """List partial files and those whose name matches. A missing directory is treated as empty."""
     try:
-        return tuple(
-            path for path in directory.iterdir() if _PACKAGE_NAME.match(path.name) or path.suffix == PARTIAL_SUFFIX
-        )
+        return tuple(path for path in directory.iterdir() if matches(path.name) or path.suffix == PARTIAL_SUFFIX)
     except OSError:
         return ()
 

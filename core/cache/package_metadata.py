@@ -19,7 +19,7 @@ from msgspec import Struct
 
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
 from lockwarden.core.archives.oddities import Oddity, OddityCode
-from lockwarden.core.cache.package_files import PARTIAL_SUFFIX, write_cache_file
+from lockwarden.core.cache.package_files import list_cache_files, write_cache_file
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.archive_faults import ArchiveFault
@@ -121,11 +121,7 @@ class PackageMetadataCache:
 
 
 def list_metadata_files(directory: Path) -> tuple[Path, ...]:
-    """List complete and partial entries by file name. A missing directory is treated as empty."""
-    try:
-        return tuple(path for path in directory.iterdir() if _NAME.match(path.name) or path.suffix == PARTIAL_SUFFIX)
-    except OSError:
-        return ()
+    return list_cache_files(directory, _NAME.match)
 
 
 class _AnomalyRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -16,7 +16,7 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.cache.package_files import PARTIAL_SUFFIX, make_private_directory
+from lockwarden.core.cache.package_files import PARTIAL_SUFFIX, list_cache_files, make_private_directory
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.addresses import ProviderAddress
@@ -173,11 +173,7 @@ def _build_history(
 
 
 def list_release_files(directory: Path) -> tuple[Path, ...]:
-    """List complete and partial entries by file name. A missing directory is treated as empty."""
-    try:
-        return tuple(path for path in directory.iterdir() if _NAME.match(path.name) or path.suffix == PARTIAL_SUFFIX)
-    except OSError:
-        return ()
+    return list_cache_files(directory, _NAME.match)
 
 
 def _build_purpose(address: ProviderAddress) -> str:

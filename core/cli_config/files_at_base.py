@@ -111,7 +111,7 @@ class BaseRevisionFiles(Struct, frozen=True, kw_only=True):
                 code="configuration-in-reach",
                 hint=Hint(
                     "move the CLI configuration outside the working tree to use it with `--base`",
-                    Action.MOVE_CONFIG_OUTSIDE,
+                    Action.MOVE_FILE_OUTSIDE,
                 ),
             )
         self._add_note(f"ignoring {path} because it does not exist in the base revision {self.base}")

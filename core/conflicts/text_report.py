@@ -13,7 +13,7 @@ from lockwarden.core.reports.model.reason_lines import GLYPHS, format_hash_row, 
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_LISTED_HUNKS: Final = 12
 
@@ -53,8 +53,7 @@ def describe_conflict(conflict: ConflictedLockFile) -> str:
     if conflict.kind is not ConflictKind.MARKERS:
         return conflict.kind.label
     ranges = [f"{hunk.first}-{hunk.last}" for hunk in conflict.hunks]
-    more = f" and {len(ranges) - _MAX_LISTED_HUNKS} more" if len(ranges) > _MAX_LISTED_HUNKS else ""
-    return f"{conflict.kind.label} at lines {', '.join(ranges[:_MAX_LISTED_HUNKS])}{more}"
+    return f"{conflict.kind.label} at lines {summarize_names(ranges, _MAX_LISTED_HUNKS)}"
 
 
 def render_resolved_provider(provider: ResolvedProvider) -> Iterator[str]:

@@ -10,6 +10,7 @@ from lockwarden.core.coverage.checks import PackageShape
 from lockwarden.core.coverage.outcomes import CoverageOutcome
 from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.hints import Action, Hint, join_hints
@@ -231,9 +232,7 @@ def _describe_source(case: InstallCase) -> str:
 
 
 def _format_platforms(platforms: Iterable[Platform]) -> str:
-    names = [str(platform) for platform in sorted(platforms, key=by_popularity)]
-    more = f" and {len(names) - _MAX_LISTED_PLATFORMS} more" if len(names) > _MAX_LISTED_PLATFORMS else ""
-    return f"{', '.join(names[:_MAX_LISTED_PLATFORMS])}{more}"
+    return summarize_names(sorted(platforms, key=by_popularity), _MAX_LISTED_PLATFORMS)
 
 
 def _append_detail(text: str, detail: str) -> str:

@@ -19,6 +19,7 @@ from lockwarden.core.git.clones import is_clone
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.organisation.reports.result import RepositoryProblem
 from lockwarden.core.system.atomic_writing import describe_os_error
+from lockwarden.core.system.walking import points_to_directory
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -222,7 +223,7 @@ def _walk_clones(top: Path, argument: str) -> Iterator[RepositoryRef]:
             relative = path.relative_to(top).as_posix()
             child_ref = replace(ref, name=relative, raw_path=os.path.join(argument, relative))  # noqa: PTH118
             if entry.is_symlink():
-                if _points_to_directory(entry):
+                if points_to_directory(entry):
                     yield _skip_symlink(child_ref, path)
             elif entry.is_dir(follow_symlinks=False):
                 if is_clone(path):
@@ -252,13 +253,6 @@ def _skip_symlink(ref: RepositoryRef, path: Path) -> RepositoryRef:
     message = f"skipped symlink {path}"
     hint = "to audit its target, pass that path explicitly"
     return _attach_problem(ref, ProblemCode.REPOSITORY_IS_A_LINK, message, hint, severity=Severity.NOTE)
-
-
-def _points_to_directory(link: os.DirEntry[str]) -> bool:
-    try:
-        return link.is_dir()
-    except OSError:
-        return False  # A symlink loop or an inaccessible target.
 
 
 def _attach_problem(

@@ -9,8 +9,6 @@ from lockwarden.core.values.severity import Severity
 
 
 class ExitCode(IntEnum):
-    """The process exit code."""
-
     OK = 0
     FINDINGS = 1
     UNUSABLE_INPUT = 2

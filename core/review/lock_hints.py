@@ -14,7 +14,7 @@ _Cell = TypeVar("_Cell", Coverage, ChainVerdict)
 _LOCK_ACTIONS: Final = frozenset(
     {
         Action.LOCK_HASHES,
-        Action.LOCK_MOVED_PROVIDER,
+        Action.LOCK_HASHES,
         Action.LOCK_PLATFORM,
         Action.LOCK_PLATFORMS,
         Action.LOCK_REMOVED_PLATFORMS,

@@ -11,6 +11,7 @@ from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.names import is_lock_file_name
+from lockwarden.core.system.walking import points_to_directory
 
 _CACHES: Final = frozenset({".terraform", ".terragrunt-cache"})
 """Download caches. Lock files inside them are not part of the project unless Git tracks them."""
@@ -76,7 +77,7 @@ def walk_lock_files(top: Path) -> Iterator[FoundLockFile | LinkedDirectory | Unr
             if entry.is_dir(follow_symlinks=False):
                 cache = current.cache or (entry.name if entry.name in _CACHES else "")
                 subdirectories.append(_PendingDirectory(current.path / entry.name, repository, cache))
-            elif not current.cache and entry.is_symlink() and _points_to_directory(entry):
+            elif not current.cache and entry.is_symlink() and points_to_directory(entry):
                 yield LinkedDirectory(path=current.path / entry.name)
         pending += reversed(subdirectories)
 
@@ -113,10 +114,3 @@ def find_nested_lock_file(top: Path) -> Path | None:
                 if entry.name not in _CACHES and entry.name != _VERSION_CONTROL and entry.is_dir(follow_symlinks=False):
                     pending.append(directory / entry.name)
     return None
-
-
-def _points_to_directory(link: os.DirEntry[str]) -> bool:
-    try:
-        return link.is_dir()
-    except OSError:
-        return False  # A symlink loop or a permission error.

@@ -26,7 +26,7 @@ def walk_directory(
         try:
             with os.scandir(current) as entries:
                 for entry in entries:
-                    (directories if _is_directory(entry) else others).append(entry.name)
+                    (directories if points_to_directory(entry) else others).append(entry.name)
                     if entry.is_symlink():
                         links.add(entry.name)
         except OSError as error:
@@ -36,7 +36,7 @@ def walk_directory(
         pending += (os.path.join(current, directory) for directory in reversed(directories) if directory not in links)  # noqa: PTH118
 
 
-def _is_directory(entry: os.DirEntry[str]) -> bool:
+def points_to_directory(entry: os.DirEntry[str]) -> bool:
     try:
         return entry.is_dir()
     except OSError:

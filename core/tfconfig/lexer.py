@@ -47,8 +47,6 @@ _BYTE_ORDER_MARK: Final = "\ufeff"
 
 
 class ConfigTokenKind(StrEnum):
-    """Kinds of HCL token."""
-
     NEWLINE = "newline"
     TEXT = "text"
     """A constant quoted string."""

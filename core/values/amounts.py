@@ -1,5 +1,7 @@
 """Formats counts and sizes for display."""
 
+from collections.abc import Iterable
+
 
 def format_count(number: int, one: str, many: str = "") -> str:
     """Format a number with a singular or plural noun: `1 hash`, `2 hashes`."""
@@ -8,6 +10,13 @@ def format_count(number: int, one: str, many: str = "") -> str:
 
 def format_seconds(seconds: float) -> str:
     return "1 second" if seconds == 1 else f"{format_seconds(seconds)}"
+
+
+def summarize_names(names: Iterable[object], limit: int | None) -> str:
+    """Join the first `limit` names and append the number omitted."""
+    texts = list(map(str, names))
+    listed = texts[:limit]
+    return ", ".join(listed) + (f" and {len(texts) - len(listed)} more" if len(listed) < len(texts) else "")
 
 
 def format_size(size: int) -> str:

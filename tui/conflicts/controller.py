@@ -18,7 +18,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.tui.conflicts.screen import ConflictScreen
-from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
+from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
@@ -124,7 +124,7 @@ class ConflictController:
         try:
             resolved = await self._run_in_thread(partial(self._files.resolve, state.conflict, state.reviews, choices))
         except LockwardenError as error:
-            self._show_error("Cannot select this version", error)
+            self._host.push_screen(build_error_dialog("Cannot select this version", error))
             return
         if self._state.conflict is state.conflict:
             self._app.resolving = transitions.apply_choices(self._state, choices, resolved)
@@ -163,16 +163,12 @@ class ConflictController:
         try:
             await asyncio.to_thread(self._files.save, resolved)
         except LockwardenError as error:
-            self._show_error("Nothing was written", error)
+            self._host.push_screen(build_error_dialog("Nothing was written", error))
             return
         if isinstance(self._host.screen, ConflictScreen):
             self._host.screen.dismiss(None)
         self._app.audits.open_selected()
         self._app.show_message("lock file written. Run `git add` to mark the conflict as resolved")
-
-    def _show_error(self, title: str, error: LockwardenError) -> None:
-        dialog = Confirmation(title=title, rows=((error.message, error.hint),), safe="Back")
-        self._host.push_screen(ConfirmScreen(dialog))
 
 
 def _build_diff_notes(resolved: ResolvedFile) -> list[str]:

@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import Callable, Coroutine, Iterable, Sequence
 from datetime import datetime
 from functools import partial
-from pathlib import Path
 
 from textual.app import App
 from textual.message import Message
@@ -19,7 +18,8 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff
-from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
+from lockwarden.tui.render.text import format_relative_path
+from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.file_diff import RESULTS_CHANGED, FileDiffScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
@@ -124,7 +124,7 @@ class ModulesController:
         try:
             resolved = await self._files.resolve(listing, report_progress)
         except LockwardenError as error:
-            self._show_error("Cannot query the module sources", error)
+            self._host.push_screen(build_error_dialog("Cannot query the module sources", error))
         else:
             self._app.modules = transitions.apply_resolutions(self._state, resolved)
             self._app.show_message("finished querying sources; select a module to see its result")
@@ -155,12 +155,14 @@ class ModulesController:
         try:
             diff = (await self._files.diff(listing, listed)).diff
         except LockwardenError as error:
-            self._show_error("Cannot compare the packages", error)
+            self._host.push_screen(build_error_dialog("Cannot compare the packages", error))
             return
         finally:
             self._app.modules = transitions.with_fetching(self._state, fetching=False)
         if isinstance(diff, Unresolved):
-            self._show_error("Cannot compare the packages", LockwardenError(diff.reason, hint=diff.hint))
+            self._host.push_screen(
+                build_error_dialog("Cannot compare the packages", LockwardenError(diff.reason, hint=diff.hint))
+            )
             return
         screen = FileDiffScreen(
             build_package_diff(diff),
@@ -181,11 +183,11 @@ class ModulesController:
         try:
             acceptance = await asyncio.to_thread(self._files.accept, listing, calls)
         except LockwardenError as error:
-            self._show_error("Nothing was written", error)
+            self._host.push_screen(build_error_dialog("Nothing was written", error))
             return
         screen = FileDiffScreen(
             compute_diff(acceptance.before, acceptance.after),
-            title=_format_path(acceptance.current_lock.path),
+            title=format_relative_path(acceptance.current_lock.path),
             notes=_build_acceptance_notes(acceptance, calls, self._state),
         )
         if await self._host.push_screen_wait(screen):
@@ -201,7 +203,7 @@ class ModulesController:
         try:
             pins = await asyncio.to_thread(self._files.pin, calls)
         except LockwardenError as error:
-            self._show_error("Nothing was written", error)
+            self._host.push_screen(build_error_dialog("Nothing was written", error))
             return
         skipped = tuple(f"{call.call.path}:{call.call.line} not pinned: " + reason for call, reason in pins.skipped)
         if not pins.files:
@@ -234,17 +236,12 @@ class ModulesController:
             try:
                 await asyncio.to_thread(save)
             except LockwardenError as error:
-                self._show_error(f"{name} was not written", error)
+                self._host.push_screen(build_error_dialog(f"{name} was not written", error))
             else:
                 written.append(name)
         if written:
             await self._read()
             self._app.show_message(f"wrote {', '.join(written)}" if len(written) < 4 else f"wrote {len(written)} files")
-
-    def _show_error(self, title: str, error: LockwardenError) -> None:
-        self._host.push_screen(
-            ConfirmScreen(Confirmation(title=title, rows=((error.message, error.hint),), safe="Back"))
-        )
 
 
 def _build_acceptance_notes(
@@ -277,9 +274,3 @@ def _build_acceptance_notes(
         "Any installed files are recorded as they are. They have not been compared with the upstream source",
         *base_notes,
     )
-
-
-def _format_path(path: Path) -> str:
-    """Return the path relative to the working directory if it is inside it."""
-    directory = Path.cwd()
-    return str(path.relative_to(directory) if directory in path.parents else path)

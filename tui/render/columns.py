@@ -12,8 +12,6 @@ PADDING: Final = 2
 
 
 class ColumnName(StrEnum):
-    """Column headers."""
-
     VERDICT = "Verdict"
     CHANGE = "Chg"
     PLATFORM = "Platform"

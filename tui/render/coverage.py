@@ -8,7 +8,7 @@ from textual.content import Content
 
 from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.coverage.outcomes import Coverage, Installability
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hints import Hint
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
@@ -118,8 +118,7 @@ def _describe_cells(group: list[Coverage]) -> str:
         sources.setdefault(tuple(platforms), []).append(source)
     parts = []
     for names, source_ids in sources.items():
-        suffix = f" and {len(names) - _MAX_LISTED_PLATFORMS} more" if len(names) > _MAX_LISTED_PLATFORMS else ""
-        parts.append(f"{', '.join(names[:_MAX_LISTED_PLATFORMS])}{suffix} from {' and '.join(source_ids)}")
+        parts.append(f"{summarize_names(names, _MAX_LISTED_PLATFORMS)} from {' and '.join(source_ids)}")
     return "; ".join(parts)
 
 

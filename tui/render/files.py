@@ -12,7 +12,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.text.drift import DRIFT_LABELS, format_both_registries_paths, format_both_registries_title
 from lockwarden.core.review.drift import Drift, DriftVariant
 from lockwarden.core.review.status import ReviewStatus
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.render.counts import build_counts
 from lockwarden.tui.render.file_status import STATUS_WIDTH, FileLine, FilesSummary
@@ -266,12 +266,9 @@ def _describe_variant(variant: DriftVariant, current: DriftVariant) -> str:
 
 
 def _format_paths(texts: Iterable[str]) -> str:
-    paths = list(texts)
-    suffix = f" and {len(paths) - _MAX_EXAMPLES} more" if len(paths) > _MAX_EXAMPLES else ""
-    return ", ".join(abbreviate_lock_path(Path(path)) for path in paths[:_MAX_EXAMPLES]) + suffix
+    return summarize_names((abbreviate_lock_path(Path(path)) for path in texts), _MAX_EXAMPLES)
 
 
 def _format_hashes(hashes: Iterable[Hash]) -> str:
     texts = sorted(hash_.text for hash_ in hashes)
-    suffix = f" and {len(texts) - _MAX_EXAMPLES} more" if len(texts) > _MAX_EXAMPLES else ""
-    return ", ".join(f"{text[:15]}…" if measure_width(text) > 16 else text for text in texts[:_MAX_EXAMPLES]) + suffix
+    return summarize_names((f"{text[:15]}…" if measure_width(text) > 16 else text for text in texts), _MAX_EXAMPLES)

@@ -48,7 +48,6 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     ),
     Action.LOCK_MODULE: "review the module, then press ⟨accept module⟩ to lock it",
     Action.LOCK_MODULE_REVISION: "once the source is reachable, press ⟨accept module⟩ to record the module's revision",
-    Action.LOCK_MOVED_PROVIDER: "press ⟨accept⟩ to accept the provider's hashes and ⟨write⟩ to write them",
     Action.LOCK_PLATFORM: "press ⟨sources⟩ to check {platform}, ⟨accept⟩ to accept its hashes and ⟨write⟩ to write",
     Action.LOCK_PLATFORMS: "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write",
     Action.LOCK_REMOVED_PLATFORMS: (
@@ -60,7 +59,6 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "⟨sources⟩ to add them, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write the lock file"
     ),
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
-    Action.MOVE_CONFIG_OUTSIDE: "to compare with a base revision, move this configuration outside the working tree",
     Action.MOVE_FILE_OUTSIDE: "to compare with a base revision, move it outside the working tree",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨ask modules⟩ to query it",
     Action.QUERY_MODULE_ONLINE: "restart without `--offline` to query the module's source",

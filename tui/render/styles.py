@@ -26,8 +26,6 @@ DASH: Final = "\N{EN DASH}"
 
 
 class ColorRole(StrEnum):
-    """The meaning of a colour."""
-
     ERROR = "error"
     WARNING = "warning"
     SUCCESS = "success"

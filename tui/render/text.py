@@ -7,6 +7,7 @@ from parsing markup. Escaped values are for display only and are never compared 
 
 from collections.abc import Iterable
 from itertools import accumulate
+from pathlib import Path
 from typing import Final
 
 from rich.cells import cell_len
@@ -85,3 +86,9 @@ def join_lines(*rows: Content) -> Content:
 def join_spaced(*parts: Content, gap: int = 2) -> Content:
     """Join the non-empty parts with `gap` spaces."""
     return Content(" " * gap).join([part for part in parts if part])
+
+
+def format_relative_path(path: Path) -> str:
+    """Return the path relative to the working directory if it is inside it."""
+    directory = Path.cwd()
+    return str(path.relative_to(directory) if directory in path.parents else path)

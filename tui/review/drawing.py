@@ -36,6 +36,7 @@ from lockwarden.tui.state.filters import explain_unmatched_value
 from lockwarden.tui.state.review_state import Pane, ReviewState
 from lockwarden.tui.state.session import Session, count_unsaved_decisions
 from lockwarden.tui.widgets.audit_progress import AuditProgress
+from lockwarden.tui.widgets.drawing import update_if_changed
 from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.prose_view import PlaceholderView, ProseView
 from lockwarden.tui.widgets.titles import retitle
@@ -81,7 +82,7 @@ class ReviewRenderer:
         title.base_label = format_base_label(session)
         title.sources = tuple(ref.id for ref in list_sources(session.sources, [session.review]))
         banner_content, line = render_banner(session), self._screen.query_one("#banner", Static)
-        _update_if_changed(line, banner_content)
+        update_if_changed(line, banner_content)
         line.set_class(bool(banner_content) and session.placeholder is None, "-shown")
         if session.review is None:
             return
@@ -196,10 +197,3 @@ class ReviewRenderer:
         if self._width >= 70 or title.cell_length + len(key_hints) + 8 > self._width:
             return title
         return join_spaced(title, Content.styled(key_hints, "$text-muted not bold"), gap=3)
-
-
-def _update_if_changed(static: Static, content: Content) -> None:
-    """Skip redundant updates, since each one triggers a full layout."""
-    current = static.content
-    if not (isinstance(current, Content) and content.is_same(current)):
-        static.update(content)

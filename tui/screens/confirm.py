@@ -11,6 +11,7 @@ from textual.content import Content
 from textual.screen import ModalScreen
 from textual.widgets import Button
 
+from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import render_hint, wrap_hanging
 from lockwarden.tui.render.text import join_lines, render_plain
@@ -74,3 +75,7 @@ class ConfirmScreen(ModalScreen[bool]):
 
     def action_answer(self, confirmed: bool) -> None:
         self.dismiss(confirmed)
+
+
+def build_error_dialog(title: str, error: LockwardenError) -> ConfirmScreen:
+    return ConfirmScreen(Confirmation(title=title, rows=((error.message, error.hint),), safe="Back"))

@@ -10,6 +10,7 @@ from textual.strip import Strip
 from textual.style import Style
 from textual.visual import Visual
 from textual.widget import Widget
+from textual.widgets import Static
 
 _StyleStack = tuple[Style | str, ...]
 """Overlapping styles, topmost last."""
@@ -79,3 +80,10 @@ def _split_by_style(row: Content) -> list[tuple[str, _StyleStack, int]]:
         (text[start:end], tuple(span.style for span in spans if span.start <= start and end <= span.end), start)
         for start, end in pairwise(boundaries)
     ]
+
+
+def update_if_changed(static: Static, content: Content) -> None:
+    """Skip redundant updates, since each one triggers a full layout."""
+    current = static.content
+    if not (isinstance(current, Content) and content.is_same(current)):
+        static.update(content)

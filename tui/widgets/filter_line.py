@@ -11,6 +11,7 @@ from textual.content import Content
 from textual.getters import query_one
 from textual.widgets import Input, Label, Static
 
+from lockwarden.tui.widgets.drawing import update_if_changed
 from lockwarden.tui.widgets.line_input import LineInput
 
 EMPTY: Final = Content("")
@@ -89,13 +90,6 @@ class FilterLine(Vertical):
         if not typing and self._input.value.strip() != text:
             with self.prevent(Input.Changed):
                 self._input.value = text
-        _update_if_changed(self._summary, summary)
-        _update_if_changed(self._problem, problem)
+        update_if_changed(self._summary, summary)
+        update_if_changed(self._problem, problem)
         self._problem.display = bool(problem)
-
-
-def _update_if_changed(static: Static, content: Content) -> None:
-    """Skip redundant updates, since each one triggers a full layout."""
-    current = static.content
-    if not (isinstance(current, Content) and content.is_same(current)):
-        static.update(content)

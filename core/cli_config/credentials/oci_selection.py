@@ -27,8 +27,6 @@ _GLOBAL_SPECIFICITY: Final = -1
 
 
 class OciSource(StrEnum):
-    """Kinds of OCI credential source."""
-
     BLOCK = "oci_credentials block"
     DEFAULT_HELPER = "oci_default_credentials helper"
     AUTHS = "auths entry"

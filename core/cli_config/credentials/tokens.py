@@ -25,8 +25,6 @@ _DEVIATIONS: Final = str.maketrans({"ß": "ss", "ẞ": "ss", "ς": "\u03c3", "\u
 
 
 class TokenSource(StrEnum):
-    """Kinds of token source."""
-
     VARIABLE = "environment variable"
     BLOCK = "credentials block"
     HELPER = "credentials helper"

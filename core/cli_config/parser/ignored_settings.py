@@ -11,8 +11,6 @@ UNKNOWN_SETTING_REASON: Final = "not recognized by Terraform or OpenTofu"
 
 
 class IgnoredKind(StrEnum):
-    """Kinds of ignored setting."""
-
     SETTING = "setting"
     ARGUMENT = "argument"
     VARIABLE = "environment variable"

@@ -45,7 +45,7 @@ def check_implicit_migration(entry: LockedProvider) -> Iterator[Problem]:
             severity=Severity.ERROR,
             message=f"OpenTofu copies the entry for {entry.moved_from} to {entry.address} without its hashes, so "
             f"`tofu init` will accept any package for version {entry.version}",
-            hint=Hint("run `lockwarden lock` to add the hashes", Action.LOCK_MOVED_PROVIDER)
+            hint=Hint("run `lockwarden lock` to add the hashes", Action.LOCK_HASHES)
             + ("" if entry.beside_old else ". `tofu init` then removes the unused entry"),
         )
     if entry.read_as is not None:

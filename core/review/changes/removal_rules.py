@@ -12,6 +12,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -132,9 +133,8 @@ def _report_possibly_required(addresses: Sequence[ProviderAddress], base: str, r
 def _describe_removal(addresses: Sequence[ProviderAddress], base: str) -> str:
     if len(addresses) == 1:
         return f"{addresses[0]} was removed from the lock file since {base}"
-    names = ", ".join(map(str, addresses[:_MAX_LISTED_PROVIDERS]))
-    more = f" and {len(addresses) - _MAX_LISTED_PROVIDERS} more" if len(addresses) > _MAX_LISTED_PROVIDERS else ""
-    return f"{len(addresses)} providers were removed from the lock file since {base}: {names}{more}"
+    names = summarize_names(addresses, _MAX_LISTED_PROVIDERS)
+    return f"{len(addresses)} providers were removed from the lock file since {base}: {names}"
 
 
 def _has_moved(address: ProviderAddress, lock_file: LockFile) -> bool:

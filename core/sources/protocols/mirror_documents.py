@@ -5,8 +5,9 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
+from lockwarden.core.sources.protocols.registry_documents import check_limit
 from lockwarden.core.values.errors import InvalidHashError, InvalidPlatformError, InvalidVersionError
-from lockwarden.core.values.go_json import BodyLimitError, read_json
+from lockwarden.core.values.go_json import read_json
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
@@ -60,7 +61,7 @@ class _ArchivesBody(msgspec.Struct):
 def read_mirror_index(body: bytes) -> MirrorIndex:
     """Read `index.json`. Raises BodyError."""
     keys = read_json(body, _IndexBody).versions
-    _check_limit(len(keys), MAX_VERSIONS, "versions")
+    check_limit(len(keys), MAX_VERSIONS, "versions")
     versions: set[Version] = set()
     skipped: list[str] = []
     for key in keys:
@@ -74,13 +75,13 @@ def read_mirror_index(body: bytes) -> MirrorIndex:
 def read_archives(body: bytes) -> tuple[MirrorArchive, ...]:
     """Read `VERSION.json`, preserving the order of its archives. Raises BodyError."""
     archives = read_json(body, _ArchivesBody).archives
-    _check_limit(len(archives), MAX_ARCHIVES, "platforms")
+    check_limit(len(archives), MAX_ARCHIVES, "platforms")
     return tuple(_parse_archive(key, entry) for key, entry in archives.items())
 
 
 def _parse_archive(key: str, entry: _ArchiveBody) -> MirrorArchive:
-    _check_limit(len(entry.hashes), MAX_HASHES, "hashes for one platform")
-    _check_limit(max(map(len, (key, entry.url, *entry.hashes))), MAX_STRING_LENGTH, "characters in one string")
+    check_limit(len(entry.hashes), MAX_HASHES, "hashes for one platform")
+    check_limit(max(map(len, (key, entry.url, *entry.hashes))), MAX_STRING_LENGTH, "characters in one string")
     hashes: dict[Hash, None] = {}
     malformed: list[str] = []
     for text in entry.hashes:
@@ -98,8 +99,3 @@ def _parse_platform(key: str) -> Platform | None:
         return Platform.parse(key)
     except InvalidPlatformError:
         return None
-
-
-def _check_limit(count: int, limit: int, unit: str) -> None:
-    if count > limit:
-        raise BodyLimitError(f"has {count} {unit}; the limit is {limit}")

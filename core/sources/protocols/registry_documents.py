@@ -148,7 +148,7 @@ def read_services(body: bytes) -> Mapping[str, Any]:
 def read_versions(body: bytes) -> VersionList:
     """Parse a version list, collecting bad versions in `invalid`. Raises BodyError."""
     response = read_json(body, _VersionsBody)
-    _check_limit(len(response.versions), MAX_VERSIONS, "versions")
+    check_limit(len(response.versions), MAX_VERSIONS, "versions")
     versions: dict[Version, None] = {}
     platforms: dict[Version, frozenset[Platform]] = {}
     invalid: list[str] = []
@@ -203,7 +203,7 @@ def read_package_metadata(body: bytes) -> RegistryPackageMetadata:
         response.shasums_signature_url,
         *response.protocols,
     )
-    _check_limit(max(map(len, texts)), MAX_STRING_LENGTH, "characters in one string")
+    check_limit(max(map(len, texts)), MAX_STRING_LENGTH, "characters in one string")
     return RegistryPackageMetadata(
         protocols=tuple(response.protocols),
         os=response.os,
@@ -230,8 +230,8 @@ def _iter_armored_keys(keys: Sequence[_KeyBody | None]) -> Iterator[str]:
 def _read_packages(body: bytes) -> UnsignedPackages:
     try:
         entries = read_json(body, _PackagesBody).packages
-        _check_limit(len(entries), MAX_PLATFORMS, "platforms in `packages`")
-        _check_limit(sum(len(entry.hashes) for entry in entries.values()), MAX_HASHES, "hashes in `packages`")
+        check_limit(len(entries), MAX_PLATFORMS, "platforms in `packages`")
+        check_limit(sum(len(entry.hashes) for entry in entries.values()), MAX_HASHES, "hashes in `packages`")
     except BodyError as error:
         return UnsignedPackages(parse_error=str(error))
     claims: list[PackageClaim] = []
@@ -254,14 +254,14 @@ def _read_extra(body: bytes) -> ExtraHashes:
         if isinstance(value, dict):
             return _parse_hash_map(msgspec.convert(value, dict[str, list[str]]))
         flat, malformed = _parse_hashes(msgspec.convert(value, list[str]))
-        _check_limit(len(flat), MAX_HASHES, "hashes in `hashes`")
+        check_limit(len(flat), MAX_HASHES, "hashes in `hashes`")
     except (msgspec.ValidationError, BodyError) as error:
         return ExtraHashes(parse_error=f"has an invalid `hashes` field: {error}")
     return ExtraHashes(flat=flat, parse_error=_describe_malformed(malformed))
 
 
 def _parse_hash_map(entries: Mapping[str, list[str]]) -> ExtraHashes:
-    _check_limit(sum(len(texts) for texts in entries.values()) + len(entries), MAX_HASHES, "hashes in `hashes`")
+    check_limit(sum(len(texts) for texts in entries.values()) + len(entries), MAX_HASHES, "hashes in `hashes`")
     pairs: list[tuple[Hash, tuple[Hash, ...]]] = []
     malformed: list[str] = []
     for key, texts in entries.items():
@@ -278,7 +278,7 @@ def _parse_hashes(texts: list[str]) -> tuple[tuple[Hash, ...], tuple[str, ...]]:
     malformed: list[str] = []
     for text in texts:
         try:
-            _check_limit(len(text), MAX_STRING_LENGTH, "characters in one hash")
+            check_limit(len(text), MAX_STRING_LENGTH, "characters in one hash")
             hashes[Hash.parse(text)] = None
         except (InvalidHashError, BodyError):
             malformed.append(text)
@@ -293,6 +293,6 @@ def _truncate(text: str) -> str:
     return text if len(text) <= 80 else f"{text[:80]}…"
 
 
-def _check_limit(count: int, limit: int, unit: str) -> None:
+def check_limit(count: int, limit: int, unit: str) -> None:
     if count > limit:
         raise BodyLimitError(f"has {count} {unit}; the limit is {limit}")

@@ -19,6 +19,7 @@ from lockwarden.core.evidence.source_answers import DocumentSignature
 from lockwarden.core.sources.registry.package_names import FileKind, FileLabel, classify_file_name
 from lockwarden.core.sources.registry.sums import Sums, SumsLine
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
@@ -121,8 +122,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
             for label in self._labels.values()
             if label.kind is kind
         }
-        more = f" and {len(releases) - _MAX_EXAMPLES} more" if len(releases) > _MAX_EXAMPLES else ""
-        return f"{', '.join(list(releases)[:_MAX_EXAMPLES])}{more}"
+        return summarize_names(releases, _MAX_EXAMPLES)
 
     @property
     def has_no_release_names(self) -> bool:
