@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.errors import InputError
 
 if TYPE_CHECKING:
@@ -18,19 +19,23 @@ def apply_evidence(
 ) -> tuple[OpenedEvidence | None, AuditOptions, Runtime]:
     """Open the bundle, if any, and return it with options and a runtime that use it instead of the network.
 
-    Raises InputError for an invalid bundle or an option that needs the network.
+    Only the mirrors in `--source` are queried. Raises InputError for an invalid bundle or a conflicting option.
     """
     if raw_options.evidence is None:
         return None, options, runtime
     from lockwarden.core.audit.evidence_files import EvidenceTrust, open_evidence, parse_max_age
 
+    mirrors = options.sources if raw_options.source else ()
+    kinds = {spec.kind for spec in mirrors}
+    if options.offline and kinds & {SourceKind.NETWORK_MIRROR, SourceKind.OCI_MIRROR}:
+        raise InputError("cannot query the mirror in `--source` with `--offline`", hint="remove `--offline`")
     network_options = (
-        ("--source", bool(raw_options.source)),
+        ("--source direct", SourceKind.DIRECT in kinds),
         ("--with-origin", raw_options.with_origin),
         ("--fresh", raw_options.fresh),
         ("--modules", with_modules),
-        ("--insecure-http", bool(raw_options.insecure_http)),
-        ("--token-host", bool(raw_options.token_host)),
+        ("--insecure-http", bool(raw_options.insecure_http) and not mirrors),
+        ("--token-host", bool(raw_options.token_host) and not mirrors),
     )
     for name, is_set in network_options:
         if is_set:
@@ -39,7 +44,7 @@ def apply_evidence(
                 hint=f"remove `{name}` or `--evidence`",
             )
     trust = EvidenceTrust(signers=raw_options.evidence_signers, max_age=parse_max_age(raw_options.evidence_max_age))
-    evidence = open_evidence(raw_options.evidence, runtime, trust, directory=Path.cwd())
+    evidence = open_evidence(raw_options.evidence, runtime, trust, directory=Path.cwd()).with_mirrors(mirrors)
     return (
         evidence,
         evidence.build_replay_options(options, platforms_named=bool(raw_options.platform)),

@@ -131,7 +131,8 @@ _EVIDENCE: Final = (
         "--evidence",
         metavar="FILE",
         type=click.Path(),
-        help="Use this file from `lockwarden bundle` instead of the network. Unless a key in "
+        help="Use this file from `lockwarden bundle` instead of the network. Add `--source` to check a "
+        "mirror against it. Unless a key in "
         "`--evidence-signers` signed it, only signatures by keys pinned in the policy are trusted.",
     ),
     click.option(

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.configured_sources import build_no_source_problem
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.bundles.directories import ReplayedDirectory
 from lockwarden.core.bundles.model import DirectoryRecord, hash_lock_file
 from lockwarden.core.bundles.replay import Replayer
@@ -35,6 +35,25 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
     name: str
     replayer: Replayer
     recorded: RecordedEvidence
+    mirrors: tuple[SourceSpec, ...] = ()
+    """Sources to query and check against the bundle."""
+
+    @property
+    def sources(self) -> tuple[SourceSpec, ...]:
+        """The recorded sources, followed by the live mirrors."""
+        records = self.replayer.plan.sources
+        recorded = (SourceSpec(kind=source.kind, location=source.location, id=source.id) for source in records)
+        return (*recorded, *self.mirrors)
+
+    def with_mirrors(self, specs: Iterable[SourceSpec]) -> OpenedEvidence:
+        """Add mirrors to query, with IDs that differ from the recorded ones."""
+        mirrors = tuple(specs)
+        ids = tuple(ref.id for ref in name_sources((*self.sources, *mirrors))[len(self.sources) :])
+        return replace(
+            self,
+            mirrors=tuple(replace(spec, id=id_, added=True) for spec, id_ in zip(mirrors, ids, strict=True)),
+            recorded=replace(self.recorded, live_sources=ids),
+        )
 
     def check_lock_files(self, lock_files: Iterable[LockFile]) -> None:
         """Raise InputError if a lock file's SHA-256 is not listed in the bundle.
@@ -58,9 +77,7 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
         choice = PlatformChoice(requested=plan.platforms, explain=plan.explain, all_platforms=plan.all_platforms)
         return replace(
             options,
-            sources=tuple(
-                SourceSpec(kind=source.kind, location=source.location, id=source.id) for source in plan.sources
-            ),
+            sources=self.sources,
             platforms=options.platforms if platforms_named else choice,
             settings=None,
             offline=False,
@@ -92,12 +109,14 @@ class RecordedNames(Struct, frozen=True):
         return self.repositories[address]
 
 
-def restore_recorded_sources(release: ReleasePlan, served: ReleaseSources | None) -> ReleasePlan:
-    """Restrict the plan to its recorded sources. A release that was not recorded uses all sources."""
+def restore_recorded_sources(
+    release: ReleasePlan, served: ReleaseSources | None, live: Iterable[str] = ()
+) -> ReleasePlan:
+    """Restrict the plan to its recorded and `live` sources. A release that was not recorded uses all sources."""
     if served is None:
         return release
     problems = release.problems if served.sources else (*release.problems, build_no_source_problem(release.address))
-    return replace(release, sources=served.sources, chain=served.chain, problems=problems)
+    return replace(release, sources=served.sources.union(live), chain=served.chain, problems=problems)
 
 
 async def run_recorded(plan: AuditPlan, report: Report, recorded: RecordedEvidence) -> tuple[Audit, ...]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
-from contextlib import asynccontextmanager, suppress
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, assert_never
 
@@ -57,8 +57,13 @@ class AuditRunner:
         store: PackageStore,
         report: Report,
         history: CachedReleaseHistory | None = None,
+        live: AuditRunner | None = None,
     ) -> None:
-        """`network` is None when offline. `history` is None when caching is disabled."""
+        """`network` is None when offline. `history` is None when caching is disabled.
+
+        `live` creates the sources for the mirrors that are checked against an evidence bundle.
+        """
+        self._live = live
         self._history = history
         self._options = options
         self._runtime = runtime
@@ -137,10 +142,13 @@ class AuditRunner:
         """Attach to each release the sources that serve it. Performs blocking I/O."""
         if self._runtime.evidence is not None:
             recorded = self._runtime.evidence.replayer.plan.release_sources
+            live = self._runtime.evidence.recorded.live_sources
             from lockwarden.core.audit.evidence_replay import restore_recorded_sources
 
             return tuple(
-                restore_recorded_sources(release, recorded.get((settings.client, release.address, release.version)))
+                restore_recorded_sources(
+                    release, recorded.get((settings.client, release.address, release.version)), live
+                )
                 for release in releases
             )
         configured = self._runtime.configured
@@ -179,6 +187,8 @@ class AuditRunner:
 
     def _create_source(self, ref: SourceRef, spec: SourceSpec, settings: ClientSettings) -> VersionedSource:
         evidence, method = self._runtime.evidence, spec.method
+        if self._live is not None and evidence is not None and spec in evidence.mirrors:
+            return self._live._create_source(ref, spec, settings)
         match ref.kind:
             case SourceKind.DIRECT | SourceKind.NETWORK_MIRROR | SourceKind.OCI_MIRROR if self._options.offline:
                 from lockwarden.core.sources.offline import OfflineSource
@@ -243,7 +253,16 @@ async def open_audit_runner(options: AuditOptions, runtime: Runtime, report: Rep
             if key is None or cache_dir is None
             else CachedReleaseHistory(ReleaseCache(cache_dir / RELEASES_DIRECTORY, key))
         )
-        async with open_network(options, runtime, store, report) as network:
+        async with open_network(options, runtime, store, report) as network, AsyncExitStack() as stack:
+            live = None
+            if runtime.live is not None:
+                live = await stack.enter_async_context(open_audit_runner(options, runtime.live, report))
             yield AuditRunner(
-                options=options, runtime=runtime, network=network, store=store, report=report, history=history
+                options=options,
+                runtime=runtime,
+                network=network,
+                store=store,
+                report=report,
+                history=history,
+                live=live,
             )

@@ -81,7 +81,7 @@ class Runtime(Struct, frozen=True, kw_only=True):
         return replace(
             self,
             evidence=evidence,
-            live=self,
+            live=self if evidence.mirrors else None,
             configured=None,
             oci_credentials=None,
             notes=(*self.notes, evidence.note),

@@ -25,6 +25,8 @@ class RecordedEvidence(Struct, frozen=True, kw_only=True):
     """Fingerprint of the signing key, trusted or not."""
     doubt: str = ""
     """Why the bundle is not trusted. Empty if it is."""
+    live_sources: tuple[str, ...] = ()
+    """IDs of the mirrors that were queried during this run. Their results are not from the bundle."""
 
     @property
     def vouched(self) -> bool:

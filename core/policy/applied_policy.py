@@ -150,11 +150,12 @@ def _check_pinned_keys(result: SourceResult, keys: tuple[TrustedKey, ...], pins:
     unpinned = {signer for signers in by_document.values() if not signers & pins.fingerprints for signer in signers}
     names = " or ".join(_format_key(key) for key in keys)
     if unpinned:
+        verb = "pins" if len({key.rule for key in keys}) == 1 else "pin"
         actual = ", ".join(sorted(unpinned))
         yield Problem(
             code=ProblemCode.KEY_CHANGED,
             severity=Severity.ERROR,
-            message=f"the signing key changed: the release is signed by {actual}, but {pins.rules} pins {names}",
+            message=f"the signing key changed: the release is signed by {actual}, but {pins.rules} {verb} {names}",
             hint="before approving, confirm the new key with the publisher through a channel other than the registry",
             source=result.source.id,
         )

@@ -63,7 +63,9 @@ def _find_violations(
     yield from (problem.message for problem in check_allowed_address(evidence.audit.address, requirements))
     if evidence.trusted_keys and not evidence.confirms(hash_) and approved(hash_) is None:
         yield f"{min(evidence.trusted_keys.values())} requires a signature by a pinned key"
-    for requirement in requirements:
+    for requirement in () if evidence.is_manifest(hash_) else requirements:
+        if requirement.origin and not evidence.has_authority:
+            yield f"{requirement.rule} requires confirmation by the origin registry"
         if requirement.signed and not meets_signed_rule(hash_, evidence) and approved(hash_) is None:
             yield f"{requirement.rule} requires a signature, and none was verified"
         for scheme in sorted(requirement.signatures):

@@ -22,6 +22,7 @@ from lockwarden.core.review.changes.registry_moves import check_implicit_migrati
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
+from lockwarden.core.review.mirror_checks import check_mirror_only, check_pinned_signers
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.rows import annotate_rows, build_hash_rows, build_pending_rows, index_hash_lines
@@ -106,6 +107,8 @@ def _evaluate_with_policy(
             *audit.problems,
             *find_contradictions(evidence, find_approval),
             *source_problems,
+            *check_pinned_signers(applied_policy.audit, context.policy),
+            *check_mirror_only(entry, evidence, requirements),
         )
         problems = report_withheld(problems, rows, entry, evidence)
         key_changed = applied_policy.alarmed

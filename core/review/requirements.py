@@ -14,7 +14,7 @@ from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.pending_checks import find_pending_checks
+from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, find_pending_checks
 from lockwarden.core.values.addresses import Hostname, ProviderAddress
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES, Hash
 from lockwarden.core.values.hints import Action, Hint
@@ -88,7 +88,7 @@ def meets_signed_rule(hash_: Hash, evidence: Evidence) -> bool:
                 return True
             case _:
                 pass
-    return False
+    return evidence.is_manifest(hash_)
 
 
 def _is_signed(zh: Hash, evidence: Evidence) -> bool:
@@ -108,13 +108,13 @@ def _check_signed(
             severity=Severity.ERROR,
             message=f"{requirement.rule} requires a signature, but {len(unsigned)} locked {subject} not covered by an "
             f"accepted one (such as {unsigned[0]})",
-            hint=f"{_suggest_signature_fix(evidence)}, or record an approval of the hashes",
+            hint=_suggest_signature_fix(evidence) + ", or record an approval of the hashes",
         )
 
 
 def _suggest_signature_fix(evidence: Evidence) -> str:
     if evidence.origin is None:
-        return f"add the `direct` source to get signatures from {evidence.origin_name}"
+        return WITH_ORIGIN_HINT
     return "ask the provider's maintainers to publish their signing key"
 
 
@@ -159,7 +159,8 @@ def find_hashes_without_signature(
 
     The second value is whether the entry has any confirmed or approved hash. An unsigned approval is not a signature.
     """
-    accepted = [hash_ for hash_ in sorted(entry.hash_set) if evidence.confirms(hash_) or approved(hash_) is not None]
+    package_hashes = sorted(hash_ for hash_ in entry.hash_set if not evidence.is_manifest(hash_))
+    accepted = [hash_ for hash_ in package_hashes if evidence.confirms(hash_) or approved(hash_) is not None]
     return tuple(hash_ for hash_ in accepted if not is_signed_with(scheme, hash_, evidence, approved)), bool(accepted)
 
 

@@ -15,9 +15,12 @@ _UNPROVEN = "Only valid signatures by keys pinned in the policy are accepted"
 def describe_evidence(recorded: RecordedEvidence) -> str:
     """Describe the bundle. The result contains unescaped names and versions."""
     signer = f"signed by {recorded.signer}, {recorded.fingerprint}" if recorded.vouched else recorded.doubt
+    queried = (
+        f"Queried only {' and '.join(recorded.live_sources)}" if recorded.live_sources else "No source was queried"
+    )
     return (
         f"recorded on {recorded.when}, by lockwarden {recorded.tool}, sha256 {recorded.digest[:_DIGITS]}, "
-        f"{signer}. No source was queried. {_PROVEN if recorded.vouched else _UNPROVEN}"
+        f"{signer}. {queried}. {_PROVEN if recorded.vouched else _UNPROVEN}"
     )
 
 
@@ -43,6 +46,8 @@ class EvidenceJson(Struct, frozen=True, kw_only=True):
     """The fingerprint of the SSH signing key. Empty if the bundle is unsigned."""
     doubt: str
     """Why the bundle is not trusted. Empty if it is."""
+    live_sources: tuple[str, ...] = ()
+    """IDs of the sources that were queried and checked against the bundle."""
 
     @classmethod
     def from_evidence(cls, recorded: RecordedEvidence) -> Self:
@@ -55,4 +60,5 @@ class EvidenceJson(Struct, frozen=True, kw_only=True):
             signer=recorded.signer,
             fingerprint=recorded.fingerprint,
             doubt=recorded.doubt,
+            live_sources=recorded.live_sources,
         )

@@ -11,6 +11,7 @@ from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.overview import EXIT_MARKS
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.severity import Severity
@@ -52,7 +53,8 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
     if result.modules is not None:
         yield f"{format_count(sum(len(listing.calls) for listing in result.modules.listings), 'module call')} examined"
     if result.evidence is not None:
-        yield "Based on an evidence bundle, without querying any source"
+        live = " and ".join(result.evidence.live_sources)
+        yield f"Based on an evidence bundle, {f'querying only {live}' if live else 'without querying any source'}"
 
 
 def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> Iterator[str]:
@@ -67,8 +69,10 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
             confirming.update(
                 name for row in rows if any(seen.source == source.id and seen.vouches for seen in row.observations)
             )
-    total = sum(len(provider.entry.hash_set) for provider in providers)
-    confirmed = sum(provider.counts.get(Verdict.CONFIRMED, 0) for provider in providers)
+    reasons = (reason for provider in providers for row in provider.rows if row.locked for reason in row.reasons)
+    manifests = sum(reason.kind is ReasonKind.MANIFEST for reason in reasons)
+    total = sum(len(provider.entry.hash_set) for provider in providers) - manifests
+    confirmed = sum(provider.counts.get(Verdict.CONFIRMED, 0) for provider in providers) - manifests
     text = ("" if confirmed == total else f"{confirmed:,} of ") + format_count(total, "hash", "hashes")
     if len(result.reviews) > 1:
         checked_files = sum(bool(review.providers) or not review.skipped for review in result.reviews)
@@ -83,6 +87,8 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
         text += f" {'matches' if confirmed == 1 else 'match'} {sources}"
     has_policy = any(not file.proposed for review in result.reviews for file in review.context.policy_files)
     yield text if has_policy else f"{text} (no policy)"
+    if manifests:
+        yield f"{format_count(manifests, 'other hash is', 'other hashes are')} for a standard manifest.json"
     if approved := sum(provider.approved_count for provider in providers):
         yield f"{format_count(approved, 'unexplained hash', 'unexplained hashes')} accepted by approval"
     if others := sorted(responding - confirming.keys()):

@@ -74,6 +74,8 @@ def _iter_keyed_findings(result: RunResult) -> Iterator[tuple[Hashable, LocatedF
                 yield (causes[0], failures[causes[0]].severity), located
             else:
                 yield identify_reasons(finding.reasons), located
+        elif finding.code in {ProblemCode.MIRROR_ONLY, ProblemCode.ORIGIN_REQUIRED}:
+            yield (finding.code, finding.message, finding.hint), located
         elif finding.cause in failures:
             yield (finding.cause, finding.severity), located
         else:

@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from lockwarden.core.evidence.source_answers import HashList
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import Hash
 
 
@@ -36,11 +35,11 @@ def explain_disowned(hash_: Hash, evidence: Evidence) -> Reason:
         for document in hash_list.documents
     ]
     signers = sorted({f"signed by {signer[-16:]}" for hash_list in lists for signer in hash_list.signers})
+    checksums = "the only signed checksum" if count == 1 else f"among the {count} signed checksums"
     return Reason(
         kind=ReasonKind.NOT_IN_SIGNED_LIST,
         tone=Tone.AGAINST,
-        text=f"this hash is not among the {format_count(count, 'signed checksum')} that {evidence.origin_name} "
-        f"publishes for {evidence.release}",
+        text=f"this hash is not {checksums} that {evidence.origin_name} publishes for {evidence.release}",
         evidence=(*documents, *signers),
     )
 

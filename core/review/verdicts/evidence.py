@@ -25,6 +25,7 @@ from lockwarden.core.evidence.observations import (
     SignedBy,
 )
 from lockwarden.core.evidence.source_answers import Audit, HashList, Outcome, SourceResult
+from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
 from lockwarden.core.review.verdicts.unchecked_packages import iter_pending_mirror_checks
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
@@ -249,8 +250,18 @@ class Evidence(Struct, frozen=True, dict=True):
             None,
         )
 
+    def is_manifest(self, hash_: Hash) -> bool:
+        """Return whether this is a standard manifest's hash, behind a mirror. Otherwise the origin's list decides."""
+        return (
+            not self.origin_is_authority
+            and is_manifest_hash(hash_)
+            and any(result.outcome is Outcome.ANSWERED for result in self.audit.source_answers)
+        )
+
     def confirms(self, hash_: Hash) -> bool:
-        """Return whether any observation is sufficient to confirm the hash."""
+        """Return whether any observation is sufficient to confirm the hash, or it is a recognised manifest's."""
+        if self.is_manifest(hash_):
+            return True
         return any(self.is_sufficient(hash_, observation) for observation in self.get_observations(hash_))
 
     def _is_in_checksums(self, zh: Hash, observation: ReportedByRegistry) -> bool:

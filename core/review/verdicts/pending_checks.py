@@ -15,10 +15,11 @@ from lockwarden.core.review.verdicts.unchecked_packages import (
     list_unchecked_packages,
 )
 from lockwarden.core.values.hashes import H1, ZH, Hash
-from lockwarden.core.values.hints import join_hints
+from lockwarden.core.values.hints import Action, Hint, join_hints
 from lockwarden.core.values.platforms import Platform
 
 _MAX_LISTED_PLATFORMS: Final = 3
+WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)
 
 
 def find_pending_checks(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
@@ -135,7 +136,7 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
     if unavailable := _list_unavailable_sources(evidence):
         return _collect_hints(unavailable) or "check again when the source is available"
     if evidence.origin is None and not evidence.mirror_has_release:
-        return f"add the `direct` source to query {evidence.origin_name}"
+        return suggest_origin(hash_)
     if not_found_hint := _get_not_found_hint(evidence):
         return "add a source that has this release; " + not_found_hint
     if hash_.scheme != H1 and evidence.origin_has_release and not evidence.mirror_has_release:
@@ -155,9 +156,16 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
         target = f"the package for {' or '.join(map(str, skipped))}" if few else "every platform of the release"
         failed = [package for _, package in likely if package is not None and package.outcome is not Outcome.NOT_ASKED]
         if not failed:
-            return f"check {target} to verify this hash"
+            hint = f"check {target} to verify this hash"
+            return f"{hint}, or " + suggest_origin(hash_) if evidence.origin is None and not claimed else hint
         return join_hints((f"check {target}, which may verify this hash", _collect_hints(failed)))
     return _suggest_download_fix(tuple(package for _, package in likely if package is not None))
+
+
+def suggest_origin(hash_: Hash) -> str:
+    """Return the hint for a hash that no mirror confirms, with the usual harmless causes."""
+    others = ", a re-zipped archive or the release's manifest.json" if hash_.scheme == ZH else ""
+    return WITH_ORIGIN_HINT + f". The hash may belong to a platform that the mirror lacks{others}"
 
 
 def _collect_hints(results: Iterable[SourceResult | PackageFacts]) -> str:

@@ -42,6 +42,7 @@ class ReasonKind(Enum):
     # Evidence and context
     OBSERVATION = auto()
     FROM_BUNDLE = auto()
+    MANIFEST = auto()
     MALFORMED_HASH = auto()
     NOT_IN_SIGNED_LIST = auto()
     NO_EVIDENCE = auto()

@@ -41,7 +41,7 @@ def mark_as_recorded(audit: Audit, recorded: RecordedEvidence) -> Audit:
     """Mark an audit as replayed from a bundle, so that no hash appears to be computed locally."""
 
     def mark(observation: Observation) -> Observation:
-        if not isinstance(observation, ComputedLocally):
+        if not isinstance(observation, ComputedLocally) or observation.source in recorded.live_sources:
             return observation
         return replace(observation, recorded=True, computed_on=observation.computed_on or recorded.made)
 
@@ -64,8 +64,28 @@ def restrict_untrusted_bundle(audit: Audit, policy: Policy, now: datetime) -> Au
         signer = f"{key.owner or 'a trusted key'} ({key.rule})"
         return replace(audit, recorded=replace(recorded, signer=signer, doubt=""))
     pinned = frozenset(trusted_key.fingerprint for trusted_key in policy.keys_for(audit.address))
-    results = tuple(_restrict_result(result, pinned, recorded) for result in audit.source_answers)
+    live = [result for result in audit.source_answers if result.source.id in recorded.live_sources]
+    results = tuple(
+        result if result in live else _restore_packages(_restrict_result(result, pinned, recorded), live)
+        for result in audit.source_answers
+    )
     return replace(audit, source_answers=(*results, *_report_missing_origin(audit, recorded)))
+
+
+def _restore_packages(result: SourceResult, live: Iterable[SourceResult]) -> SourceResult:
+    """Replace discarded packages with the live mirrors' copies whose checksums a pinned key signed."""
+    signed = {
+        (hash_, observation.platform)
+        for hash_, observation in result.observations
+        if isinstance(observation, SignedBy) and observation.vouches
+    }
+    copies = {
+        package.platform: package
+        for mirror in live
+        for package in mirror.packages
+        if (package.zh, package.platform) in signed
+    }
+    return replace(result, packages=tuple(copies.get(package.platform, package) for package in result.packages))
 
 
 def _report_missing_origin(audit: Audit, recorded: RecordedEvidence) -> Iterator[SourceResult]:

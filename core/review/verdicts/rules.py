@@ -13,7 +13,7 @@ from lockwarden.core.evidence.observations import ListedByMirror, ReportedByRegi
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.verdicts.disowned import explain_disowned, is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, suggest_next_check
+from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, suggest_next_check, suggest_origin
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone, describe_observation
 from lockwarden.core.review.verdicts.recorded_evidence import describe_bundle_provenance
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
@@ -59,6 +59,11 @@ def _evaluate_locked(hash_: Hash, evidence: Evidence) -> Evaluation:
     if hash_.flaw:
         return _evaluate_unusable(hash_, evidence)
     observed = _describe_observations(hash_, evidence)
+    if evidence.is_manifest(hash_):
+        text = "checksum of a standard manifest.json, computed locally. It cannot match a package"
+        return Evaluation(
+            verdict=Verdict.CONFIRMED, reasons=(Reason(kind=ReasonKind.MANIFEST, tone=Tone.FOR, text=text),)
+        )
     if evidence.confirms(hash_):
         return Evaluation(verdict=Verdict.CONFIRMED, reasons=observed)
     if is_disowned(hash_, evidence):
@@ -261,6 +266,8 @@ def _build_hint(hash_: Hash, evidence: Evidence) -> Reason:
     if evidence.origin is not None and evidence.origin.outcome is Outcome.NOT_THERE:
         hint = evidence.origin.hint or "check the provider address and version"
         text = hint + f". The hash may still be correct, since {evidence.origin_name} does not have this release"
+    elif evidence.origin is None and not mirrors:
+        text = suggest_origin(hash_)
     elif mirrors:
         text = (
             f"remove this hash, or ask the operator of {', '.join(mirrors)} why the package differs from the origin's"

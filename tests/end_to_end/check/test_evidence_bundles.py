@@ -192,7 +192,7 @@ def test_who_vouches_decides_what_counts_and_changed_evidence_is_refused(desk: D
 def test_what_cannot_be_with_evidence_is_told(desk: Desk) -> None:
     desk.make("--source", "direct", "--platform", "linux_amd64")
     for words in (("--source", "direct"), ("--fresh",), ("--modules",)):
-        assert f"`{words[0]}` cannot be combined" in desk.check(*words, expected=2).err
+        assert f"`{' '.join(words)}` cannot be combined" in desk.check(*words, expected=2).err
     assert "--evidence-max-age" in desk.check("--evidence-max-age", "0", expected=2).err
     absent = desk.outside / "absent"
     assert f"not found: {absent}" in desk.run("check", "--evidence", absent, expected=2).err

@@ -281,3 +281,16 @@ def test_a_source_that_breaks_with_a_timeout_of_its_own_is_a_bug_and_no_end_of_t
 
     with pytest.raises(ExceptionGroup):
         out_of_time(Broken(ORIGIN))
+
+
+def test_platforms_of_a_preferred_mirror_are_tried_first() -> None:
+    origin, mirror = ScriptedSource(ORIGIN, FOUR), ScriptedSource(MIRROR, {LINUX: "linux", FREEBSD: "freebsd"})
+    plan = AuditPlan(
+        releases=(release(h1("freebsd"), h1("darwin")),),
+        sources=(origin, mirror),
+        platforms=AUTO,
+        preferred_mirrors=frozenset({MIRROR.id}),
+    )
+    asyncio.run(run_audit(plan, lambda event: None))
+    assert mirror.checked == [LINUX, FREEBSD]
+    assert origin.checked == [LINUX, FREEBSD, DARWIN]

@@ -80,3 +80,10 @@ def test_one_in_a_standard_place_that_cannot_be_used_makes_all_of_them_count_for
     store = store_of(read_config(""), watched)
     assert store.find("r.test", "a/b").credential is None
     assert str(STANDARD[1]) in store.load_files().warning
+
+
+def test_catch_all_helper_can_be_excluded(read_config: ReadConfig) -> None:
+    config = read_config('oci_default_credentials {\n  docker_credentials_helper = "any"\n}\n')
+    store = store_of(config, Watched({str(STANDARD[0]): AUTHS}))
+    assert store.find("new.test", "a/b", catch_all=False).credential is None
+    assert store.find("r.test", "a/b", catch_all=False).credential is not None

@@ -52,9 +52,14 @@ MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
         "provider {\n}\n",
         1,
         "block “provider”",
-        "signing_key, signing_identity, mirror, require and approvals",
+        "signing_key, signing_identity, mirror, require, sources and approvals",
     ),
-    "a very long name": ("x" * 5000 + " {}", 1, "x…”", "signing_key, signing_identity, mirror, require and approvals"),
+    "a very long name": (
+        "x" * 5000 + " {}",
+        1,
+        "x…”",
+        "signing_key, signing_identity, mirror, require, sources and approvals",
+    ),
     "a setting outside of all blocks": ("signed = true\n", 1, "argument “signed”", "signing_key"),
     "a misspelt setting": (
         KEY % 'providers = ["a/*"]\n  ownr = "me"',

@@ -140,7 +140,7 @@ def test_signed_hashes_meet_the_policy() -> None:
 
 def test_already_locked_package_gets_no_warning() -> None:
     result = review([zh("new")], audit(serve("new")), standards=ReviewContext(policy=SIGNED))
-    assert list_codes(result) == {"not-signed"}
+    assert list_codes(result) == {"not-signed", "mirror-only"}
 
 
 def test_swapped_hash_is_added_only_individually() -> None:

@@ -161,7 +161,7 @@ class TestAMirrorInTheOriginsPlace:
         absent = answer(MIRROR, outcome=Outcome.NOT_THERE, detail="404", platforms=None)
         assert verdict(STRANGE[0], origin_with(LINUX), absent) is Verdict.DISOWNED
         assert verdict(STRANGE[0], absent) is Verdict.UNCHECKED
-        assert "`direct`" in why(STRANGE[0], absent)
+        assert "--with-origin" in why(STRANGE[0], absent)
         assert verdict(STRANGE[0], GONE, absent) is Verdict.UNCHECKED
 
     def test_packages_that_break_its_own_promise_vouch_for_nothing(self) -> None:

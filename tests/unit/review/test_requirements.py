@@ -139,7 +139,7 @@ class TestSigned:
         known = answer(MIRROR, (h1("x"), computed(LINUX, source=MIRROR)), platforms=[LINUX])
         done = held(known, h1("x"), rule=self.RULE)
         assert told(done) == [("not-signed", Severity.ERROR)]
-        assert "`direct`" in the_problem(done, "not-signed").hint
+        assert "--with-origin" in the_problem(done, "not-signed").hint
 
     def test_a_mirror_that_the_policy_trusts_needs_no_signature(self) -> None:
         known = answer(MIRROR, (zh("x"), computed(LINUX, source=MIRROR, package_zh=zh("x"))), platforms=[LINUX])

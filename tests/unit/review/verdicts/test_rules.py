@@ -102,7 +102,7 @@ class TestLockedZh:
         judgement = judged(STRANGE_ZH, answer(MIRROR, platforms=[LINUX]))
         assert judgement.verdict is Verdict.UNCHECKED
         assert has_reason(judgement, ReasonKind.SOURCE_NOT_CONFIGURED)
-        assert has_reason(judgement, ReasonKind.HINT, "direct")
+        assert has_reason(judgement, ReasonKind.HINT, "--with-origin")
 
     def test_a_registry_packages_entry_does_not_save_a_hash_that_the_signed_list_lacks(self) -> None:
         origin = answer(

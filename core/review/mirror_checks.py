@@ -1,0 +1,72 @@
+"""Report results that rest on a mirror alone, and pinned signers that no rule enforces."""
+
+from collections.abc import Iterator, Sequence
+
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceKind
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.policy.model import Policy, PolicyRequirement
+from lockwarden.core.review.requirements import is_signed_with
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.signature_schemes import SignatureScheme
+
+
+def check_mirror_only(
+    entry: LockedProvider, evidence: Evidence, requirements: Sequence[PolicyRequirement]
+) -> Iterator[Problem]:
+    """Report confirmed hashes that were compared with neither the origin nor a mirror that the policy trusts."""
+    if evidence.has_authority:
+        return
+    matches = [
+        (hash_, observation.source)
+        for hash_ in entry.hash_set
+        for observation in evidence.get_observations(hash_)
+        if evidence.is_sufficient(hash_, observation)
+    ]
+    mirrors = " and ".join(sorted({source for _, source in matches}))
+    rule = next((requirement.rule for requirement in requirements if requirement.origin), None)
+    if matches and rule is not None:
+        yield Problem(
+            code=ProblemCode.ORIGIN_REQUIRED,
+            severity=Severity.ERROR,
+            message=f"the confirmed hashes only match {mirrors}, but {rule} requires the origin registry",
+            hint=WITH_ORIGIN_HINT if evidence.origin is None else "trust the mirror in the policy",
+        )
+    elif evidence.origin is None and not all(
+        any(is_signed_with(scheme, hash_, evidence) for scheme in SignatureScheme) for hash_, _ in matches
+    ):
+        yield Problem(
+            code=ProblemCode.MIRROR_ONLY,
+            severity=Severity.WARNING,
+            message=f"the confirmed hashes only match {mirrors}. The origin registry and its signatures were not "
+            "checked",
+            hint=WITH_ORIGIN_HINT,
+        )
+
+
+def check_pinned_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
+    """Warn about OCI mirrors that lack a signature by a pinned cosign key or identity, unless a rule requires one."""
+    address = audit.address
+    pins = [
+        (key.rule, key.scheme) for key in policy.other_keys_for(address) if key.scheme is SignatureScheme.COSIGN_KEY
+    ]
+    pins += [(identity.rule, SignatureScheme.SIGSTORE) for identity in policy.identities_for(address)]
+    required = {scheme for requirement in policy.requirements_for(address) for scheme in requirement.signatures}
+    if not pins or any(scheme in required for _, scheme in pins):
+        return
+    rule, scheme = pins[0]
+    for result in audit.source_answers:
+        is_conclusive = result.outcome is Outcome.ANSWERED and not result.signature_gaps
+        is_signed = any(signature.counts for signature in result.other_signatures)
+        if result.source.kind is SourceKind.OCI_MIRROR and is_conclusive and not is_signed:
+            yield Problem(
+                code=ProblemCode.SIGNER_NOT_ENFORCED,
+                severity=Severity.WARNING,
+                message=f"the index on {result.source.id} has no valid signature by the signer pinned in {rule}, "
+                "and no rule requires one",
+                hint=f'to enforce the pin, add a `require` block with `providers = ["{address}"]` and '
+                f'`signatures = ["{scheme}"]`',
+                source=result.source.id,
+            )

@@ -1,0 +1,47 @@
+"""The policy's `sources` block."""
+
+from pathlib import Path
+
+import pytest
+
+from lockwarden.core.audit.added_sources import add_origin, add_saved_sources
+from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.policy.edit import with_sources
+from lockwarden.core.policy.model import NO_POLICY, Policy
+from lockwarden.core.policy.read import read_policy
+from lockwarden.core.values.errors import PolicyError
+from lockwarden.core.values.provider_patterns import ProviderPattern
+
+PATTERNS = (ProviderPattern.parse("*/*/*"),)
+
+
+def parse(data: bytes) -> Policy:
+    return read_policy(data, path=".lockwarden.hcl", folder=Path("/repo"))
+
+
+def test_saved_mirrors_become_sources_without_trust() -> None:
+    mirrors = ("https://M.example/", "./vendor", "oci://r.example/{namespace}/{type}")
+    policy = parse(with_sources(NO_POLICY, mirrors, PATTERNS, with_origin=False))
+    assert [(spec.kind, spec.location) for spec in add_saved_sources((), policy)] == [
+        (SourceKind.NETWORK_MIRROR, "https://m.example/"),
+        (SourceKind.FILESYSTEM_MIRROR, "/repo/vendor"),
+        (SourceKind.OCI_MIRROR, mirrors[2]),
+    ]
+    assert not policy.mirrors
+    assert with_sources(policy, mirrors, PATTERNS, with_origin=False) == policy.data
+
+
+def test_origin_is_added_once() -> None:
+    policy = parse(with_sources(NO_POLICY, (), PATTERNS, with_origin=True))
+    assert [spec.kind for spec in add_saved_sources((), policy)] == [SourceKind.DIRECT]
+    assert add_saved_sources(add_origin(()), policy) == add_origin(())
+
+
+def test_trusting_a_mirror_adds_no_source() -> None:
+    assert not add_saved_sources((), parse(b'mirror "https://m.example/" {\ntrusted = true\nproviders = ["*/*"]\n}'))
+
+
+@pytest.mark.parametrize("setting", ["", 'mirrors = ["http://m.example/"]', 'mirrors = ["https://a:b@m.example/"]'])
+def test_invalid_block_is_rejected(setting: str) -> None:
+    with pytest.raises(PolicyError):
+        parse(f'sources {{\nproviders = ["*/*"]\n{setting}\n}}'.encode())
