@@ -275,9 +275,11 @@ class PolicyController:
         try:
             await asyncio.to_thread(self._store.save_new, path, armor)
         except FileChangedError:
-            self._show_error(
-                "Nothing was written",
-                LockwardenError(f"{path} already exists", hint="move or delete the existing file"),
+            self._host.push_screen(
+                build_error_dialog(
+                    "Nothing was written",
+                    LockwardenError(f"{path} already exists", hint="move or delete the existing file"),
+                )
             )
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Nothing was written", error))

@@ -207,8 +207,10 @@ class ModulesController:
             return
         skipped = tuple(f"{call.call.path}:{call.call.line} not pinned: " + reason for call, reason in pins.skipped)
         if not pins.files:
-            self._show_error(
-                "Nothing was written", LockwardenError(skipped[0] if skipped else "no modules left to pin")
+            self._host.push_screen(
+                build_error_dialog(
+                    "Nothing was written", LockwardenError(skipped[0] if skipped else "no modules left to pin")
+                )
             )
             return
         count = sum(len(file.calls) for file in pins.files)
