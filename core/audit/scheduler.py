@@ -24,6 +24,7 @@ from lockwarden.core.sources.interface import OpenRelease, Source
 from lockwarden.core.system.budget import AuditLimits, TotalUsage, start_budget
 from lockwarden.core.system.release_timeouts import ReleaseTimeouts, track_download
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform, by_popularity
@@ -281,7 +282,7 @@ class _ReleaseAudit(Struct, dict=True):
 
     @property
     def _skip_reason(self) -> str:
-        seconds = f"{self.plan.limits.seconds:g} seconds"
+        seconds = format_seconds(self.plan.limits.seconds)
         return f"not checked because the audit timed out after {seconds}" if self.timed_out else _CANCELLED
 
     @property
@@ -295,7 +296,7 @@ class _ReleaseAudit(Struct, dict=True):
             code=ProblemCode.AUDIT_OUT_OF_TIME,
             severity=Severity.WARNING,
             message=f"the audit of {self.release.address} {self.release.version} timed out after "
-            f"{self.plan.limits.seconds:g} seconds and is incomplete{unresponsive}",
+            f"{format_seconds(self.plan.limits.seconds)} and is incomplete{unresponsive}",
             hint=Hint("increase `--timeout`, or investigate the slow source", Action.RAISE_TIMEOUT_OR_INVESTIGATE),
         )
 

@@ -10,7 +10,7 @@ from xml.etree import ElementTree as ET
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.source_answers import Problem, format_source
 from lockwarden.core.modules.rules.review import ModuleReview
 from lockwarden.core.reports.model.configuration_lines import describe_configuration
 from lockwarden.core.reports.model.failures import GroupedFindings, group_findings
@@ -189,7 +189,7 @@ def _split_findings(file: FileResult, grouped: GroupedFindings) -> tuple[list[Fi
 
 def _refer_to_failure(problem: Problem) -> Finding:
     """Build a finding that points to a shared failure reported in another case."""
-    source = f" from {problem.source}" if problem.source else ""
+    source = f" from {format_source(problem.source)}" if problem.source else ""
     message = f"no result{source}. See the test case “{FILE_CASE}” of the first affected file"
     return Finding(code=ProblemCode.INCOMPLETE, severity=Severity.WARNING, message=message)
 

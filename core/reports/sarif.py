@@ -100,7 +100,8 @@ def merge_findings(findings: Sequence[Located]) -> tuple[Located, ...]:
     groups: dict[tuple[str, str, str, int, str], list[Located]] = {}
     for located in findings:
         finding = located.finding
-        key = (located.path, located.identity, finding.code, finding.line or 1, finding.subject)
+        line = 0 if finding.is_change else finding.line or 1  # Changes of one kind share a fingerprint.
+        key = (located.path, located.identity, finding.code, line, finding.subject)
         groups.setdefault(key, []).append(located)
     return tuple(_merge_group(group) for group in groups.values())
 

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceRef
+from lockwarden.core.evidence.source_answers import Outcome, format_source
 from lockwarden.core.reports.model.headline import describe_skipped_entries
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
@@ -48,8 +48,8 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
         yield "No lock files were checked"
     if result.skipped_entries:
         yield f"{describe_skipped_entries(result.skipped_entries)} (`--changed-only`)"
-    if others := sum(bool(file.checked) for file in result.files):
-        yield f"{format_count(others, 'path')} examined"
+    elif result.files[0].checked:  # A metadata audit puts its totals first.
+        yield f"Checked {result.files[0].checked}"
     if result.modules is not None:
         yield f"{format_count(sum(len(listing.calls) for listing in result.modules.listings), 'module call')} examined"
     if result.evidence is not None:
@@ -64,7 +64,7 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
         rows = [row for row in provider.rows if row.verdict is Verdict.CONFIRMED]
         for source_result in () if provider.audit is None else provider.audit.source_answers:
             source = source_result.source
-            name = _name_source(source, provider)
+            name = format_source(source.id, provider.address)
             (responding if source_result.outcome in {Outcome.ANSWERED, Outcome.NOT_THERE} else failing).add(name)
             confirming.update(
                 name for row in rows if any(seen.source == source.id and seen.vouches for seen in row.observations)
@@ -78,7 +78,9 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
         checked_files = sum(bool(review.providers) or not review.skipped for review in result.reviews)
         text += f" in {format_count(checked_files, 'lock file')}"
     # Give a count for each source that confirmed only part of the hashes.
-    sources = " and ".join(name if count == confirmed else f"{name} ({count:,})" for name, count in confirming.items())
+    sources = " and ".join(
+        name if count == confirmed else f"{name} for {count:,} of them" for name, count in confirming.items()
+    )
     if not sources:
         text += " confirmed"
     elif any(_get_origin_outcome(provider) is Outcome.ANSWERED for provider in providers):
@@ -111,7 +113,3 @@ def _describe_missing_origins(providers: Sequence[ProviderReview]) -> Iterator[s
 def _get_origin_outcome(provider: ProviderReview) -> Outcome:
     origin = None if provider.audit is None else provider.audit.origin
     return Outcome.NOT_ASKED if origin is None else origin.outcome
-
-
-def _name_source(source: SourceRef, provider: ProviderReview) -> str:
-    return provider.address.hostname.display if source.is_origin else source.id

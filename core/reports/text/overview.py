@@ -157,7 +157,7 @@ def _describe_signers(review: Review, provider: ProviderReview) -> str:
         trust = describe_key_trust(get_key_trust(review.context.policy, provider.address, fingerprint))
         signers.append(fingerprint[-16:] + (f" ({trust})" if trust else ""))
     signers += [
-        f"{signing.signature.signer.name} ({signing.signature.scheme}, trusted by {signing.signature.rule})"
+        f"{signing.signature.signer.label} ({signing.signature.scheme}, trusted by {signing.signature.rule})"
         for signing in collect_other_signings(review.context, provider.audit)
         if signing.signature.counts
     ]
