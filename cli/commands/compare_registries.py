@@ -12,7 +12,9 @@ from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.compare.registry_comparison import ComparedFile
 from lockwarden.core.compare.registry_queries import compare_files, parse_registries
-from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.compare.report import build_comparison_report
+from lockwarden.core.reports.markdown.report import render_markdown
+from lockwarden.core.reports.text.report import render_text
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.workspace.lock_files import (
     LoadedLockFile,
@@ -63,10 +65,5 @@ def _render_report(
         return render_registries_json(
             (*map(ComparedFileJson.from_file, compared), *unreadable), code, version=__version__
         )
-    if form == "markdown":
-        from lockwarden.core.compare.markdown_report import render_registries_markdown
-
-        return render_registries_markdown(compared)
-    from lockwarden.core.compare.text_report import render_registries_text
-
-    return join_escaped(render_registries_text(compared))
+    report = build_comparison_report(compared, code)
+    return render_markdown(report) if form == "markdown" else render_text(report)

@@ -19,9 +19,12 @@ from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.organisation.committed_context import OrganisationPolicy
 from lockwarden.core.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
+from lockwarden.core.organisation.reports.builder import build_organisation_report
 from lockwarden.core.organisation.reports.rows import OrganisationTables
 from lockwarden.core.organisation.repositories import find_repositories
 from lockwarden.core.organisation.run import assemble_result, list_loaded_files, prepare_states, read_repositories
+from lockwarden.core.reports.markdown.report import render_markdown
+from lockwarden.core.reports.text.report import render_text
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.values.severity import Severity
@@ -89,16 +92,13 @@ def run_organisation(
 
 
 def render_organisation_report(tables: OrganisationTables, form: str, *, generated_at: datetime | None = None) -> str:
-    """Render the report, importing only the requested renderer."""
     match form:
         case "json":
             from lockwarden.core.organisation.reports.json_report import render_organisation_json
 
             return render_organisation_json(tables, version=__version__, on_omitted=warn_truncated)
         case "markdown":
-            from lockwarden.core.organisation.reports.markdown import render_organisation_markdown
-
-            return render_organisation_markdown(tables)
+            return render_markdown(build_organisation_report(tables, full=True))
         case "html":
             from lockwarden.core.organisation.reports.html_page import render_organisation_html
 
@@ -107,9 +107,7 @@ def render_organisation_report(tables: OrganisationTables, form: str, *, generat
                 tables, style=style, script=script, version=__version__, generated_at=generated_at
             )
         case _:
-            from lockwarden.core.organisation.reports.text import render_organisation_text
-
-            return render_organisation_text(tables)
+            return render_text(build_organisation_report(tables))
 
 
 def _read_asset(name: str) -> str:

@@ -16,7 +16,6 @@ from lockwarden.core.organisation.reports.html_tables import (
     render_html_table,
 )
 from lockwarden.core.organisation.reports.rows import (
-    SEVERITY_SIGNS,
     OrganisationTables,
     RepositoryRow,
     RepositoryStatus,
@@ -33,6 +32,7 @@ from lockwarden.core.reports.html_text import (
     render_untrusted_path,
 )
 from lockwarden.core.reports.model.limits import truncate_lines
+from lockwarden.core.reports.model.report import SEVERITY_MARKS
 from lockwarden.core.values.severity import Severity
 
 _MAX_REASONS: Final = 40
@@ -78,8 +78,9 @@ def render_findings_table(tables: OrganisationTables, anchors: Anchors, budget: 
 def _build_finding_row(shared: SharedFinding, anchors: Anchors) -> Row:
     finding = shared.finding
     severity = finding.severity
-    releases = render_collapsed(f"{len(shared.releases):,} releases", shared.releases)
-    severity_badge = render_badge(SEVERITY_SIGNS[severity], severity.value, _SEVERITY_TONES[severity])
+    names = [f"{address} {version}" for address, version in shared.releases]
+    releases = render_collapsed(f"{len(names):,} releases", names)
+    severity_badge = render_badge(SEVERITY_MARKS[severity], severity.value, _SEVERITY_TONES[severity])
     if shared.subject and finding.reasons:
         message = build_element(
             "p", render_untrusted_code(shared.subject), render_untrusted(f": {finding.reasons[0].text}")

@@ -16,7 +16,7 @@ from lockwarden.core.organisation.reports.html_tables import (
     render_html_table,
 )
 from lockwarden.core.organisation.reports.inventory import InventoryKey, ProviderUse, ReleaseUse
-from lockwarden.core.organisation.reports.messages import describe_drift_variant, describe_key_policy, format_quantity
+from lockwarden.core.organisation.reports.messages import describe_drift_variant, describe_key_policy
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import DriftRow, OrganisationTables
 from lockwarden.core.reports.html_text import (
@@ -29,6 +29,7 @@ from lockwarden.core.reports.html_text import (
 )
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.signing_keys import KeyState
 
 _MAX_USER_IDS: Final = 5
@@ -128,7 +129,7 @@ def render_keys_table(result: OrganisationResult, budget: TableBudget) -> Html:
 def _build_key_row(usage: InventoryKey) -> Row:
     key = usage.key
     valid = key.state is KeyState.VALID
-    providers = render_collapsed(format_quantity(len(usage.providers), "provider"), map(str, usage.providers))
+    providers = render_collapsed(format_count(len(usage.providers), "provider"), map(str, usage.providers))
     tags = {"untrusted": not usage.trusted, "stale": not valid}
     names = [build_element("li", render_untrusted(user_id)) for user_id in key.user_ids[:_MAX_USER_IDS]]
     if len(key.user_ids) > _MAX_USER_IDS:

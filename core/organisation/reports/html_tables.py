@@ -5,7 +5,6 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.organisation.reports.messages import format_quantity
 from lockwarden.core.organisation.reports.shared_findings import RepositoryLocation
 from lockwarden.core.reports.html_text import (
     EMPTY_HTML,
@@ -16,6 +15,7 @@ from lockwarden.core.reports.html_text import (
     render_untrusted_path,
 )
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.amounts import format_count
 
 MAX_CELL_REPOSITORIES: Final = 2_000
 _MAX_PATHS: Final = 20
@@ -108,7 +108,7 @@ def render_html_table(
     if omitted:
         notice = build_element(
             "p",
-            escape_html(f"{format_quantity(omitted, 'more row')} omitted to limit the page size. See the JSON report."),
+            escape_html(f"{format_count(omitted, 'more row')} omitted to limit the page size. See the JSON report."),
         )
     filters = None if not choices else "|".join(f"{tag}={text}" for tag, text in choices.items())
     table_element = build_element(
@@ -206,7 +206,7 @@ def _build_list_cell(count: int, names: Sequence[Html]) -> Cell:
     items = [build_element("li", name) for name in names]
     if count > len(names):
         items.append(build_element("li", escape_html(f"and {count - len(names):,} more; see the JSON report")))
-    summary = build_element("summary", escape_html(format_quantity(count, "repository", "repositories")))
+    summary = build_element("summary", escape_html(format_count(count, "repository", "repositories")))
     return Cell(content=build_element("details", summary, build_element("ul", *items)), sort=str(count))
 
 

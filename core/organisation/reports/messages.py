@@ -1,6 +1,6 @@
 """Wording shared by all formats of the organisation report."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from lockwarden.core.organisation.reports.inventory import InventoryKey
 from lockwarden.core.organisation.reports.result import OrganisationResult
@@ -10,6 +10,7 @@ from lockwarden.core.reports.text.drift import DRIFT_LABELS
 from lockwarden.core.review.drift import DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust
+from lockwarden.core.values.amounts import format_count
 
 _STATUS_LABELS = {
     ExitCode.UNUSABLE_INPUT: "Not every repository could be read",
@@ -18,10 +19,6 @@ _STATUS_LABELS = {
     ExitCode.OK: "Passed",
 }
 NOTHING_READ = "No lock file was found"
-
-
-def format_quantity(number: int, singular: str, plural: str = "") -> str:
-    return f"{number:,} {singular if number == 1 else plural or f'{singular}s'}"
 
 
 def format_overall_status(result: OrganisationResult) -> str:
@@ -35,11 +32,11 @@ def format_totals(tables: OrganisationTables) -> str:
     inventory = result.inventory
     releases = sum(len(provider.releases) for provider in inventory.providers)
     parts = (
-        format_quantity(len(result.repositories), "repository", "repositories"),
-        format_quantity(len(result.run.files), "lock file"),
-        format_quantity(len(inventory.providers), "provider"),
-        format_quantity(releases, "version"),
-        format_quantity(len(inventory.keys), "signing key"),
+        format_count(len(result.repositories), "repository", "repositories"),
+        format_count(len(result.run.files), "lock file"),
+        format_count(len(inventory.providers), "provider"),
+        format_count(releases, "version"),
+        format_count(len(inventory.keys), "signing key"),
     )
     return ", ".join(parts)
 
@@ -61,13 +58,7 @@ def format_repository_counts(row: RepositoryRow) -> Iterator[str]:
         (row.approved, "approved hash", "approved hashes"),
     ):
         if number:
-            yield format_quantity(number, singular, plural)
-
-
-def join_truncated(names: Sequence[str], limit: int) -> str:
-    """Join the first `limit` names and count the rest."""
-    more = f" and {len(names) - limit} more" if len(names) > limit else ""
-    return f"{', '.join(names[:limit])}{more}"
+            yield format_count(number, singular, plural)
 
 
 def describe_drift_variant(variant: DriftVariant) -> str:

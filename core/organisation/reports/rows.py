@@ -47,7 +47,6 @@ _GLYPHS: Final = {
     RepositoryStatus.NOT_LOOKED_AT: "·",
 }
 _ZERO_COUNTS: Final = (0, 0, 0, 0, 0, 0)
-SEVERITY_SIGNS: Final = {Severity.ERROR: "✗", Severity.WARNING: "▲", Severity.NOTE: "·"}
 
 
 def get_repository_status(repository: RepositoryResult) -> RepositoryStatus:

@@ -46,7 +46,7 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
     """The subject of the finding, or empty if `message` summarizes unchecked hashes."""
     causes: frozenset[Cause | None] = frozenset()
     """The failures that left the check incomplete. None stands for a reason that is not a source failure."""
-    releases: tuple[str, ...] = ()
+    releases: tuple[tuple[ProviderAddress, Version | None], ...] = ()
     """The affected releases, if this finding stands for one cause that several of them share."""
 
     @property
@@ -61,11 +61,6 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
         if self.finding.code in {ProblemCode.DISOWNED, ProblemCode.UNEXPLAINED}:
             return self.finding.code.value
         return "open" if self.finding.is_incomplete else self.finding.severity.value
-
-    @property
-    def release(self) -> str:
-        """The provider and version, or empty for a file-level finding."""
-        return "" if self.address is None else f"{self.address} {self.version}"
 
 
 def merge_findings(result: OrganisationResult) -> tuple[SharedFinding, ...]:
@@ -101,7 +96,7 @@ def group_by_cause(findings: Iterable[SharedFinding]) -> Iterator[SharedFinding]
 def _combine(group: Sequence[SharedFinding]) -> SharedFinding:
     # The failure itself describes the cause best, followed by the reason of an unchecked hash.
     lead = max(group, key=lambda shared: (shared.finding.cause is not None, bool(shared.finding.reasons)))
-    releases = tuple(dict.fromkeys(shared.release for shared in group))
+    releases = tuple(dict.fromkeys((shared.address, shared.version) for shared in group if shared.address))
     locations = tuple(dict.fromkeys(replace(location, line=None) for shared in group for location in shared.locations))
     if len(releases) == 1:
         return replace(lead, locations=locations)

@@ -15,7 +15,6 @@ _DEFAULT_NAME: Final = "others"
 class Rank(IntEnum):
     """Section priority. Lower values get space first."""
 
-    RESULT = 0
     HIGH = 1
     """Changes and errors."""
     MEDIUM = 2

@@ -5,7 +5,7 @@ from typing import Final
 from lockwarden.core.reports.markdown.escaping import escape_markdown, format_code_span, format_table_row
 from lockwarden.core.reports.markdown.page import MarkdownPage, Rank
 from lockwarden.core.reports.model.limits import truncate_lines
-from lockwarden.core.reports.model.report import SEVERITY_MARKS, Item, ReportDiagnostic, Section
+from lockwarden.core.reports.model.report import SEVERITY_MARKS, Item, Report, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.values.severity import Severity
@@ -20,8 +20,11 @@ _RANKS: Final = {Severity.ERROR: Rank.HIGH, Severity.WARNING: Rank.MEDIUM, Sever
 
 
 def markdown_report(result: RunResult, *, verbose: bool = False, quiet: bool = False) -> str:
-    """Render a run within `LIMIT` bytes. The result line is never omitted."""
-    report = build_report(result, verbose=verbose, quiet=quiet)
+    return render_markdown(build_report(result, verbose=verbose, quiet=quiet))
+
+
+def render_markdown(report: Report) -> str:
+    """Render a report within `LIMIT` bytes. The result line is never omitted."""
     page = MarkdownPage(limit=LIMIT)
     for section in report.overview:
         _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.HIGH, _OVERVIEW_SHARE)
@@ -46,7 +49,14 @@ def _add_section(page: MarkdownPage, section: Section, rank: Rank, share: float 
         # Code spans do not escape anything inside <summary>, so the title stays outside.
         head += ["<details>", f"<summary>Show all ({len(section.items)})</summary>", ""]
         tail = ["", "</details>"]
-    page.add_section(head, map(_render_item, section.items), tail, count=len(section.items), rank=rank, share=share)
+    if section.header:
+        head += [format_table_row(section.header), format_table_row("---" for _ in section.header)]
+    items = map(_render_row if section.header else _render_item, section.items)
+    page.add_section(head, items, tail, count=len(section.items), rank=rank, share=share)
+
+
+def _render_row(item: Item) -> list[str]:
+    return [format_table_row(map(escape_markdown, (item.name, *item.columns, *item.details)))]
 
 
 def _render_item(item: Item) -> list[str]:

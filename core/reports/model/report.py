@@ -69,6 +69,8 @@ class Section(Struct, frozen=True):
     items: tuple[Item, ...]
     collapsed: bool = False
     """Whether a format may hide the items until the reader expands them."""
+    header: tuple[str, ...] = ()
+    """If set, Markdown shows a table with these headings for each item's name, columns and details."""
 
 
 class Conclusion(Struct, frozen=True):

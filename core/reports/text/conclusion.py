@@ -16,7 +16,7 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.severity import Severity
 
-_LABELS: Final = {
+EXIT_LABELS: Final = {
     ExitCode.OK: "Passed",
     ExitCode.FINDINGS: "Failed",
     ExitCode.UNUSABLE_INPUT: "Failed",
@@ -26,7 +26,7 @@ _LABELS: Final = {
 
 def build_conclusion(result: RunResult, diagnostics: Sequence[ReportDiagnostic], exit_code: ExitCode) -> Conclusion:
     text = " ".join(f"{sentence}." for sentence in _iter_sentences(result, diagnostics))
-    return Conclusion(EXIT_MARKS[exit_code], _LABELS[exit_code], text)
+    return Conclusion(EXIT_MARKS[exit_code], EXIT_LABELS[exit_code], text)
 
 
 def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) -> Iterator[str]:

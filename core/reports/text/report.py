@@ -35,6 +35,10 @@ def render_text_report(
     Set `omit_load_problems` if unreadable and skipped files were already reported on stderr.
     """
     report = build_report(result, verbose=every_hash, quiet=quiet, rereleases=rereleases, exit_code=exit_code)
+    return render_text(report, omit_load_problems=omit_load_problems)
+
+
+def render_text(report: Report, *, omit_load_problems: bool = False) -> StyledText:
     diagnostics = [
         diagnostic for diagnostic in report.diagnostics if not (omit_load_problems and diagnostic.from_loading)
     ]

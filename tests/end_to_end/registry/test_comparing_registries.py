@@ -54,6 +54,8 @@ def test_what_is_the_same_at_both_and_what_is_not(
         f"    ✓ the same signers: {three_providers.key.fingerprint}",
         "    ✓ 3 packages, identical",
         "    ✓ 4 locked hashes, identical at both registries",
+        "",
+        "Passed: 1 provider compared.",
     ]
 
     (tmp_path / LOCK).write_text(HEADER + block(release, AMD) + block(three, AMD) + block(two, AMD))
@@ -72,7 +74,9 @@ def test_what_is_the_same_at_both_and_what_is_not(
     assert standings[two.packages[AMD].zh] == "other"
 
     page = lockwarden.run(*ask, "--format", "markdown", folder=tmp_path, expected=1).out
-    assert "| `registry.example.test/acme/two` | `1.4.0` | ✗ different | ✓ same | 0 of 3 identical |" in page
+    rebuilt_item = page.partition("- `registry.example.test/acme/two 1.4.0`")[2]
+    for line in ("✗ different platforms", "✓ the same signers", "✗ 1 package"):
+        assert line in rebuilt_item
     lockwarden.run("compare-registries", folder=tmp_path, expected=3)
     lockwarden.run(*ask, "--offline", folder=tmp_path, expected=3)
     wrong = lockwarden.run("compare-registries", "--host", OTHER, "--host", OTHER, folder=tmp_path, expected=2)

@@ -8,11 +8,10 @@ from builders.organisations import LINUX_ZH, organisation, repository, silent_or
 from builders.run_results import locked, review_of
 from msgspec.structs import replace
 
+from lockwarden.cli.commands.organisation import render_organisation_report
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.organisation.reports.html_page import render_organisation_html
-from lockwarden.core.organisation.reports.markdown import render_organisation_markdown
 from lockwarden.core.organisation.reports.rows import OrganisationTables
-from lockwarden.core.organisation.reports.text import render_organisation_text
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
 
@@ -35,7 +34,7 @@ def test_shared_cause_is_listed_once() -> None:
     assert (len(group.releases), group.labels) == (3, ("r0", "r1", "r2"))
     assert len({finding.address for finding in tables.findings}) == 3
     html = render_organisation_html(tables, style="", script="")
-    for report in (render_organisation_text(tables), render_organisation_markdown(tables), html):
+    for report in (render_organisation_report(tables, "text"), render_organisation_report(tables, "markdown"), html):
         assert report.count("maintenance") == 1
 
 

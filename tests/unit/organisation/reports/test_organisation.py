@@ -24,15 +24,14 @@ from builders.policies import TODAY, approval
 from builders.run_results import KEY, locked, review_of
 from msgspec.structs import replace
 
+from lockwarden.cli.commands.organisation import render_organisation_report
 from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.organisation.reports.html_page import render_organisation_html
 from lockwarden.core.organisation.reports.html_tables import TableBudget
 from lockwarden.core.organisation.reports.json_report import render_organisation_json
-from lockwarden.core.organisation.reports.markdown import render_organisation_markdown
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryStatus
-from lockwarden.core.organisation.reports.text import render_organisation_text
 from lockwarden.core.reports.html_text import build_element, build_raw_element, escape_html, render_untrusted
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
@@ -50,21 +49,21 @@ def page(result: OrganisationResult) -> str:
 
 
 def test_reports_list_repositories_and_text_ends_with_the_result() -> None:
-    text = render_organisation_text(tables(varied()))
+    text = render_organisation_report(tables(varied()), "text")
     assert text.splitlines()[-2:] == [
         "Repositories by result (Cannot be read: 1; Failed: 1; Incomplete: 1; Passed: 3; No lock file: 1)",
         "Not every repository could be read: 7 repositories, 6 lock files, 4 providers, 5 versions, 1 signing key",
     ]
-    told = {line.strip() for line in text.splitlines()}
-    assert "✗ apps/planted: Failed: 1 disowned hash, 2 drifting entries" in told
-    assert "✗ apps/gone: Cannot be read" in told
+    told = {" ".join(line.split()) for line in text.splitlines()}
+    assert "✗ apps/planted Failed 2 lock files at cccccccccccc 1 disowned hash, 2 drifting entries" in told
+    assert "✗ apps/gone Cannot be read" in told
     assert "error: there is no folder" in told
     assert "registry.example.test/acme/bare 1.2.3: apps/bare@main" in told
-    assert "registry.example.test/acme/lone 1.2.3: apps/planted" in told
-    assert "1.0.0 with 1 hash, different versions: apps/planted" in told
-    assert f"{KEY.key_id}  Example Releases <releases@example.test>" in told
-    assert "apps/web" not in text.partition("Findings\n")[0], "those that are well are only counted"
-    markdown = render_organisation_markdown(tables(varied()))
+    assert "registry.example.test/acme/lone 1.2.3 signed 1 lock file in apps/planted" in told
+    assert "registry.example.test/acme/widget 1.0.0 with 1 hash different versions: apps/planted" in told
+    assert f"{KEY.key_id} Example Releases <releases@example.test>" in told
+    assert "apps/web" not in text.partition("error[disowned]")[0], "those that are well are only counted"
+    markdown = render_organisation_report(tables(varied()), "markdown")
     for each in ("apps/planted", "apps/gone", KEY.key_id, "registry.example.test/acme/lone"):
         assert each in markdown
 
@@ -135,7 +134,11 @@ def test_hostile_text_is_text_in_every_form() -> None:
     assert html.count("<script>") == html.count("</script>") == 1
     assert "&lt;script&gt;x&lt;/script&gt;&lt;U+202E&gt;" in html
     json.loads(render_organisation_json(tables(result)))
-    for form in (html, render_organisation_text(tables(result)), render_organisation_markdown(tables(result))):
+    for form in (
+        html,
+        render_organisation_report(tables(result), "text"),
+        render_organisation_report(tables(result), "markdown"),
+    ):
         assert not re.search("[\x00-\x09\x0b-\x1f\x7f\u200b\u202e]|[\ud800-\udfff]", form)
         assert "##[" not in form
 
@@ -161,13 +164,14 @@ def test_every_table_has_heads_for_its_columns_and_rows_and_every_link_leads_to_
     assert set(re.findall(r'href="#([^"]+)"', html)) <= ids
 
 
-def test_what_has_no_room_is_left_out_and_counted() -> None:
+def test_what_has_no_room_is_left_out_and_counted(monkeypatch: pytest.MonkeyPatch) -> None:
     room = TableBudget(10)
     assert room.take(escape_html("12345"))
     assert not room.take(escape_html("123456"))
     report = json.loads(render_organisation_json(tables(varied()), limit=3_000))
     assert report["omitted"] > 0
-    assert "omitted" in render_organisation_markdown(tables(varied()), limit=3_000)
+    monkeypatch.setattr("lockwarden.core.reports.markdown.report.LIMIT", 3_000)
+    assert "omitted" in render_organisation_report(tables(varied()), "markdown")
 
 
 def test_an_element_holds_text_and_a_script_of_ours_cannot_end_early() -> None:

@@ -1,0 +1,125 @@
+"""Build the organisation report for the text and Markdown formats."""
+
+from collections.abc import Iterator
+from typing import Final
+
+from lockwarden.core.organisation.reports import messages
+from lockwarden.core.organisation.reports.inventory import InventoryKey, ProviderUse
+from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow, RepositoryStatus
+from lockwarden.core.organisation.reports.shared_findings import SharedFinding
+from lockwarden.core.reports.model.configuration_lines import format_configuration_line
+from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers, summarize_names
+from lockwarden.core.reports.model.limits import truncate_lines
+from lockwarden.core.reports.model.report import Conclusion, Item, Mark, Report, ReportDiagnostic, Section
+from lockwarden.core.reports.text.overview import EXIT_MARKS
+from lockwarden.core.review.signers.signing import Signing
+from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.values.amounts import format_count
+
+_MAX_NAMES: Final = 10
+_MAX_REASONS: Final = 8
+_QUIET_STATUSES: Final = frozenset({RepositoryStatus.GOOD, RepositoryStatus.EMPTY})
+
+
+def build_organisation_report(tables: OrganisationTables, *, full: bool = False) -> Report:
+    """Set `full` to list all providers and the repositories that passed, which are otherwise only counted."""
+    result, inventory = tables.result, tables.result.inventory
+    names = abbreviate_providers(result.run)
+    flagged = tuple(_describe_repository(row) for row in tables.repositories if row.status not in _QUIET_STATUSES)
+    providers = (_describe_provider(use, names) for use in inventory.providers if full or use.has_single_user)
+    others = (_describe_repository(row) for row in tables.repositories if full and row.status in _QUIET_STATUSES)
+    sections = (
+        Section(title, tuple(items), collapsed=True, header=header)
+        for title, header, items in (
+            ("Unsigned", (), _describe_unsigned(tables, names)),
+            ("Drift", ("Provider", "Version", "Repositories"), _describe_drift(tables, names)),
+            ("Signing keys", ("Key ID", "User ID (unverified)", "State", "Use"), map(_describe_key, inventory.keys)),
+            (
+                "Providers" if full else "Used by one repository only",
+                ("Provider", "Versions", "Signed", "Use"),
+                providers,
+            ),
+            ("Other repositories", (), others),
+        )
+    )
+    context = [f"Policy: {messages.describe_policies(result)}"]
+    if result.run.configuration is not None:
+        context.append(format_configuration_line(result.run.configuration))
+    return Report(
+        overview=(Section("Repositories", flagged),) if flagged else (),
+        diagnostics=tuple(_build_diagnostic(shared, names) for shared in tables.grouped_findings),
+        details=tuple(section for section in sections if section.items),
+        context=(*context, f"Repositories by result ({messages.format_status_counts(tables)})"),
+        conclusion=Conclusion(
+            EXIT_MARKS[result.exit_code], messages.format_overall_status(result), messages.format_totals(tables)
+        ),
+    )
+
+
+def _describe_repository(row: RepositoryRow) -> Item:
+    repository = row.repository
+    details = []
+    for problem in repository.problems:
+        details.append(f"{problem.severity}: {problem.message}")
+        if problem.hint:
+            details.append(f"→ {problem.hint}")
+    files = f"{format_count(row.files, 'lock file')} at {repository.commit[:12]}" if repository.commit else ""
+    columns = (row.status.label, files, ", ".join(messages.format_repository_counts(row)))
+    return Item(repository.label, tuple(filter(None, columns)), Mark(row.status.glyph), tuple(details))
+
+
+def _build_diagnostic(shared: SharedFinding, names: ProviderNames) -> ReportDiagnostic:
+    finding, labels = shared.finding, shared.labels
+    hints = [finding.hint, *(reason.text for reason in finding.all_reasons if reason.tone is Tone.ADVICE)]
+    # The message already has the first reason of a hash, or the first request of an incomplete check.
+    others = (reason for reason in finding.all_reasons if reason not in finding.reasons[:1])
+    reasons = [reason.text for reason in others if reason.tone is not Tone.ADVICE]
+    notes = list(truncate_lines(reasons if finding.all_reasons else finding.lines[1:], _MAX_REASONS))
+    if releases := [f"{names[address]} {version}" for address, version in shared.releases]:
+        notes.append(f"affects {len(releases)} releases: {summarize_names(releases, _MAX_NAMES)}")
+    notes.append(f"in {format_count(len(labels), 'repository', 'repositories')}: {summarize_names(labels, _MAX_NAMES)}")
+    subject = "" if shared.address is None else f"{names[shared.address]} {shared.version}: "
+    return ReportDiagnostic(
+        severity=finding.severity,
+        code=finding.code,
+        message=subject + shared.message,
+        notes=tuple(notes),
+        hints=tuple(filter(None, hints)),
+    )
+
+
+def _describe_unsigned(tables: OrganisationTables, names: ProviderNames) -> Iterator[Item]:
+    for use in tables.unsigned:
+        for release in use.releases:
+            if release.signing is Signing.UNSIGNED:
+                yield Item(f"{names[use.address]} {release.version}: {summarize_names(release.labels, _MAX_NAMES)}")
+
+
+def _describe_drift(tables: OrganisationTables, names: ProviderNames) -> Iterator[Item]:
+    for row in tables.drift:
+        variant = f"{row.form.version} with {format_count(len(row.form.hashes), 'hash', 'hashes')}"
+        users = f"{messages.describe_drift_variant(row.form)}: {summarize_names(row.labels, _MAX_NAMES)}"
+        yield Item(names[row.drift.address], (variant, users))
+
+
+def _describe_key(usage: InventoryKey) -> Item:
+    key = usage.key
+    counts = (
+        format_count(len(usage.repositories), "repository", "repositories"),
+        format_count(usage.files, "lock file"),
+        format_count(len(usage.providers), "provider"),
+        format_count(usage.releases, "version"),
+        format_count(usage.hashes, "locked hash", "locked hashes"),
+    )
+    state = f"{key.fingerprint}, {key.state.label} now; {messages.describe_key_policy(usage)}"
+    return Item(key.key_id, (", ".join(key.user_ids) or "no user ID",), details=(state, ", ".join(counts)))
+
+
+def _describe_provider(use: ProviderUse, names: ProviderNames) -> Item:
+    versions = ", ".join(str(release.version) for release in use.releases)
+    users = (
+        use.repositories[0]
+        if use.has_single_user
+        else format_count(len(use.repositories), "repository", "repositories")
+    )
+    return Item(names[use.address], (versions, use.signing.label, f"{format_count(use.files, 'lock file')} in {users}"))
