@@ -53,6 +53,7 @@ _DEMO: Final[_Shots] = (
     ("detail-100x40", (100, 40), ("n", "n", "n", "n", "n", "enter")),
     ("filter-120x36", (120, 36), ("slash", *"verdict", "colon", *"new", "enter", "a")),
     ("sources-100x30", (100, 30), ("s",)),
+    ("approve-mirror", (100, 30), ("s", "a", "enter")),
     ("difference-100x36", (100, 36), ("space", "A", "w")),
     ("help-100x56", (100, 56), ("question_mark",)),
     ("coverage", (120, 36), ("c",)),
@@ -104,7 +105,7 @@ async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tupl
         for key in keys:
             await pilot.press(key)
             await _handled(app, pilot)
-            while "M" in keys and not all(worker.is_finished for worker in app.workers):
+            while ("M" in keys or "s" in keys) and not all(worker.is_finished for worker in app.workers):
                 await pilot.pause()
         # Git is asked who the operator is before a record can be looked at.
         while "R" in keys and not isinstance(app.screen, FileDiffScreen):

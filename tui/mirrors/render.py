@@ -7,7 +7,6 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
-from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
@@ -38,7 +37,7 @@ def render_introduction(width: int) -> Iterator[Content]:
 
 
 def render_counts(packages: Sequence[MirrorPackage], width: int) -> Iterator[Content]:
-    counts = Counter(package.status for package in packages)
+    counts = Counter(package.status for package in packages for _ in package.platforms or (None,))
     parts = (
         Content.styled(f"{_INDICATORS[status].glyph} {count} {status}", _INDICATORS[status].style)
         for status, count in counts.items()
@@ -104,7 +103,7 @@ def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[Mi
         return expand_keys("press ⟨select package⟩ to select the packages to approve")
     counts = Counter(package.status for package in selected)
     amounts = ", ".join(f"{count} {status}" for status, count in counts.items())
-    return expand_keys(f"press ⟨approve mirror⟩ to approve {format_count(len(selected), 'package')} ({amounts})")
+    return expand_keys(f"press ⟨approve mirror⟩ to approve the selected packages: {amounts}")
 
 
 def render_next_step(

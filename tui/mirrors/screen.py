@@ -4,6 +4,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from functools import partial
 from typing import ClassVar
 
+from msgspec.structs import replace
 from textual import on
 from textual.app import ComposeResult
 from textual.binding import BindingType
@@ -229,7 +230,8 @@ class MirrorScreen(BaseScreen):
     async def _diff(self, mirror: SourceSpec, package: MirrorPackage) -> None:
         diff = await self._access.diff(self._review, mirror, package, self._record_event)
         title = f"{render.format_release(package)} ({render.format_platforms(package)})"
-        notes = summarize_package_diff(diff, before="- origin", after="+ mirror")
+        hosts = replace(diff, before=package.provider.address.hostname.display, after=mirror.location)
+        notes = summarize_package_diff(hosts, before="- origin", after="+ mirror")
         self.app.push_screen(FileDiffScreen(build_package_diff(diff), title=title, notes=notes, writing=False))
 
     def action_approve(self) -> None:

@@ -39,7 +39,7 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
 
     provider: ProviderReview
     platforms: tuple[Platform, ...]
-    """Empty if the result applies to the whole release."""
+    """Empty if neither source lists the release's platforms."""
     status: MirrorStatus
     detail: str
     hint: str = ""
@@ -105,7 +105,10 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
     assert origin is not None  # noqa: S101 - see compare_mirror
     if mirror.outcome is not Outcome.ANSWERED:
         status = MirrorStatus.MISSING if mirror.outcome is Outcome.NOT_THERE else MirrorStatus.UNCHECKED
-        yield MirrorPackage(provider=provider, platforms=(), status=status, detail=mirror.detail, hint=mirror.hint)
+        platforms = tuple(sorted(origin.platforms or (), key=by_popularity))
+        yield MirrorPackage(
+            provider=provider, platforms=platforms, status=status, detail=mirror.detail, hint=mirror.hint
+        )
         return
     evidence = build_evidence(context.apply_policy_to(audit), frozenset())
     missing = set((origin.platforms or frozenset()) - (mirror.platforms or frozenset()))
