@@ -23,8 +23,7 @@ from lockwarden.core.backfill.settings import WorkRuntime, WorkSettings
 from lockwarden.core.http.rate_limits import HostLimits
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
 from lockwarden.core.registry_metadata.model import read_metadata
-from lockwarden.core.registry_metadata.plan import FillCounts, Plan, Planner
-from lockwarden.core.registry_metadata.shards import parse_shard
+from lockwarden.core.registry_metadata.plan import FillCounts, Plan, Planner, parse_shard
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.system.environment import get_environ, get_proxies, get_utc_now

@@ -11,7 +11,7 @@ from msgspec import Struct
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.signature_schemes import SignatureScheme
+from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 from lockwarden.core.values.versions import Version
 
 DEFAULT_VALIDITY: Final = timedelta(days=365)
@@ -22,6 +22,35 @@ MAX_BYTES: Final = 4 * 1024 * 1024
 APPROVALS_FILE: Final = ".lockwarden/approvals.hcl"
 SIGNATURE_FILES: Final = (f"{APPROVALS_FILE}.sig", f"{APPROVALS_FILE}.minisig")
 """Detached signature paths: `.sig` for ssh-keygen and signify, `.minisig` for minisign."""
+
+
+class DocumentVerdict(Struct, frozen=True, kw_only=True):
+    """The result of verifying the signature on an approvals file."""
+
+    state: EvidenceState
+    scheme: SignatureScheme | None = None
+    """None if the signature could not be parsed."""
+    signer: str = ""
+    """The fingerprint or full public key, or the key ID of an unknown key. May be empty."""
+    owner: str = ""
+    """The key's owner according to the policy or allowed signers file."""
+    detail: str = ""
+    """Short reason for the state. Empty for a good signature."""
+    serial: int = 0
+    replayed: str = ""
+    """Why the file is considered a replay of an older version. If set, even a good signature is rejected."""
+    age_unknown: str = ""
+    """Why a replay cannot be ruled out. Treated like a replay."""
+
+    @property
+    def is_accepted(self) -> bool:
+        """Whether the signature is good, every applicable policy trusts the key, and a replay is ruled out."""
+        return self.state is EvidenceState.GOOD and not self.replayed and not self.age_unknown
+
+    @property
+    def signer_label(self) -> str:
+        """The signer's display name, or an empty string if unknown."""
+        return f"{self.owner} ({self.signer})" if self.owner else self.signer
 
 
 class ApprovalSignature(Struct, frozen=True, kw_only=True):

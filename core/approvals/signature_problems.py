@@ -3,8 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
-from lockwarden.core.approvals.model import APPROVALS_FILE, Approvals
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import APPROVALS_FILE, Approvals, DocumentVerdict
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.values.hints import Action, Hint

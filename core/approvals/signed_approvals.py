@@ -9,8 +9,7 @@ from datetime import datetime
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approval, Approvals, ApprovalSignature
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import Approval, Approvals, ApprovalSignature, DocumentVerdict
 from lockwarden.core.policy.model import OtherKey, Policy
 from lockwarden.core.signing.ssh.allowed_signers import AllowedSigner
 from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError

@@ -9,10 +9,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.cli_config.merging import merge_settings
-from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
+from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics, IgnoredSetting
 from lockwarden.core.cli_config.parser.file_settings import read_settings
 from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
-from lockwarden.core.cli_config.parser.ignored_settings import IgnoredSetting
 from lockwarden.core.cli_config.parser.locations import (
     CONFIG_SUFFIXES,
     OPENTOFU_NAMES,

@@ -15,7 +15,7 @@ from typing import Final, Protocol, TypeVar
 
 from lockwarden.core.cli_config.credentials.tokens import TOKEN_VARIABLE_PREFIX, parse_token_variable
 from lockwarden.core.cli_config.parser import installation, oci_blocks
-from lockwarden.core.cli_config.parser.ignored_settings import IgnoredKind, IgnoredSetting
+from lockwarden.core.cli_config.parser.diagnostics import IgnoredKind, IgnoredSetting
 from lockwarden.core.cli_config.parser.settings import (
     CliConfig,
     FileSettings,

@@ -16,7 +16,7 @@ from lockwarden.core.reports.model.report import Conclusion, Item, Report, Secti
 from lockwarden.core.reports.text.conclusion import EXIT_LABELS
 from lockwarden.core.reports.text.overview import EXIT_MARKS
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.platforms import Platform
 
 _MARKS: Final = {Likeness.SAME: "✓", Likeness.OTHER: "✗", Likeness.UNKNOWN: "?"}
@@ -112,6 +112,4 @@ def _format_hash_verdicts(hash_: ComparedHash, compared: RegistryComparison) -> 
 
 
 def _format_platform_list(platforms: Iterable[Platform]) -> str:
-    names = [str(platform) for platform in sorted(platforms)]
-    more = f" and {len(names) - _MAX_LISTED_PLATFORMS} more" if len(names) > _MAX_LISTED_PLATFORMS else ""
-    return f"{', '.join(names[:_MAX_LISTED_PLATFORMS])}{more}"
+    return summarize_names(sorted(platforms), _MAX_LISTED_PLATFORMS)

@@ -11,10 +11,32 @@ from msgspec import Struct
 
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, Subject
 from lockwarden.core.registry_metadata.model import MetadataVersion, ProviderMetadata, Target
-from lockwarden.core.registry_metadata.shards import Shard
+from lockwarden.core.values.errors import InputError
 
 _REPOSITORY_PARTS: Final = 2
 """Path segments that identify a repository, as in `/owner/name/releases/…`."""
+
+
+class Shard(Struct, frozen=True):
+    """A deterministic partition of a backfill, numbered from 1."""
+
+    number: int = 1
+    total: int = 1
+
+    def contains(self, key: str) -> bool:
+        return int(key[:15], 16) % self.total == self.number - 1
+
+
+def parse_shard(text: str) -> Shard:
+    """Parse a shard such as `2/16`. Raises InputError."""
+    number, slash, total = text.partition("/")
+    if slash and number.isascii() and total.isascii() and number.isdigit() and total.isdigit() and len(total) < 6:
+        shard = Shard(int(number), int(total))
+        if 1 <= shard.number <= shard.total:
+            return shard
+    raise InputError(
+        f"invalid `--shard` value “{text}”: expected NUMBER/TOTAL", hint="for four machines, use 1/4, 2/4, 3/4 and 4/4"
+    )
 
 
 class PlannedPackage(Struct, frozen=True, kw_only=True):

@@ -17,8 +17,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals, DocumentVerdict
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.applied_policy import NO_TIME, AppliedPolicy, apply_policy

@@ -260,7 +260,7 @@ def _suggest_platform_check(platform: Platform, evidence: Evidence) -> str:
         return package.hint or "check again when the package is available"
     if origin is not None and origin.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
         return origin.hint or "check again when the source is available"
-    return Hint(f"check again with `--platform {platform}`", Action.CHECK_REQUIRED_PLATFORM, platform=platform)
+    return Hint(f"check again with `--platform {platform}`", Action.CHECK_PLATFORM, platform=platform)
 
 
 def _is_unchecked(hash_: Hash, evidence: Evidence) -> bool:

@@ -21,7 +21,6 @@ class Action(Enum):
     APPROVE_AND_SIGN = auto()
     CHECK_OTHER_CLIENT = auto()
     CHECK_PLATFORM = auto()
-    CHECK_REQUIRED_PLATFORM = auto()
     DIFF_MODULE = auto()
     FREE_CACHE_SPACE = auto()
     GO_ONLINE = auto()

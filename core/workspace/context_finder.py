@@ -13,8 +13,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader

@@ -26,7 +26,6 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "resolve. If you now use {client_name}, restart with `--client {client}` and review again"
     ),
     Action.CHECK_PLATFORM: "press ⟨sources⟩ to check {platform} too",
-    Action.CHECK_REQUIRED_PLATFORM: "press ⟨sources⟩ and add the platform {platform}",
     Action.DIFF_MODULE: (
         "find out why the source moved and press ⟨module diff⟩ to see the changes. Accepting them requires "
         "a maintainer who can override this check"

@@ -1,22 +1,27 @@
 """Apply the review screen's decision actions."""
 
+from collections import Counter
 from collections.abc import Sequence
+from typing import Final
 
 from textual.screen import Screen
 
-from lockwarden.core.review.decisions import Decisions
+from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested, decide_next
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
-from lockwarden.tui.render.decisions import describe_decision_step
 from lockwarden.tui.render.reasons import format_provider_name
+from lockwarden.tui.render.text import shorten_hash
 from lockwarden.tui.review.stale_input_guard import JUST_CHANGED, StaleInputGuard
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.review_state import ReviewState
+
+_HASH_WIDTH: Final = 18
+"""Leaves room for the provider name on a narrow terminal."""
 
 
 class DecisionActions:
@@ -77,3 +82,25 @@ class DecisionActions:
             self._app.policy_controller.record_approval(provider, rows)
         else:
             self._app.show_message(JUST_CHANGED)
+
+
+def describe_decision_step(before: Decisions, after: Decisions, review: Review) -> str:
+    """Describe the difference between two sets of decisions."""
+    changed = {key: decision for key, decision in after.current.items() if before.get(key) is not decision}
+    if len(changed) == 1:
+        ((key, decision),) = changed.items()
+        subject = f"{shorten_hash(key.hash, _HASH_WIDTH)} of {_get_provider_name(key, review)}"
+        return f"leave {subject} undecided" if decision is Decision.UNDECIDED else f"{decision} {subject}"
+    counts = Counter(changed.values())
+    parts = [
+        f"{decision} {format_count(counts[decision], 'hash', 'hashes')}" for decision in Decision if counts[decision]
+    ]
+    owners = dict.fromkeys(_get_provider_name(key, review) for key in changed)
+    scope = next(iter(owners)) if len(owners) == 1 else format_count(len(owners), "provider")
+    return f"{', '.join(parts)} of {scope}"
+
+
+def _get_provider_name(key: HashKey, review: Review) -> str:
+    """Return the provider's name, even if it is no longer in the lock file."""
+    addresses = (provider.address for provider in review.providers if str(provider.address) == key.address)
+    return next((format_provider_name(address) for address in addresses), key.address)

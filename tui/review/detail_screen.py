@@ -1,6 +1,6 @@
 """The full-screen details of the selected hash or provider."""
 
-from typing import ClassVar, Final
+from typing import ClassVar, Final, Protocol
 
 from textual import work
 from textual.app import ComposeResult
@@ -11,22 +11,53 @@ from textual.content import Content
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
+from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.reasons import collect_configuration_notes, collect_file_notes, format_provider_name
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import bind_help
-from lockwarden.tui.screens.review_overlay import UnderlyingReview
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.ports import RereleaseLookup
-from lockwarden.tui.state.review_state import Pane
+from lockwarden.tui.state.review_state import Pane, ReviewState
+from lockwarden.tui.state.session import Session
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import ProseView
 
 _HASH_ACTIONS: Final = frozenset({"decide", "copy", "record"})
 _NO_HASH_MESSAGE: Final = "no hash is shown here; go back, select a hash and press ⟨open⟩"
+
+
+class UnderlyingReview(Protocol):
+    state: ReviewState
+
+    @property
+    def session(self) -> Session: ...
+
+    @property
+    def review(self) -> Review:
+        """The current review. Only valid once the lock file has loaded."""
+
+    def explain_disabled(self, action: str) -> str:
+        """Return why an action is disabled, or an empty string."""
+
+    def clear_marks(self) -> None: ...
+
+    def focus_pane(self) -> None: ...
+
+    def action_browse(self) -> None: ...
+
+    def action_edit(self) -> None: ...
+
+    def action_decide(self) -> None: ...
+
+    def action_record(self) -> None: ...
+
+    def action_undo(self) -> None: ...
+
+    def action_copy(self) -> None: ...
 
 
 class DetailScreen(BaseScreen):

@@ -6,11 +6,20 @@ from typing import Final
 from textual.content import Content
 from textual.widgets import Static
 
-from lockwarden.core.evidence.pulse import ProgressSnapshot
-from lockwarden.tui.render.activity import render_activity
+from lockwarden.core.evidence.pulse import (
+    STALL_SECONDS,
+    ProgressSnapshot,
+    describe_download,
+    describe_retry,
+    describe_stall,
+    format_duration,
+)
+from lockwarden.tui.render.styles import STYLES, ColorRole
+from lockwarden.tui.render.text import measure_width, render_plain, shorten
 
 _POLL_SECONDS: Final = 0.5
 """Frequent enough to show a stalled server within a second."""
+_GAP = 2
 
 
 class ActivityLine(Static):
@@ -36,3 +45,23 @@ class ActivityLine(Static):
         if not (isinstance(current, Content) and content.is_same(current)):
             self.update(content, layout=False)  # always one line
         self.set_class(bool(content), "-shown")
+
+
+def render_activity(snapshot: ProgressSnapshot, width: int) -> Content:
+    """Render as many details as fit, most urgent first. The line is empty for the first second."""
+    if snapshot.elapsed < STALL_SECONDS:
+        return Content("")
+    parts = [(f"? {describe_stall(stalled)}", ColorRole.WARNING) for stalled in snapshot.silent]
+    parts += [(f"? {describe_retry(retry)}", ColorRole.WARNING) for retry in snapshot.retries]
+    if snapshot.received:
+        parts.append((describe_download(snapshot), ColorRole.PLAIN))
+    rendered = [render_plain(format_duration(snapshot.elapsed), STYLES[ColorRole.MUTED])]
+    remaining = width - rendered[0].cell_length
+    for index, (message, color) in enumerate(parts):
+        remaining -= _GAP
+        if index and measure_width(message) > remaining:
+            break
+        text = shorten(message, remaining)
+        remaining -= measure_width(text)
+        rendered.append(render_plain(text, STYLES[color]))
+    return Content(" " * _GAP).join(rendered)

@@ -1,9 +1,11 @@
 """Collect the diagnostics and ignored settings of a configuration file."""
 
 from collections.abc import Iterable
+from enum import StrEnum
 from typing import Final
 
-from lockwarden.core.cli_config.parser.ignored_settings import UNKNOWN_SETTING_REASON, IgnoredKind, IgnoredSetting
+from msgspec import Struct
+
 from lockwarden.core.hcl.syntax import HclBody, HclItem
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.diagnostics import Diagnostic
@@ -12,6 +14,23 @@ from lockwarden.core.values.severity import Severity
 
 _CHECKPOINT_SETTINGS: Final = frozenset({"disable_checkpoint", "disable_checkpoint_signature"})
 _CHECKPOINT_REASON: Final = "only affects Terraform's update checks"
+UNKNOWN_SETTING_REASON: Final = "not recognized by Terraform or OpenTofu"
+
+
+class IgnoredKind(StrEnum):
+    SETTING = "setting"
+    ARGUMENT = "argument"
+    VARIABLE = "environment variable"
+
+
+class IgnoredSetting(Struct, frozen=True, kw_only=True):
+    """A setting that the clients silently ignore, such as one with a misspelled name."""
+
+    kind: IgnoredKind
+    name: str
+    """The full path, such as `provider_installation.direct.url`."""
+    origin: Origin
+    reason: str = UNKNOWN_SETTING_REASON
 
 
 class ConfigurationDiagnostics:

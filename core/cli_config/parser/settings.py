@@ -18,7 +18,7 @@ from lockwarden.core.values.origins import Origin, UsedFile
 from lockwarden.core.values.secret import Secret
 
 if TYPE_CHECKING:
-    from lockwarden.core.cli_config.parser.ignored_settings import IgnoredSetting
+    from lockwarden.core.cli_config.parser.diagnostics import IgnoredSetting
     from lockwarden.core.cli_config.parser.repositories import RepositoryPrefix
     from lockwarden.core.cli_config.parser.templates import RepositoryTemplate
     from lockwarden.core.values.provider_patterns import ProviderPattern

@@ -8,13 +8,13 @@ from lockwarden.core.organisation.reports.inventory import InventoryKey, Provide
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow, RepositoryStatus
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding
 from lockwarden.core.reports.model.configuration_lines import format_configuration_line
-from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers, summarize_names
+from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
 from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import Conclusion, Item, Mark, Report, ReportDiagnostic, Section
 from lockwarden.core.reports.text.overview import EXIT_MARKS
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_NAMES: Final = 10
 _MAX_REASONS: Final = 8

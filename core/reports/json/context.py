@@ -4,8 +4,7 @@ from typing import Annotated, Self
 
 from msgspec import Meta, Struct
 
-from lockwarden.core.approvals.model import Approval, ApprovalSignature
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import Approval, ApprovalSignature, DocumentVerdict
 from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.json_values import Time, encode_hashes, encode_time
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding

@@ -21,12 +21,6 @@ def truncate_paths(paths: Sequence[str]) -> tuple[str, ...]:
     return (*paths[:MAX_LISTED_PATHS], f"and {len(paths) - MAX_LISTED_PATHS} more")
 
 
-def summarize_names(names: Sequence[str], limit: int | None) -> str:
-    """Join the first `limit` names and append the number omitted."""
-    listed = names[:limit]
-    return ", ".join(listed) + (f" and {len(names) - len(listed)} more" if len(listed) < len(names) else "")
-
-
 def abbreviate_providers(result: RunResult) -> ProviderNames:
     """Omit a default registry's host, unless the run or its base has the same provider on another host."""
     lock_files = [review.lock_file for review in result.reviews]

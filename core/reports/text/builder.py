@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from lockwarden.core.reports.model.configuration_lines import describe_configuration
-from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers, summarize_names
+from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
 from lockwarden.core.reports.model.policy_lines import format_context_lines
 from lockwarden.core.reports.model.report import Item, Report, Section
 from lockwarden.core.reports.model.result import RunResult, UsedConfiguration
@@ -22,7 +22,7 @@ from lockwarden.core.reports.text.overview import build_overview
 from lockwarden.core.review.drift import DriftKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.severity import Severity
 
 if TYPE_CHECKING:

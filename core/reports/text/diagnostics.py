@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding, collect_run_findings
-from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames, summarize_names
+from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
@@ -19,7 +19,7 @@ from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.coverage import iter_coverage_findings
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.policy.pins import signers_by_document
 from lockwarden.core.reports.model.findings import sort_providers
-from lockwarden.core.reports.model.grouping import ProviderNames, summarize_names
+from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.headline import format_verdict_counts
 from lockwarden.core.reports.model.report import Item, Mark, Section
 from lockwarden.core.reports.model.result import FileResult, RunResult
@@ -22,7 +22,7 @@ from lockwarden.core.review.signers.other_signatures import collect_other_signin
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.severity import Severity

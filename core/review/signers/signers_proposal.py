@@ -6,8 +6,7 @@ The rules are commented out, because the keys' owners are not verified.
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.hcl.writing import NamedValue, format_hcl_block
 from lockwarden.core.policy.read import SIGNING_IDENTITY, SIGNING_KEY

@@ -17,10 +17,10 @@ from lockwarden.core.sources.protocols.discovery import PROVIDERS_SERVICE
 from lockwarden.core.sources.protocols.mirror_documents import (
     MirrorArchive,
     MirrorIndex,
+    build_mirror_document_url,
     read_archives,
     read_mirror_index,
 )
-from lockwarden.core.sources.protocols.mirror_urls import build_mirror_document_url
 from lockwarden.core.sources.protocols.probing import DetectedRegistry, ProtocolProber
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.budget import get_current_budget

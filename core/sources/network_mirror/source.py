@@ -14,8 +14,7 @@ from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.network_mirror.documents import MirrorDocuments
 from lockwarden.core.sources.network_mirror.release import MirrorDownload, MirrorRelease
 from lockwarden.core.sources.package_task import PackageTask, fetch_package_evidence
-from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive, MirrorIndex
-from lockwarden.core.sources.protocols.mirror_urls import resolve_archive_url
+from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive, MirrorIndex, resolve_archive_url
 from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings

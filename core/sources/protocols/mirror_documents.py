@@ -1,15 +1,25 @@
 """Parse a network mirror's `index.json` and `VERSION.json`."""
 
 from typing import Final
+from urllib.parse import quote
 
 import msgspec
 from msgspec import Struct
 
 from lockwarden.core.sources.protocols.registry_documents import check_limit
-from lockwarden.core.values.errors import InvalidHashError, InvalidPlatformError, InvalidVersionError
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.errors import (
+    BadAnswerError,
+    InvalidHashError,
+    InvalidPlatformError,
+    InvalidVersionError,
+    Stage,
+)
 from lockwarden.core.values.go_json import read_json
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.urls import resolve_url
 from lockwarden.core.values.versions import Version
 
 MAX_VERSIONS: Final = 50_000
@@ -19,6 +29,8 @@ MAX_ARCHIVES: Final = 1_000
 MAX_HASHES: Final = 1_000
 """Per archive. One hash per scheme is typical."""
 MAX_STRING_LENGTH: Final = 8_192
+_UNESCAPED: Final = "$&+,:;=@"
+"""Characters that Go does not escape in a path, in addition to letters, digits and `-._~`."""
 
 
 class MirrorIndex(Struct, frozen=True, kw_only=True):
@@ -99,3 +111,30 @@ def _parse_platform(key: str) -> Platform | None:
         return Platform.parse(key)
     except InvalidPlatformError:
         return None
+
+
+def build_mirror_document_url(base: str, address: ProviderAddress, name: str) -> str:
+    """Build a document URL as Terraform does, with the provider's host in Punycode.
+
+    A `base` without a trailing slash loses its last segment. The rest is preserved, including any `//`.
+    """
+    parts = (address.hostname.ascii, address.namespace, address.type, name)
+    directory, slash, _ = base.rpartition("/")
+    if directory.endswith(":/"):
+        directory = base
+    return f"{directory}{slash}{'/'.join(quote(part, safe=_UNESCAPED) for part in parts)}"
+
+
+def resolve_archive_url(document: str, reference: str) -> str:
+    """Resolve an archive URL against its document's final URL. Raises BadAnswerError.
+
+    The result may have any scheme and host. The URL rules are enforced when it is requested.
+    """
+    if not reference:
+        raise BadAnswerError(
+            "the mirror lists no URL for the package",
+            stage=Stage.ARCHIVES,
+            code=ProblemCode.URL_MISSING,
+            hint="ask the mirror's administrator to add the archive's `url`",
+        )
+    return resolve_url(document, reference, stage=Stage.ARCHIVES)

@@ -112,8 +112,7 @@ class ProtocolProber:
         return _ProbeResult(protocol=_Protocol.REGISTRY, url=base, only_at=base) if has_versions else None
 
     async def _probe_index(self, base: str, address: ProviderAddress) -> _ProbeResult | None:
-        from lockwarden.core.sources.protocols.mirror_documents import read_mirror_index
-        from lockwarden.core.sources.protocols.mirror_urls import build_mirror_document_url
+        from lockwarden.core.sources.protocols.mirror_documents import build_mirror_document_url, read_mirror_index
 
         body = await self._get(build_mirror_document_url(base, address, "index.json"), Stage.INDEX)
         has_versions = bool(body) and bool(read_mirror_index(body).versions)

@@ -5,8 +5,7 @@ from datetime import datetime
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.context import ContextFile

@@ -5,13 +5,12 @@ from __future__ import annotations
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
+from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.approvals.signature_problems import (
     report_approval_signature,
     report_signed_approvals,
     report_unsigned_approvals,
 )
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.signing.ssh.allowed_signers import AllowedSigners, IgnoredLine
 from lockwarden.core.values.severity import Severity

@@ -10,9 +10,8 @@ from builders.document_signing import NAMESPACE, Minisigner, Signer, ed25519, ev
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
+from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
 from lockwarden.core.approvals.signed_approvals import verify_approvals_signature
 from lockwarden.core.policy.model import NO_POLICY, Policy, combine_policies
 from lockwarden.core.policy.read import read_policy

@@ -26,8 +26,7 @@ from lockwarden.core.registry_metadata.model import (
     compute_package_key,
     read_metadata,
 )
-from lockwarden.core.registry_metadata.plan import Planner, extract_url_host
-from lockwarden.core.registry_metadata.shards import Shard, parse_shard
+from lockwarden.core.registry_metadata.plan import Planner, Shard, extract_url_host, parse_shard
 from lockwarden.core.values.errors import InputError, MetadataError
 
 OTHER_H1 = "h1:AvKi3v2bzP/EAVIqUjdefk7Xk7/ET/2OQ9Jvg+ZLs0Q="

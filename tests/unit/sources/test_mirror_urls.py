@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.sources.protocols.mirror_urls import build_mirror_document_url, resolve_archive_url
+from lockwarden.core.sources.protocols.mirror_documents import build_mirror_document_url, resolve_archive_url
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import BadAnswerError, Stage
 

@@ -15,8 +15,7 @@ from builders.schema import violations
 from builders.standards import COMMIT, approval, side, standards, trusting
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import ApprovalSignature
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import ApprovalSignature, DocumentVerdict
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.json.context import StandardsJson
 from lockwarden.core.reports.json.keys import render_keys_json

@@ -11,8 +11,7 @@ from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals, ApprovalSignature
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals, ApprovalSignature, DocumentVerdict
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.context import ContextFile, ReviewContext
 from lockwarden.core.review.decisions import Decision

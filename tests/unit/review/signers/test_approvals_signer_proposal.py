@@ -9,8 +9,7 @@ from builders.standards import approval
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.approvals.signature_verdicts import DocumentVerdict
+from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme

@@ -6,7 +6,7 @@ from fakes.lock_files import EDGE, MADE_UP, PLANTED, RELAY
 from fakes.sessions import audited, review_of
 
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
-from lockwarden.tui.render.decisions import describe_decision_step
+from lockwarden.tui.review.decision_actions import describe_decision_step
 
 REVIEW = review_of(audited())
 SUSPECT, OTHER = HashKey.from_hash(EDGE.address, PLANTED), HashKey.from_hash(RELAY.address, MADE_UP)
