@@ -9,6 +9,7 @@ from lockwarden.cli.shared.options import (
     NAMES_FOLLOW,
     audit_options,
     change_options,
+    configuration_options,
     evidence_options,
     lock_file_arguments,
     names_follow_option,
@@ -43,6 +44,7 @@ class _Check(Command):
 @names_follow_option
 @recursive_option
 @change_options
+@configuration_options
 @click.option(
     "--changed-only",
     is_flag=True,

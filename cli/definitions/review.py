@@ -8,6 +8,7 @@ from lockwarden.cli.shared.options import (
     add_theme_option,
     audit_options,
     change_options,
+    configuration_options,
     evidence_options,
     lock_file_arguments,
     recursive_option,
@@ -26,6 +27,7 @@ class _Review(Command):
 @lock_file_arguments
 @recursive_option
 @change_options
+@configuration_options
 @audit_options
 @evidence_options
 @click.option(

@@ -16,7 +16,7 @@ from lockwarden.cli.shared.output import is_interactive, print_diagnostic, print
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_settings, merge_options
 from lockwarden.core.audit.options import AuditOptions, RawOptions
-from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_context_loader
+from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_checking_loader
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.review.changes.removal_rules import BLOCKING_REMOVAL_CODES
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, get_severity_exit_code, select_exit_code
@@ -65,7 +65,7 @@ def run_review(
     options = merge_options(settings, raw_options)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     evidence, options, runtime = apply_evidence(raw_options, options, runtime)
-    finder = create_context_loader(options, runtime)
+    finder = create_checking_loader(options, runtime)
     journal = _load_journals(journals)
     targets = tuple(paths) or (".",)
     base_files = _open_base_files(finder, options.base)
@@ -103,11 +103,26 @@ def run_review(
             adapt_setup=partial(_restrict_setup, read_only=read_only, in_browser=in_browser),
         )
     )
-    return (
-        int(combine_exit_codes((ExitCode(code), _report_removed_files(removed.values()))))
-        if code in set(ExitCode)
-        else code
-    )
+    if code not in set(ExitCode):
+        return code
+    codes = [ExitCode(code), _report_removed_files(removed.values())]
+    if recursive:
+        codes.append(_report_unlocked_roots(targets, discovered.order, finder, options.base))
+    return int(combine_exit_codes(codes))
+
+
+def _report_unlocked_roots(
+    paths: Sequence[str], lock_files: Sequence[str], finder: ContextFinder, base: str
+) -> ExitCode:
+    """Print the roots without a lock file, which the TUI cannot show. Return their exit code."""
+    from lockwarden.core.reports.model.grouping import truncate_paths
+    from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+
+    roots = check_unlocked_roots(paths, lock_files, finder, base=base)
+    for problem in dict.fromkeys(problem for root in roots for problem in root.problems):
+        names = ", ".join(truncate_paths([str(Path(root.path).parent) for root in roots if problem in root.problems]))
+        print_diagnostic(f"{names}: {problem.message}", hint=problem.hint, prefix=f"{problem.severity}: ")
+    return combine_exit_codes(root.exit_code for root in roots)
 
 
 def _load_journals(journals: tuple[str, ...]) -> tuple[JournalLine, ...]:

@@ -162,6 +162,18 @@ def change_options(command: _Command) -> _Command:
     return _add_options(command, (_BASE, _POLICY))
 
 
+def configuration_options(command: _Command) -> _Command:
+    no_config = click.option("--no-config", is_flag=True, help="Do not check lock files against their configuration.")
+    allow_removal = click.option(
+        "--allow-removal",
+        multiple=True,
+        metavar="PROVIDER",
+        envvar="LOCKWARDEN_ALLOW_REMOVAL",
+        help="With `--base`, accept this provider's removal if some requirements cannot be read. Repeatable.",
+    )
+    return no_config(allow_removal(command))
+
+
 def source_options(command: _Command) -> _Command:
     return _add_options(command, _SOURCES)
 

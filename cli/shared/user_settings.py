@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from lockwarden.cli.shared.output import apply_output_settings, print_diagnostic
 from lockwarden.core.audit.options import AuditOptions, RawOptions, parse_audit_options, parse_insecure_hosts
+from lockwarden.core.audit.requested_platforms import get_explicit_platforms
 from lockwarden.core.audit.user_settings import MAX_BYTES, UserSettings, read_user_settings
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.reports.model.result import UsedSettings
@@ -63,6 +64,8 @@ def merge_options(settings: UserSettings, raw_options: RawOptions) -> AuditOptio
         sources=bool(sources),
         platforms=platforms is not None,
     )
+    if platforms is not None and not platforms.all_platforms:
+        options = replace(options, named_platforms=get_explicit_platforms(platforms, current_platform()))
     return replace(options, sources=sources or options.sources, platforms=platforms or options.platforms, settings=used)
 
 

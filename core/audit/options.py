@@ -12,7 +12,8 @@ from lockwarden.core.audit.scheduler import DEFAULT_JOBS, PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.reports.model.result import UsedSettings
 from lockwarden.core.system.budget import AuditLimits
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES, Client
 from lockwarden.core.values.errors import InputError, InvalidAddressError, InvalidPlatformError
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.urls import normalise_host
@@ -34,6 +35,10 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     platforms: PlatformChoice
     with_origin: bool = False
     """Whether to add the origin registries to the sources."""
+    named_platforms: frozenset[Platform] = frozenset()
+    """The platforms that the user named, as opposed to those that `auto` selected."""
+    read_configuration: bool = True
+    allowed_removals: frozenset[ProviderAddress] = frozenset()
     offline: bool = False
     use_cache: bool = True
     """Whether to read and write the user's package and metadata cache."""
@@ -67,6 +72,8 @@ class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     platform: tuple[str, ...] = ()
     with_origin: bool = False
     offline: bool = False
+    no_config: bool = False
+    allow_removal: tuple[str, ...] = ()
     no_cache: bool = False
     fresh: bool = False
     jobs: int | None = None
@@ -106,6 +113,13 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         sources=sources,
         platforms=platforms,
         with_origin=raw_options.with_origin,
+        named_platforms=frozenset(map(Platform.parse, set(raw_options.platform) - {AUTO, ALL_PLATFORMS})),
+        read_configuration=not raw_options.no_config,
+        allowed_removals=frozenset(
+            ProviderAddress.parse(text, default_registry=host)
+            for text in raw_options.allow_removal
+            for host in DEFAULT_REGISTRIES
+        ),
         offline=raw_options.offline,
         use_cache=not raw_options.no_cache,
         fresh=raw_options.fresh,

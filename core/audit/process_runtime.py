@@ -25,6 +25,7 @@ from lockwarden.core.cli_config.parser.locations import ClientEnvironment, has_o
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.review.context import RequiredPlatforms
 from lockwarden.core.system.environment import get_cache_dir, get_environ, get_proxies, get_state_dir, get_utc_now
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.diagnostics import Diagnostic
@@ -119,6 +120,21 @@ def create_context_loader(options: AuditOptions, runtime: Runtime) -> ContextFin
         policy=options.policy,
         client=options.client,
         release_history=CachedReleaseHistory.open_for_run(options, runtime),
+    )
+
+
+def create_checking_loader(options: AuditOptions, runtime: Runtime, *, share_modules: bool = True) -> ContextFinder:
+    """Create a loader that also checks whether `init` would work. Disable `share_modules` if files may change."""
+    configurations = None
+    if options.read_configuration:
+        from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
+
+        configurations = ConfigurationChecker(runtime.environ, options.client, share_modules=share_modules)
+    return replace(
+        create_context_loader(options, runtime),
+        configurations=configurations,
+        required_platforms=RequiredPlatforms(options.named_platforms, options.platforms.all_platforms),
+        allowed_removals=options.allowed_removals,
     )
 
 

@@ -116,7 +116,22 @@ class AuditRunner:
         audits = await run_audit(plan, report or self._report)
         if self._history is not None:
             await asyncio.to_thread(self._history.record, audits, now=self._runtime.now().timestamp())
-        return audits
+        return await self._check_plugin_cache(planned, audits)
+
+    async def _check_plugin_cache(
+        self, releases: Sequence[ReleasePlan], audits: tuple[Audit, ...]
+    ) -> tuple[Audit, ...]:
+        configured = self._runtime.configured
+        if configured is None or configured.config.plugin_cache_dir is None:
+            return audits
+        from lockwarden.core.audit.plugin_cache import check_plugin_cache
+
+        cache = Path(str(configured.client_env.make_absolute(configured.config.plugin_cache_dir.value)))
+        checks = (
+            asyncio.to_thread(check_plugin_cache, audit, release.locked, cache)
+            for release, audit in zip(releases, audits, strict=True)
+        )
+        return tuple(await asyncio.gather(*checks))
 
     async def list_versions(
         self, address: ProviderAddress, specs: Sequence[SourceSpec], settings: ClientSettings

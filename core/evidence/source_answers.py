@@ -67,6 +67,9 @@ class Problem(Struct, frozen=True, kw_only=True):
     """Distinguishes problems of one entry that share a code, such as two missing platforms. Never prose."""
     cause: Cause | None = None
     """Set if the problem reports a source failure."""
+    path: str = ""
+    """The file that `line` refers to, if it is not the lock file."""
+    line: int | None = None
 
 
 class Outcome(LabelledEnum):

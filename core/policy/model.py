@@ -131,6 +131,8 @@ class PolicyRequirement(Struct, frozen=True, kw_only=True):
     """Allowed namespaces, normalised. None allows all."""
     unexpired_keys: bool = False
     """Reject GPG signatures that have expired or whose key has expired."""
+    lock_file: bool = False
+    """A root module that may use one of the providers must have a lock file."""
     origin: bool = False
     """Reject hashes that only match an untrusted mirror."""
 

@@ -62,6 +62,7 @@ _KINDS: Final[Mapping[str, BlockSchema]] = {
             "schemes",
             "hosts",
             "namespaces",
+            "lock_file",
             "origin",
         ),
     ),
@@ -241,6 +242,7 @@ class _PolicyParser:
             providers=providers,
             signed=block.read_bool("signed") or False,
             origin=block.read_bool("origin") or False,
+            lock_file=block.read_bool("lock_file") or False,
             unexpired_keys=block.read_bool("unexpired_keys") or False,
             platforms=frozenset(self._parse_values(block.read_strings("platforms"), read_platform)),
             schemes=frozenset(self._parse_values(block.read_strings("schemes"), _parse_hash_scheme)),
@@ -251,7 +253,7 @@ class _PolicyParser:
         requires = requirement.signed or requirement.platforms or requirement.schemes or requirement.signatures
         limits = requirement.hosts is not None or requirement.namespaces is not None
         if self._has_no_new_errors(error_count) and not (
-            requires or limits or requirement.unexpired_keys or requirement.origin
+            requires or limits or requirement.unexpired_keys or requirement.lock_file or requirement.origin
         ):
             self._diagnostics.add(
                 block.line,

@@ -56,6 +56,7 @@ def _identify_requirements(requirements: Iterable[PolicyRequirement]) -> Iterato
     for requirement in requirements:
         settings = (
             requirement.signed,
+            requirement.lock_file,
             requirement.origin,
             requirement.platforms,
             requirement.schemes,

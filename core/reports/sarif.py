@@ -179,9 +179,20 @@ def relativize_paths(
         )
         return next(inside, path)
 
-    files = tuple(replace(file, path=relativize(file.path)) for file in result.files)
+    def relativize_file(file: FileResult) -> FileResult:
+        review = file.review
+        if review is not None:
+            problems = tuple(
+                replace(problem, path=problem.path and relativize(problem.path)) for problem in review.context.problems
+            )
+            review = replace(review, context=replace(review.context, problems=problems))
+        return replace(file, path=relativize(file.path), review=review)
+
+    files = tuple(map(relativize_file, result.files))
     modules = None if result.modules is None else map_module_paths(result.modules, relativize)
-    return replace(result, files=files, modules=modules)
+    return replace(
+        result, files=files, modules=modules, unlocked_roots=tuple(map(relativize_file, result.unlocked_roots))
+    )
 
 
 def _describe_policies(result: RunResult) -> list[Json]:

@@ -56,6 +56,13 @@ class ContextFile(Struct, frozen=True, kw_only=True):
     """For an approvals file, the result of verifying its signature, if it has one."""
 
 
+class RequiredPlatforms(Struct, frozen=True):
+    """The platforms on which a failing `init` is an error, besides those that the policy requires."""
+
+    named: frozenset[Platform] = frozenset()
+    all_published: bool = False
+
+
 class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """The policy, approvals and base revisions used to evaluate one lock file. Empty by default."""
 
@@ -74,6 +81,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """Entries from the base's history, for providers that gained hashes."""
     cached_releases: VersionIndex = msgspec.field(default_factory=lambda: EMPTY_VERSION_INDEX)
     """Origin releases from earlier runs that contain a locked hash."""
+    required_platforms: RequiredPlatforms | None = None
+    """None for commands that do not check whether `init` would work."""
     problems: tuple[Problem, ...] = ()
     """Problems found while loading the policy, approvals and base."""
     policy_files: tuple[ContextFile, ...] = ()

@@ -1,7 +1,7 @@
 """Evaluate one lock file entry against its audit and every applicable policy."""
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from types import MappingProxyType
 from typing import Final
 
@@ -22,6 +22,7 @@ from lockwarden.core.review.changes.registry_moves import check_implicit_migrati
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
+from lockwarden.core.review.install_rules import check_required_platforms
 from lockwarden.core.review.mirror_checks import check_mirror_only, check_pinned_signers
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.requirements import check_allowed_address, check_entry_requirements
@@ -111,12 +112,30 @@ def _evaluate_with_policy(
             *check_mirror_only(entry, evidence, requirements),
         )
         problems = report_withheld(problems, rows, entry, evidence)
+        required = _select_required_platforms(audit, context, problems)
+        problems = (*problems, *check_required_platforms(entry, audit, rows, settings, required))
         key_changed = applied_policy.alarmed
     rows = annotate_rows(rows, entry, context, foreign)
     counts = MappingProxyType(dict(Counter(row.verdict for row in rows)))
     return ProviderReview(
         entry=entry, audit=audit, rows=rows, problems=problems, counts=counts, changes=changes, key_changed=key_changed
     )
+
+
+def _select_required_platforms(audit: Audit, context: ReviewContext, problems: Iterable[Problem]) -> set[Platform]:
+    """Return the platforms on which `init` must work, except those already reported as policy violations."""
+    required = context.required_platforms
+    if required is None:
+        return set()
+    platforms = required.named.union(*(rule.platforms for rule in context.policy.requirements_for(audit.address)))
+    if required.all_published:
+        platforms |= {
+            package.platform for result in audit.source_answers for package in result.packages if package.hashes
+        }
+    reported = {
+        problem.subject.rpartition(":")[2] for problem in problems if problem.code is ProblemCode.PLATFORM_REQUIRED
+    }
+    return {platform for platform in platforms if str(platform) not in reported}
 
 
 def _check_other_versions(entry: LockedProvider, foreign: Mapping[Hash, VersionHashes]) -> Iterator[Problem]:

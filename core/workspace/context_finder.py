@@ -19,7 +19,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
 from lockwarden.core.review.changes.other_versions import VersionHashes
-from lockwarden.core.review.context import EMPTY_VERSION_INDEX, ReviewContext
+from lockwarden.core.review.context import EMPTY_VERSION_INDEX, RequiredPlatforms, ReviewContext
 from lockwarden.core.review.lock_file_names import check_lock_file_name
 from lockwarden.core.system.project_files import save_project_file, walk_up
 from lockwarden.core.values.addresses import ProviderAddress
@@ -43,6 +43,7 @@ if TYPE_CHECKING:  # Imported lazily, because only runs that use Git need them.
     from lockwarden.core.workspace.baseline.history import HistoryCache
     from lockwarden.core.workspace.baseline.lock_files import BaseLockFileCache
     from lockwarden.core.workspace.baseline.policies import BaseFileCache
+    from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 
 
 class ReleaseHistory(Protocol):
@@ -73,6 +74,10 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
     _policies: dict[FoundPolicy, Policy] = msgspec.field(default_factory=dict)
     release_history: ReleaseHistory | None = None
     """None if the cache is disabled or bypassed."""
+    configurations: ConfigurationChecker | None = None
+    """None to leave lock files unchecked against their configuration."""
+    required_platforms: RequiredPlatforms | None = None
+    allowed_removals: frozenset[ProviderAddress] = frozenset()
 
     @cached_property
     def _baselines(self) -> BaselineCache:
@@ -105,6 +110,11 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
         unreadable policy, approvals file, base or repository, and ToolError if Git is missing.
         """
         context = self._load_context(lock_file, base)
+        if self.required_platforms is not None:
+            proposed = context.proposed and replace(context.proposed, required_platforms=self.required_platforms)
+            context = replace(context, required_platforms=self.required_platforms, proposed=proposed)
+        if self.configurations is not None:
+            context = self.configurations.add_problems(lock_file, context)
         filename_problems = (*check_lock_file_name(Path(lock_file.path).name),)
         return replace(context, problems=(*filename_problems, *context.problems)) if filename_problems else context
 
@@ -188,7 +198,13 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
             today=today,
             problems=(
                 *check_file_changes(sides, lock_file, explicit_client=self.client),
-                *check_removed_entries(baseline.repository, lock_file, sides),
+                *check_removed_entries(
+                    baseline.repository,
+                    lock_file,
+                    sides,
+                    allowed=self.allowed_removals,
+                    data_directory=self.environ.get("TF_DATA_DIR", ""),
+                ),
                 *base_context.problems,
             ),
         )

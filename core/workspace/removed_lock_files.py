@@ -22,6 +22,7 @@ from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.removal_rules import ABSENCE_CODES
+from lockwarden.core.review.configuration_rules import CONFIGURATION_CODES
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -33,6 +34,8 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.tracked_lock_files import RepositoryIndex, TrackedLockFiles, is_lock_file
 
 _PATH_DEPENDENT_CODES: Final = ABSENCE_CODES | {
+    *CONFIGURATION_CODES,
+    ProblemCode.REMOVAL_ALLOWED,
     ProblemCode.LOCK_FILE_NEW,
     ProblemCode.LOCK_FILE_RENAMED,
     ProblemCode.LOCK_FILE_CLIENT_CHANGED,
@@ -196,7 +199,14 @@ class BaseFiles:
                 remaining = make_empty_copy(lock_file) if removed.kind is RemovalKind.UNTRACKED else lock_file
                 repository = removed.index.repository
                 yield from (build_unreadable_base_problem(side) for side in sides if side.unreadable)
-                yield from check_removed_entries(repository, remaining, sides, git_path=removed.git_path, moved=moved)
+                yield from check_removed_entries(
+                    repository,
+                    remaining,
+                    sides,
+                    git_path=removed.git_path,
+                    moved=moved,
+                    allowed=self._finder.allowed_removals,
+                )
                 yield from check_unreadable_removal(
                     repository, remaining, sides, git_path=removed.git_path, moved=moved
                 )

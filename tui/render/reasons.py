@@ -53,6 +53,8 @@ class FileNote(Struct, frozen=True, kw_only=True):
     @classmethod
     def from_problem(cls, problem: Problem | Diagnostic) -> FileNote:
         text, hint = (problem.message, problem.hint) if isinstance(problem, Problem) else (str(problem), "")
+        if isinstance(problem, Problem) and problem.path:
+            text = f"{problem.path}:{problem.line}: {text}"
         return cls(indicator=SEVERITIES[problem.severity], text=text, hint=hint)
 
 

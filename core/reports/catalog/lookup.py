@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from lockwarden.core.reports.catalog.archives import ARCHIVES
+from lockwarden.core.reports.catalog.configuration import CONFIGURATION
 from lockwarden.core.reports.catalog.credentials import CREDENTIALS
 from lockwarden.core.reports.catalog.description import ProblemDescription
 from lockwarden.core.reports.catalog.lock_files import LOCK_FILES
@@ -23,6 +24,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 
 PROBLEM_CATEGORIES: Final[Mapping[str, Mapping[ProblemCode, ProblemDescription]]] = {
     "Verdicts, changes and source comparisons": VERDICTS,
+    "Lock file and configuration": CONFIGURATION,
     "Policy, approvals and file access": POLICY,
     "Lock file syntax": LOCK_FILES,
     "Origin registries": REGISTRY,

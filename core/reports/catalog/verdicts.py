@@ -136,7 +136,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "provider may still be required",
         "An entry or lock file was removed, and Lockwarden could not determine whether its providers are "
         "still required.",
-        "Run `terraform providers` or `tofu providers` to list the requirements.",
+        "Run `terraform providers` or `tofu providers` to list the requirements. If the provider is not listed, "
+        "confirm with `--allow-removal`.",
     ),
     ProblemCode.LOCK_FILE_NEW: ProblemDescription(
         "new lock file",
@@ -241,6 +242,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         " reports show this under `coverage`.",
         "Check that the source serves the expected package, then add any missing hashes with `lockwarden lock`.",
         severity=Severity.WARNING,
+        severity_note="An error on a platform that you requested or that the policy requires.",
     ),
     ProblemCode.ACCEPTS_ANY_PACKAGE: ProblemDescription(
         "no protection",

@@ -164,6 +164,8 @@ class ReportJson(Struct, frozen=True, kw_only=True):
     """The evidence bundle that was replayed. Absent if the sources were queried directly."""
     modules: ModuleCheckJson | UnsetType = UNSET
     """The module check. Absent without --modules."""
+    unlocked_roots: list[ProblemJson] | UnsetType = UNSET
+    """One problem per root whose lock file is missing or ignored by Git. Absent if there is none."""
     rereleases: list[RereleaseJson] | UnsetType = UNSET
     """Previously seen packages that match locked hashes no longer confirmed. Absent if empty or without --verbose."""
     skipped_entries: int | UnsetType = UNSET
@@ -202,6 +204,10 @@ def _render(
     both_registries = remaining.take("both_registries", map(BothRegistriesJson.from_model, result.both_registries))
     modules = UNSET if result.modules is None else ModuleCheckJson.from_model(result.modules, remaining)
     included_rereleases = remaining.take("rereleases", map(RereleaseJson.from_model, rereleases))
+    unlocked_roots = remaining.take(
+        "unlocked_roots",
+        (ProblemJson.from_problem(problem, root.path) for root in result.unlocked_roots for problem in root.problems),
+    )
     omitted = shares.omitted + sum(remaining.omitted.values())
     document = ReportJson(
         answer=get_run_status(result),
@@ -216,6 +222,7 @@ def _render(
         tool=ToolJson(version=version),
         evidence=UNSET if result.evidence is None else EvidenceJson.from_evidence(result.evidence),
         modules=modules,
+        unlocked_roots=unlocked_roots or UNSET,
         rereleases=included_rereleases or UNSET,
         skipped_entries=result.skipped_entries or UNSET,
         omitted=omitted or UNSET,

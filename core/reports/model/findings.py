@@ -143,7 +143,9 @@ def sort_providers(review: Review) -> tuple[ProviderReview, ...]:
 
 def collect_run_findings(result: RunResult) -> tuple[LocatedFinding, ...]:
     """Return the findings of all lock files, most severe first."""
-    return _sort_findings(located for file in result.files for located in _iter_located_findings(file))
+    return _sort_findings(
+        located for file in (*result.files, *result.unlocked_roots) for located in _iter_located_findings(file)
+    )
 
 
 def collect_file_findings(file: FileResult) -> tuple[LocatedFinding, ...]:
@@ -209,7 +211,9 @@ def _convert_problem(
         message=format_problem_message(problem, address),
         lines=(f"→ {problem.hint}",) if problem.hint else (),
         hint=problem.hint,
-        line=problem.line if isinstance(problem, FileProblem) else line,
+        line=line if problem.line is None else problem.line,
+        path=problem.path if isinstance(problem, Problem) else "",
+        subject=problem.subject if isinstance(problem, Problem) and problem.line else "",
         source_line=problem.source_line if isinstance(problem, FileProblem) else "",
         cause=problem.cause if isinstance(problem, Problem) else None,
     )

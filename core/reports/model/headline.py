@@ -64,7 +64,7 @@ def get_file_status(file: FileResult) -> ReviewStatus:
 def get_run_status(result: RunResult) -> ReviewStatus:
     """Return the worst status among the files and modules. An empty run passes."""
     code = combine_exit_codes(file.exit_code for file in result.files)
-    if result.modules is not None and result.exit_code is not code:
+    if result.exit_code is not code:
         return get_status_for_exit_code(result.exit_code)
     statuses = [get_file_status(file) for file in result.files if file.exit_code is code]
     return statuses[0] if statuses else ReviewStatus.GOOD

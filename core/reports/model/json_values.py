@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import Annotated, Literal, Self, overload
 
-from msgspec import Meta, Struct
+from msgspec import UNSET, Meta, Struct, UnsetType
 
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.evidence.source_answers import Problem, SourceKind, SourceRef
@@ -54,17 +54,20 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
     source: str
     """The source's ID. Empty for a problem in the lock file itself."""
     line: int | None
-    """The 1-based line in the lock file, or null if there is none."""
+    """The 1-based line in the lock file or in `path`, or null if there is none."""
+    path: str | UnsetType = UNSET
+    """The configuration file that the problem is in. Absent for the lock file."""
 
     @classmethod
-    def from_problem(cls, problem: Problem | FileProblem) -> Self:
+    def from_problem(cls, problem: Problem | FileProblem, path: str = "") -> Self:
         return cls(
             code=problem.code,
             severity=problem.severity,
             message=problem.message,
             hint=problem.hint,
             source=problem.source if isinstance(problem, Problem) else "",
-            line=problem.line if isinstance(problem, FileProblem) else None,
+            line=problem.line,
+            path=(problem.path if isinstance(problem, Problem) else path) or UNSET,
         )
 
 

@@ -102,6 +102,8 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     files: tuple[FileResult, ...]
     configuration: UsedConfiguration | None = None
     """None if the CLI configuration was not loaded."""
+    unlocked_roots: tuple[FileResult, ...] = ()
+    """Roots without a lock file, each identified by one of its configuration files."""
     left_out: tuple[SkippedPaths, ...] = ()
     evidence: RecordedEvidence | None = None
     """The evidence bundle used instead of querying the sources, if any."""
@@ -121,7 +123,7 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     def exit_code(self) -> ExitCode:
         """The worst exit code among the files and modules."""
         module_codes = () if self.modules is None else (self.modules.exit_code,)
-        return combine_exit_codes((*(file.exit_code for file in self.files), *module_codes))
+        return combine_exit_codes((*(file.exit_code for file in (*self.files, *self.unlocked_roots)), *module_codes))
 
     @cached_property
     def drift(self) -> tuple[Drift, ...]:

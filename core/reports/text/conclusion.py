@@ -8,12 +8,14 @@ from lockwarden.core.evidence.source_answers import Outcome, format_source
 from lockwarden.core.reports.model.headline import describe_skipped_entries
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.text.coverage import iter_coverage_findings
 from lockwarden.core.reports.text.overview import EXIT_MARKS
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 EXIT_LABELS: Final = {
@@ -34,6 +36,10 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
     severities = Counter(diagnostic.severity for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
     if severities:
         yield ", ".join(format_count(count, severity) for severity, count in severities.items())
+    if result.exit_code is ExitCode.OK and any(
+        diagnostic.code is ProblemCode.INSTALL_FAILS for diagnostic in diagnostics
+    ):
+        yield _describe_failing_platforms(result)
     if unreadable := sum(file.unreadable for file in result.files):
         yield f"{format_count(unreadable, 'file')} could not be read"
     providers = [provider for review in result.reviews for provider in review.providers]
@@ -55,6 +61,18 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
     if result.evidence is not None:
         live = " and ".join(result.evidence.live_sources)
         yield f"Based on an evidence bundle, {f'querying only {live}' if live else 'without querying any source'}"
+
+
+def _describe_failing_platforms(result: RunResult) -> str:
+    platforms = {
+        finding.subject
+        for review in result.reviews
+        for provider in review.providers
+        for finding in iter_coverage_findings(review, provider)
+        if finding.code is ProblemCode.INSTALL_FAILS
+    }
+    scope = " with at least one source" if len(result.sources) > 1 else ""
+    return f"`init` would fail on {', '.join(sorted(platforms))}{scope}"
 
 
 def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> Iterator[str]:

@@ -41,14 +41,17 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
             compute_coverage(entry, audit, settings=settings, platforms=review.platforms), provider.rows
         )
     groups: defaultdict[tuple[ProblemCode, Platform, str, str], list[str]] = defaultdict(list)
+    failed = {problem.subject for problem in provider.problems if problem.code is ProblemCode.INSTALL_FAILS}
     for cell in cells:
-        if cell.installability in _CODES:
+        if cell.installability in _CODES and str(cell.platform) not in failed:
             source = "the configured installation methods" if chain else format_source(cell.source, provider.address)
             groups[_CODES[cell.installability], cell.platform, cell.reason, cell.hint].append(source)
     for (code, platform, reason, hint), sources in groups.items():
         target = f"{platform} from {', '.join(sources)}" if len(audit.source_answers) > 1 else platform
         message = f"{'unusable ' if code is ProblemCode.INSTALL_FAILS else ''}on {target}: {reason}"
-        yield Finding(code=code, severity=Severity.WARNING, message=message, hint=hint, line=entry.line)
+        yield Finding(
+            code=code, severity=Severity.WARNING, message=message, hint=hint, line=entry.line, subject=str(platform)
+        )
 
 
 def format_coverage(review: Review, provider: ProviderReview) -> Iterator[str]:

@@ -24,6 +24,11 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _MAX_EXAMPLES: Final = 3
+_ROOT_MESSAGES: Final = {
+    ProblemCode.REQUIREMENTS_INCOMPLETE: "some provider requirements of {} roots were not checked",
+    ProblemCode.LOCK_FILE_MISSING: "{} roots have no committed lock file",
+}
+"""Findings that are reported once per run, even if their reasons differ."""
 _HASH_MESSAGES: Final = {
     ProblemCode.DISOWNED: "not in the signed checksums",
     ProblemCode.UNEXPLAINED: "not confirmed by any accepted source",
@@ -60,6 +65,9 @@ def _iter_keyed_findings(result: RunResult) -> Iterator[tuple[Hashable, LocatedF
         finding, provider = located.finding, located.provider
         if finding.severity is Severity.NOTE and (finding.is_change or finding.code is ProblemCode.PROVIDER_REMOVED):
             continue  # shown in the overview
+        if finding.code in _ROOT_MESSAGES:
+            yield (finding.code, finding.severity), located
+            continue
         if provider is None:
             yield (finding.key, finding.hint, located.file.unreadable), located
             continue
@@ -88,7 +96,9 @@ def _iter_coverage_warnings(result: RunResult) -> Iterator[LocatedFinding]:
         if file.review is not None:
             for provider in file.review.providers:
                 for finding in iter_coverage_findings(file.review, provider):
-                    if finding.code not in {problem.code for problem in provider.problems}:
+                    if finding.code not in {problem.code for problem in provider.problems} - {
+                        ProblemCode.INSTALL_FAILS
+                    }:
                         yield LocatedFinding(file=file, provider=provider, finding=finding)
 
 
@@ -125,7 +135,11 @@ class _DiagnosticBuilder:
         first, finding = members[0], members[0].finding
         limit = None if self._verbose else MAX_LISTED_PATHS if finding.severity is Severity.ERROR else _MAX_EXAMPLES
         hash_count = format_count(len(hashes), "hash", "hashes")
-        if problems:
+        if finding.code in _ROOT_MESSAGES and len(group) > 1:
+            message = _ROOT_MESSAGES[finding.code].format(len(group))
+            limit = limit and (MAX_LISTED_PATHS if finding.code is ProblemCode.LOCK_FILE_MISSING else limit)
+            notes = [located.finding.message for located in members[:limit]]
+        elif problems:
             message = finding.message
             notes = [f"{hash_count} left unchecked"] if hashes else []
         else:

@@ -4,7 +4,7 @@ Without an entry, `init` locks whatever the registry serves. Removal is harmless
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
@@ -33,13 +33,14 @@ def check_removed_entries(
     had_configuration: bool,
     by_other_client: ConfigurationRequirements = NOTHING_REQUIRED,
     called_by: str = "",
+    allowed: Collection[ProviderAddress] = (),
 ) -> Iterator[Problem]:
     """Report removed entries that are, or may be, still required.
 
     `had_configuration` is whether the directory had configuration at the base. `by_other_client` holds the other
     client's requirements, since it reads different files. `called_by` is a base file that calls this directory as a
     module. It does not lower the severity, because the directory may also be a root module. If the lock file has no
-    entries left, providers with the same reasons share one problem.
+    entries left, providers with the same reasons share one problem. `allowed` settles only the unknown cases.
     """
     by_reasons: defaultdict[tuple[str, ...], list[ProviderAddress]] = defaultdict(list)
     for entry in removed:
@@ -51,7 +52,13 @@ def check_removed_entries(
             if required.requires(address)
             else _find_uncertainties(address, required, by_other_client, had_configuration)
         )
-        if reasons is not None:
+        if reasons and address in allowed:
+            yield Problem(
+                code=ProblemCode.REMOVAL_ALLOWED,
+                severity=Severity.NOTE,
+                message=f"the removal of {address} was allowed without verification: {reasons[0]}",
+            )
+        elif reasons is not None:
             by_reasons[reasons].append(address)
     for reasons, addresses in by_reasons.items():
         for group in (addresses,) if not lock_file.providers else ((address,) for address in addresses):
@@ -126,7 +133,8 @@ def _report_possibly_required(addresses: Sequence[ProviderAddress], base: str, r
         message=f"{_describe_removal(addresses, base)}. {'It' if single else 'They'} may "
         f"still be required: {reasons[0]}{more}",
         hint="run `terraform providers` or `tofu providers`, and restore "
-        + ("the entry if this provider is listed" if single else "the entries of the listed providers"),
+        + ("the entry if this provider is listed" if single else "the entries of the listed providers")
+        + f". Otherwise, rerun with `--allow-removal {addresses[0] if single else 'PROVIDER'}`",
     )
 
 

@@ -2,7 +2,7 @@
 
 import os
 import posixpath
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from itertools import takewhile
 from pathlib import Path
 from typing import Final
@@ -25,6 +25,7 @@ from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.tfconfig.requirements import SourceFile, build_module
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import GitError
 
 _MAX_CALLER_FILES: Final = 500
@@ -40,6 +41,8 @@ def check_removed_entries(
     *,
     git_path: bytes | None = None,
     moved: bool = False,
+    allowed: Collection[ProviderAddress] = (),
+    data_directory: str = "",
 ) -> tuple[Problem, ...]:
     """Return problems caused by removing entries. Reads nothing if none was removed. Raises GitError.
 
@@ -54,7 +57,8 @@ def check_removed_entries(
     client = detect_lock_file_client(decode(base_lock_file.data))
     within = repository.root
     required, required_by_other = (
-        read_requirements_from_disk(directory, within=within, client=reader) for reader in (client, client.other)
+        read_requirements_from_disk(directory, within=within, client=reader, data_directory=data_directory)
+        for reader in (client, client.other)
     )
     base_path = git_path if git_path is not None else _get_base_path(Path(lock_file.path), sides, repository)
     had_configuration = (
@@ -70,6 +74,7 @@ def check_removed_entries(
             required,
             base=sides[0].name,
             had_configuration=had_configuration,
+            allowed=allowed,
             by_other_client=required_by_other,
             called_by=_find_module_caller(repository, sides[0].commit, base_path) if still_required else "",
         )

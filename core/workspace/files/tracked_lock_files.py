@@ -76,6 +76,12 @@ def search_tree(top: Path, open_repository: Callable[[Path], Repository]) -> Tra
     return _Search(top, open_repository).run()
 
 
+def filter_ignored_paths(repository: Repository, paths: Collection[Path]) -> frozenset[Path]:
+    """Return the paths that Git ignores. Raises GitError, also if Git takes too long."""
+    limits = replace(repository.git.limits, seconds=_IGNORE_TIMEOUT)
+    return replace(repository, git=replace(repository.git, limits=limits)).filter_ignored(paths)
+
+
 class _Search:
     """The state of one recursive search."""
 
@@ -169,10 +175,8 @@ class _Search:
         return RepositoryIndex(repository=repository, entries=entries)
 
     def _filter_ignored(self, repository: Repository, paths: Collection[Path]) -> frozenset[Path]:
-        limits = replace(repository.git.limits, seconds=_IGNORE_TIMEOUT)
-        bounded = replace(repository, git=replace(repository.git, limits=limits))
         try:
-            return bounded.filter_ignored(paths)
+            return filter_ignored_paths(repository, paths)
         except GitError as error:
             self._add_note(f"Git's ignore rules were not applied: {error.message}")
             return frozenset()

@@ -1,0 +1,39 @@
+"""Detect damaged packages in the plugin cache that the CLI configuration names."""
+
+import os
+from collections.abc import Collection
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.cache.unpacked_packages import inspect_directory
+from lockwarden.core.coverage.case import CACHE_KINDS
+from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.values.errors import ArchiveError
+from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+
+
+def check_plugin_cache(audit: Audit, locked: Collection[Hash], cache: Path) -> Audit:
+    """Add a warning if this machine's cached package matches neither a source nor a locked hash. Blocks."""
+    platform = current_platform()
+    directory = cache / str(audit.address) / str(audit.version) / str(platform)
+    packages = (result.package(platform) for result in audit.source_answers if result.source.kind not in CACHE_KINDS)
+    served = {package.h1_directory for package in packages if package is not None and package.h1_directory}
+    if not served or not os.path.lexists(directory):
+        return audit
+    try:
+        if inspect_directory(directory).h1 in {*served, *locked}:
+            return audit
+        reason = "its files differ from the published package"
+    except ArchiveError as error:
+        reason = error.message
+    problem = Problem(
+        code=ProblemCode.PLUGIN_CACHE_DAMAGED,
+        severity=Severity.WARNING,
+        message=f"the {platform} package in the plugin cache is damaged: {reason}",
+        hint=f"delete {directory} and run `init` again",
+    )
+    return replace(audit, problems=(*audit.problems, problem))

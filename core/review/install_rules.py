@@ -1,0 +1,58 @@
+"""Report the required platforms on which `init` would fail."""
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from lockwarden.core.coverage.cells import compute_coverage
+from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
+from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceKind
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.lock_hints import correct_hint
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.platforms import Platform, by_popularity
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+
+
+def check_required_platforms(
+    entry: LockedProvider,
+    audit: Audit,
+    rows: Sequence[HashRow],
+    settings: ClientSettings,
+    platforms: Iterable[Platform],
+) -> Iterator[Problem]:
+    """Yield an error per platform whose package is rejected or not published. An outage is never an error."""
+    for platform in sorted(platforms, key=by_popularity):
+        if failure := _find_failure(entry, audit, settings, platform):
+            yield Problem(
+                code=ProblemCode.INSTALL_FAILS,
+                severity=Severity.ERROR,
+                message=f"unusable on {platform}: {failure.reason}",
+                hint=correct_hint(failure.hint, rows),
+                source=failure.source if len(audit.source_answers) > 1 else "",
+                subject=str(platform),
+            )
+
+
+def _find_failure(
+    entry: LockedProvider, audit: Audit, settings: ClientSettings, platform: Platform
+) -> Coverage | ChainVerdict | None:
+    sources = {
+        result.source.id: result
+        for result in audit.source_answers
+        if (not audit.chain or result.source.id in audit.chain)
+        and not (settings.client is Client.TERRAFORM and result.source.kind is SourceKind.OCI_MIRROR)
+    }
+    cells = [
+        cell
+        for cell in compute_coverage(entry, audit, settings=settings, platforms=[platform])
+        if cell.source in sources
+    ]
+    rejected = {cell.source: cell for cell in cells if cell.outcome is CoverageOutcome.REFUSED}
+    has_release = any(result.outcome is Outcome.ANSWERED for result in sources.values())
+    if has_release and all(cell.outcome is CoverageOutcome.NOT_THERE for cell in cells):
+        return cells[0]
+    for verdict in evaluate_install_chain(entry, audit, settings=settings, platforms=[platform]):
+        return verdict if verdict.installability is Installability.FAILS and verdict.source in rejected else None
+    return next(iter(rejected.values()), None)

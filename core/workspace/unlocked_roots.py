@@ -1,0 +1,115 @@
+"""Find root modules and Terragrunt units whose lock file is missing or ignored by Git."""
+
+import os
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.git.paths import find_git_root
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.reports.model.result import FileProblem, FileResult
+from lockwarden.core.tfconfig.names import is_configuration, is_test
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.terragrunt import UNIT_FILE
+from lockwarden.core.values.clients import Client
+from lockwarden.core.values.errors import GitError, ToolError
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.tracked_lock_files import filter_ignored_paths
+
+_LIBRARY_DIRECTORIES: Final = frozenset({"modules", "example", "examples", "test", "tests", "fixtures", "testdata"})
+"""Below these, only a backend marks a root module."""
+
+
+class UnlockedRoot(Struct, frozen=True, kw_only=True):
+    file: Path
+    """One of the root's configuration files."""
+    required: ConfigurationRequirements
+    is_ignored: bool
+    """Whether Git ignores the lock file, or would if it existed."""
+
+
+def find_unlocked_roots(
+    paths: Iterable[str], lock_files: Iterable[str], finder: ContextFinder, checker: ConfigurationChecker
+) -> Iterator[UnlockedRoot]:
+    """Yield the roots under `paths` that may need providers and have none of `lock_files`.
+
+    A root is a directory that no other configuration calls, and that is a Terragrunt unit or has a backend, a
+    `provider` block or an ignored lock file.
+    """
+    locked = {Path(path).parent for path in lock_files if Path(path).name == LOCK_FILE_NAME}
+    client = finder.client or Client.OPENTOFU
+    tops = {file: top for top in map(Path, tuple(paths) or (".",)) for file in _walk_configurations(top, locked)}
+    for directory in locked - checker.roots if tops else ():
+        checker.read(directory, client)
+    tops = {file: top for file, top in tops.items() if file.parent.resolve() not in checker.called}
+    ignored = _find_ignored([*tops, *(file.with_name(LOCK_FILE_NAME) for file in tops)], finder)
+    candidates = {file: checker.read(file.parent, client) for file in tops if file not in ignored}
+    for file, required in candidates.items():
+        lock_path = file.with_name(LOCK_FILE_NAME)
+        is_library = not _LIBRARY_DIRECTORIES.isdisjoint(file.relative_to(tops[file]).parts)
+        is_root = required.has_state or (
+            not is_library and (required.configures_providers or os.path.lexists(lock_path))
+        )
+        if is_root and (required.requirements or required.gaps) and file.parent.resolve() not in checker.called:
+            yield UnlockedRoot(file=file, required=required, is_ignored=lock_path in ignored)
+
+
+def check_unlocked_roots(
+    paths: Iterable[str], lock_files: Iterable[str], finder: ContextFinder, *, base: str
+) -> tuple[FileResult, ...]:
+    """Report each root that has no lock file. Raises InputError for an unusable policy."""
+    if finder.configurations is None:
+        return ()
+    roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations)
+    policy_finder = replace(finder, configurations=None)
+    return tuple(_report_root(root, policy_finder, base) for root in roots)
+
+
+def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileResult:
+    path = str(root.file.with_name(LOCK_FILE_NAME))
+    empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
+    policy = finder.load_context(empty, base=base).policy
+    addresses = {address for requirement in root.required.requirements for address in requirement.addresses}
+    matching = {block for address in addresses for block in policy.requirements_for(address)}
+    blocks = (block for layer in policy.layers for block in layer.requirements if block.lock_file)
+    # A root with unknown requirements may use any provider.
+    rule = next((block.rule for block in blocks if block in matching or root.required.gaps), None)
+    state = "is ignored by Git" if root.is_ignored else "is missing"
+    problem = FileProblem(
+        code=ProblemCode.LOCK_FILE_MISSING,
+        severity=Severity.WARNING if rule is None else Severity.ERROR,
+        message=f"the lock file of this root {state}, so `init` in a fresh checkout will accept any package"
+        + ("" if rule is None else f" (a lock file is required by {rule})"),
+        hint=f"run `lockwarden fix` in the directory and commit {LOCK_FILE_NAME}. Git must not ignore it",
+    )
+    return FileResult(path=str(root.file), problems=(problem,), checked="no lock file")
+
+
+def _walk_configurations(top: Path, locked: Collection[Path]) -> Iterator[Path]:
+    """Yield one configuration file per directory that is not locked."""
+    for directory, children, names in os.walk(top) if os.path.isdir(top) else ():  # noqa: PTH112 - never raises
+        children[:] = sorted(name for name in children if not name.startswith(".") and name != "node_modules")
+        if Path(directory) not in locked:
+            files = [name for name in names if name == UNIT_FILE or (is_configuration(name) and not is_test(name))]
+            if files:
+                yield Path(directory, min(files, key=lambda name: (name != UNIT_FILE, name != "main.tf", name)))
+
+
+def _find_ignored(paths: Iterable[Path], finder: ContextFinder) -> set[Path]:
+    by_repository: defaultdict[Path, list[Path]] = defaultdict(list)
+    for path in paths:
+        if (root := find_git_root(path)) is not None:
+            by_repository[root].append(path)
+    ignored: set[Path] = set()
+    for root, members in by_repository.items():
+        with suppress(GitError, ToolError):  # If Git fails, no root is skipped.
+            ignored |= filter_ignored_paths(finder.open_repository(root), members)
+    return ignored
