@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hints import Action, Hint
-from lockwarden.tui.state.ports import ConflictReader, ContextReader, ModuleReader
+from lockwarden.tui.state.ports import ConflictReader, ContextReader, FixReader, ModuleReader
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.source_specs import SourceSpec
@@ -28,6 +28,7 @@ def make_read_only(setup: ReviewSetup) -> ReviewSetup:
         save=_reject_write,
         store=_ReadOnlyProxy(setup.store, ContextReader),
         modules=None if setup.modules is None else _ReadOnlyProxy(setup.modules, ModuleReader),
+        fixes=None if setup.fixes is None else _ReadOnlyProxy(setup.fixes, FixReader),
         conflicts=None if setup.conflicts is None else _ReadOnlyProxy(setup.conflicts, ConflictReader),
         programs=None,
         rebuild_for_base=None if setup.rebuild_for_base is None else _wrap_base_switch(setup.rebuild_for_base),

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import msgspec.structs
 
+from lockwarden.cli.interactive.fixes import FixesOnDisk
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.cli.shared.signals import ignore_keyboard_interrupts
 from lockwarden.cli.shared.theme_choice import remember_theme
@@ -92,6 +93,7 @@ class ReviewRun:
             modules=ModuleFilesOnDisk(
                 options if runtime.evidence is None else msgspec.structs.replace(options, offline=True), runtime
             ),
+            fixes=FixesOnDisk(options, runtime) if runtime.evidence is None else None,
             conflicts=ConflictFilesOnDisk(options, runtime, create_context_loader(options, runtime)),
             programs=LocalPrograms(runtime.untrusted, editor=self.settings.editor),
             differs=FileChangeDetector().differs,

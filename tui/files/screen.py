@@ -23,6 +23,7 @@ from lockwarden.tui.files.file_list import FileList
 from lockwarden.tui.render.file_status import find_next_file_to_review
 from lockwarden.tui.render.files import META_ACTION, META_FILTER, META_STATUS, render_file, render_summary
 from lockwarden.tui.render.review import format_base_label
+from lockwarden.tui.review.fixing import explain_fix_disabled, open_fix
 from lockwarden.tui.review.navigation import (
     audit_with_origin,
     explain_modules_disabled,
@@ -153,6 +154,8 @@ class FilesScreen(BaseScreen):
                 return "no lock file differs from the base revision" if has_base else "no base revision is selected"
             case "modules":
                 return explain_modules_disabled(self)
+            case "fix":
+                return explain_fix_disabled(self)
             case "resolve":
                 placeholder = self.files.session.placeholder
                 resolvable = placeholder is not None and placeholder.in_conflict and self.lockwarden.setup.conflicts
@@ -207,6 +210,9 @@ class FilesScreen(BaseScreen):
 
     def action_edit(self) -> None:
         self.lockwarden.launcher.edit(self.files.current, 1)
+
+    def action_fix(self) -> None:
+        open_fix(self, tuple(self.files.sessions))
 
     def action_export(self) -> None:
         open_export(self, f"the reviews of {len(self.files.sessions)} lock files", lambda: self.files.sessions)

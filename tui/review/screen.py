@@ -19,6 +19,7 @@ from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.review.decision_actions import DecisionActions
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.review.drawing import ReviewRenderer
+from lockwarden.tui.review.fixing import explain_fix_disabled, open_fix
 from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.lock_file_writing import open_diff, open_revert_diff
 from lockwarden.tui.review.navigation import (
@@ -175,6 +176,8 @@ class ReviewScreen(BaseScreen):
             return "" if self.links else "there is no URL for this selection"
         if name == "modules":
             return explain_modules_disabled(self)
+        if name == "fix":
+            return explain_fix_disabled(self)
         if name == "resolve":
             resolvable = _has_conflict(self.session) and self.lockwarden.setup.conflicts is not None
             return "" if resolvable else "this lock file has no merge conflict"
@@ -296,6 +299,9 @@ class ReviewScreen(BaseScreen):
         review = None if self.session.placeholder is not None else self.session.review
         line = 1 if review is None else transitions.get_selected_line(self.state, review)
         self.lockwarden.launcher.edit(self.lockwarden.files.current, line)
+
+    def action_fix(self) -> None:
+        open_fix(self, (self.lockwarden.files.current,))
 
     def action_export(self) -> None:
         open_export(self, "this review", lambda: (self.lockwarden.files.current,))

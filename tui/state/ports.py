@@ -15,6 +15,7 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.audit.user_settings import COLUMNS
 from lockwarden.core.evidence.events import AuditEvent, Report
+from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.model.result import UsedConfiguration
@@ -189,6 +190,22 @@ class ModuleAccess(ModuleReader, ModuleWriter, Protocol):
     """
 
 
+class FixReader(Protocol):
+    """Computes the changes of `lockwarden fix` without writing them."""
+
+    async def preview(
+        self, paths: Sequence[Path], sources: tuple[SourceSpec, ...], platforms: PlatformChoice
+    ) -> FixResult:
+        """Return the result of a dry run. Raises LockwardenError."""
+
+
+class Fixes(FixReader, Protocol):
+    """Previews and writes fixes."""
+
+    def save(self, file: FixedFile) -> None:
+        """Write the file, unless it has changed on disk since it was read. Blocks. Raises LockwardenError."""
+
+
 class ConflictReader(Protocol):
     """Reads a conflicted lock file and prepares its resolution without writing it."""
 
@@ -297,6 +314,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """None if the origin registries cannot be queried."""
     modules: ModuleAccess | None = None
     """None if there is no configuration to read modules from."""
+    fixes: Fixes | None = None
+    """None if the sources cannot be queried for other versions."""
     conflicts: ConflictFiles | None = None
     """None if merge conflicts cannot occur."""
     clock: Callable[[], float] = monotonic

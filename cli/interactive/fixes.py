@@ -1,0 +1,31 @@
+"""Run `fix` for the TUI."""
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.fix.model import FixedFile, FixResult
+
+
+class FixesOnDisk:
+    def __init__(self, options: AuditOptions, runtime: Runtime) -> None:
+        self._options, self._runtime = options, runtime
+
+    async def preview(
+        self, paths: Sequence[Path], sources: tuple[SourceSpec, ...], platforms: PlatformChoice
+    ) -> FixResult:
+        from lockwarden.core.commands.fix import fix_lock_files
+
+        edited = sources != self._runtime.resolve_sources(self._options)
+        options = replace(self._options, sources=sources if edited else self._options.sources, platforms=platforms)
+        return await fix_lock_files([str(path) for path in paths], options, self._runtime, dry_run=True)
+
+    def save(self, file: FixedFile) -> None:
+        from lockwarden.core.commands.fix import save_fixed_file
+
+        save_fixed_file(file)

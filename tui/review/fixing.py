@@ -1,0 +1,86 @@
+"""Preview and apply `lockwarden fix` in the TUI."""
+
+import asyncio
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
+
+from lockwarden.core.fix.model import FixedFile, FixResult
+from lockwarden.core.fix.summary import describe_fixes
+from lockwarden.core.reports.model.diffs import compute_file_diffs
+from lockwarden.core.reports.model.findings import iter_file_level_findings
+from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.workers import run_in_worker
+
+
+def explain_fix_disabled(screen: BaseScreen) -> str:
+    if screen.lockwarden.setup.fixes is None:
+        return "lock files cannot be fixed in this session"
+    return "write or undo your decisions first" if screen.lockwarden.files.unwritten else ""
+
+
+def open_fix(screen: BaseScreen, paths: Sequence[Path]) -> None:
+    """Compute the fixes in the background, then show them for confirmation."""
+    screen.lockwarden.show_message("looking for fixes; this may download packages…")
+    run_in_worker(screen.app, partial(_preview, screen, paths), group="fix")
+
+
+async def _preview(screen: BaseScreen, paths: Sequence[Path]) -> None:
+    app = screen.lockwarden
+    fixes = app.setup.fixes
+    assert fixes is not None  # noqa: S101 - the action is disabled otherwise
+    try:
+        result = await fixes.preview(paths, app.session.sources, app.session.platforms)
+    except LockwardenError as error:
+        _show_dialog(screen, "Cannot fix", ((error.message, error.hint),))
+        return
+    changed, refusals = [file for file in result.files if file.after is not None], _list_refusals(result)
+
+    async def save() -> None:
+        try:
+            for file in changed:
+                await asyncio.to_thread(fixes.save, file)
+            app.show_message(f"fixed {format_count(len(changed), 'lock file')}")
+        except LockwardenError as error:
+            _show_dialog(screen, "Cannot write the lock file", ((error.message, error.hint),))
+        app.audits.open(paths)
+
+    def on_dismiss(confirmed: bool | None) -> None:
+        if confirmed:
+            run_in_worker(screen.app, save, group="write")
+
+    if not screen.is_attached or screen.app.screen is not screen or app.files.unwritten:
+        app.show_message("the fix was cancelled because you continued the review")
+    elif changed:
+        screen.app.push_screen(_build_diff_screen(changed, refusals), on_dismiss)
+    elif refusals:
+        _show_dialog(screen, "Cannot fix", refusals)
+    else:
+        app.show_message("nothing to fix")
+
+
+def _list_refusals(result: FixResult) -> tuple[tuple[str, str], ...]:
+    return tuple(
+        (f"{file.path}: {finding.message}", finding.hint)
+        for file in result.run.files
+        for finding in iter_file_level_findings(file)
+        if file.unreadable or finding.code in {ProblemCode.FIX_REFUSED, ProblemCode.FIX_INCOMPLETE}
+    )
+
+
+def _build_diff_screen(changed: Sequence[FixedFile], refusals: Sequence[tuple[str, str]]) -> FileDiffScreen:
+    changes = (line for file in changed for line in describe_fixes(file))
+    return FileDiffScreen(
+        compute_file_diffs((file.result.path, file.before or b"", file.after or b"") for file in changed),
+        title=f"Fix {format_count(len(changed), 'lock file')}",
+        notes=(*(message for message, _ in refusals), *dict.fromkeys(changes)),
+    )
+
+
+def _show_dialog(screen: BaseScreen, title: str, rows: tuple[tuple[str, str], ...]) -> None:
+    screen.app.push_screen(ConfirmScreen(Confirmation(title=title, rows=rows, safe="Back")))
