@@ -1,4 +1,4 @@
-"""Data model of the approvals file."""
+"""Data model of the approvals file and the verdict on its signature."""
 
 from collections import defaultdict
 from collections.abc import Mapping
@@ -75,7 +75,7 @@ class ApprovalSignature(Struct, frozen=True, kw_only=True):
 
 class Approval(Struct, frozen=True, kw_only=True):
     path: str
-    """Display path of the approvals file."""
+    """Display path of the approvals file and the verdict on its signature."""
     line: int
     address: ProviderAddress
     version: Version

@@ -36,8 +36,6 @@ class Action(Enum):
     LOCK_MODULE_REVISION = auto()
     LOCK_PLATFORM = auto()
     LOCK_PLATFORMS = auto()
-    LOCK_REMOVED_PLATFORMS = auto()
-    LOCK_SWAPPED_PLATFORMS = auto()
     MOVE_CACHE = auto()
     MOVE_FILE_OUTSIDE = auto()
     QUERY_MODULES = auto()

@@ -200,8 +200,8 @@ def validate_request_url(text: str, *, stage: Stage, insecure_hosts: frozenset[s
             if reason == _USER_INFORMATION:
                 hint = "move the token from the URL to a `credentials` block in the CLI configuration"
             elif reason == _PLAIN_HTTP:
-                option = f"--insecure-http {url.netloc.decode('ascii')}"
-                hint = Hint(f"use HTTPS, or allow plain HTTP with `{option}`", Action.ALLOW_HTTP)
+                host = url.netloc.decode("ascii")
+                hint = Hint(f"use HTTPS, or allow plain HTTP with `--insecure-http {host}`", Action.ALLOW_HTTP)
     raise BadAnswerError(
         f"refusing to request “{redact_url(text[:LONGEST_URL])}”: {reason}",
         stage=stage,

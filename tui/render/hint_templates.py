@@ -49,14 +49,6 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.LOCK_MODULE_REVISION: "once the source is reachable, press ⟨accept module⟩ to record the module's revision",
     Action.LOCK_PLATFORM: "press ⟨sources⟩ to check {platform}, ⟨accept⟩ to accept its hashes and ⟨write⟩ to write",
     Action.LOCK_PLATFORMS: "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write",
-    Action.LOCK_REMOVED_PLATFORMS: (
-        "if you still use these platforms, press ⟨sources⟩ to add them, ⟨accept⟩ to accept their hashes and "
-        "⟨write⟩ to write the lock file"
-    ),
-    Action.LOCK_SWAPPED_PLATFORMS: (
-        "this happens when the lock file is regenerated on another platform. If you use both, press "
-        "⟨sources⟩ to add them, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write the lock file"
-    ),
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
     Action.MOVE_FILE_OUTSIDE: "to compare with a base revision, move it outside the working tree",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨ask modules⟩ to query it",

@@ -54,7 +54,7 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
         yield "No lock files were checked"
     if result.skipped_entries:
         yield f"{describe_skipped_entries(result.skipped_entries)} (`--changed-only`)"
-    elif result.files[0].checked:  # A metadata audit puts its totals first.
+    if result.files and result.files[0].checked:  # A metadata audit puts its totals first.
         yield f"Checked {result.files[0].checked}"
     if result.modules is not None:
         yield f"{format_count(sum(len(listing.calls) for listing in result.modules.listings), 'module call')} examined"
@@ -95,10 +95,7 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
     if len(result.reviews) > 1:
         checked_files = sum(bool(review.providers) or not review.skipped for review in result.reviews)
         text += f" in {format_count(checked_files, 'lock file')}"
-    # Give a count for each source that confirmed only part of the hashes.
-    sources = " and ".join(
-        name if count == confirmed else f"{name} for {count:,} of them" for name, count in confirming.items()
-    )
+    sources = " and ".join(confirming)
     if not sources:
         text += " confirmed"
     elif any(_get_origin_outcome(provider) is Outcome.ANSWERED for provider in providers):
@@ -107,6 +104,8 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
         text += f" {'matches' if confirmed == 1 else 'match'} {sources}"
     has_policy = any(not file.proposed for review in result.reviews for file in review.context.policy_files)
     yield text if has_policy else f"{text} (no policy)"
+    if partial := [f"{name} confirmed {count:,}" for name, count in confirming.items() if count != confirmed]:
+        yield f"Of these, {' and '.join(partial)}"
     if manifests:
         yield f"{format_count(manifests, 'other hash is', 'other hashes are')} for a standard manifest.json"
     if approved := sum(provider.approved_count for provider in providers):

@@ -7,18 +7,18 @@ from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKi
 from lockwarden.core.review.changes.model import EntryChange
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values.hints import Hint
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.severity import Severity
 
 
-def suggest_lock_command(hashes: Iterable[Hash], evidence: Evidence | None) -> str:
-    """Return the command that locks the platforms of these h1 hashes, naming them if all are known."""
+def suggest_lock_command(hashes: Iterable[Hash], evidence: Evidence | None) -> Hint:
+    """Suggest the command that locks the platforms of these h1 hashes, naming them if all are known."""
     known = [evidence.get_platforms(hash_) for hash_ in hashes if hash_.scheme == H1] if evidence else []
-    return _format_lock_command(set[Platform]().union(*known) if all(known) else ())
+    return _build_lock_hint(set[Platform]().union(*known) if all(known) else ())
 
 
-def _format_lock_command(platforms: Iterable[Platform]) -> str:
+def _build_lock_hint(platforms: Iterable[Platform]) -> Hint:
     options = " ".join(f"--platform {platform}" for platform in sorted(platforms, key=by_popularity))
     return (
         f"`lockwarden lock {options}`" if options else "`lockwarden lock` with `--platform` for each platform you use"
@@ -29,7 +29,7 @@ def find_removed_protection(
     before: LockedProvider, after: LockedProvider, change: EntryChange, context: ChangeContext
 ) -> Iterator[Change]:
     """Yield losses of all hashes, then of a scheme, then of platforms."""
-    lock_hint = Hint(f"run {suggest_lock_command(before.hash_set, context.evidence)}", Action.LOCK_PLATFORMS)
+    lock_hint = suggest_lock_command(before.hash_set, context.evidence)
     if before.protects and not after.protects:
         yield Change(
             kind=ChangeKind.PROTECTION_REMOVED,
@@ -79,10 +79,7 @@ def _report_lost_platforms(message: str, platforms: Iterable[Platform] = ()) -> 
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
-        hint=Hint(
-            f"if you still need the hashes, run {_format_lock_command(platforms)}",
-            Action.LOCK_REMOVED_PLATFORMS,
-        ),
+        hint="if you still need the hashes, " + _build_lock_hint(platforms),
     )
 
 

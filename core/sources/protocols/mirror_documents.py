@@ -1,4 +1,4 @@
-"""Parse a network mirror's `index.json` and `VERSION.json`."""
+"""Locate and parse a network mirror's `index.json` and `VERSION.json`."""
 
 from typing import Final
 from urllib.parse import quote

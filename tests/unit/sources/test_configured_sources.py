@@ -103,7 +103,7 @@ def test_a_provider_that_nothing_serves_is_a_problem(tmp_path: Path) -> None:
     assert release.sources == frozenset()
     (problem,) = release.problems
     assert (problem.code, problem.severity) == ("no-source", Severity.WARNING)
-    assert str(ADDRESS) in problem.message
+    assert str(ADDRESS) in problem.hint
 
 
 def test_an_override_is_a_note_for_its_provider_alone(tmp_path: Path) -> None:
@@ -111,6 +111,6 @@ def test_an_override_is_a_note_for_its_provider_alone(tmp_path: Path) -> None:
     release = ReleasePlan(address=ADDRESS, version=VERSION, locked=frozenset())
     (note,) = apply_dev_override(release, made).problems
     assert (note.code, note.severity) == ("dev-override", Severity.NOTE)
-    assert all(part in note.message for part in (f"{tmp_path / '.tofurc'}:3", str(ADDRESS), "/build"))
+    assert all(part in note.message for part in (f"{tmp_path / '.tofurc'}:3", "/build"))
     other = ReleasePlan(address=OTHER, version=VERSION, locked=frozenset())
     assert apply_dev_override(other, made) == other

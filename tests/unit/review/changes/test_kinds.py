@@ -25,6 +25,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
+from lockwarden.core.reports.model.findings import collect_provider_findings
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import EntryChange
 from lockwarden.core.review.changes.rules import classify_change
@@ -102,6 +103,16 @@ class TestSwapped:
         assert "1 removed" in first.message
         assert str(right) in first.message
         assert str(planted) in first.message
+
+    def test_swap_points_at_a_hash_of_its_scheme(self) -> None:
+        (provider,) = against(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, PLANTED_ZH)).providers
+        lines = {row.hash: row.line for row in provider.rows}
+        swaps = [finding for finding in collect_provider_findings(provider) if finding.code == "change-hashes-swapped"]
+        assert [finding.line for finding in swaps] == [lines[PLANTED_H1], lines[PLANTED_ZH]]
+
+    def test_lock_hint_names_known_platforms(self) -> None:
+        (first, *_) = changes(entry(LINUX_H1, LINUX_ZH), entry(LINUX_ZH), BOTH)
+        assert "--platform linux_amd64" in first.hint
 
     def test_it_is_the_first_thing_that_a_reader_sees(self) -> None:
         done = against(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, LINUX_ZH))
