@@ -15,6 +15,6 @@
   entry: python -I -m lockwarden.cli check --modules --names-follow --base HEAD
   args: [--]
   language: python
-  files: (^|/)((?i:\.terraform\.lock\.hcl)|\.lockwarden/modules\.hcl|[^/]+\.(tf|tofu)(\.json)?|[^/]+\.(tf|tofu)test\.(hcl|json))$
+  files: (^|/)((?i:\.terraform\.lock\.hcl)|\.lockwarden/modules\.hcl|terragrunt\.hcl|[^/]+\.(tf|tofu)(\.json)?|[^/]+\.(tf|tofu)test\.(hcl|json))$
   require_serial: true
   minimum_pre_commit_version: 3.2.0

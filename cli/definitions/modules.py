@@ -8,6 +8,9 @@ from lockwarden.cli.shared.options import format_option, host_options
 
 @click.command(cls=Command)
 @click.argument("paths", metavar="[DIR|module.NAME]...", nargs=-1, type=click.Path())
+@click.option(
+    "-r", "--recursive", is_flag=True, help="Include root modules in subdirectories, except those ignored by Git."
+)
 @click.option("--resolve", is_flag=True, help="Resolve OCI, Git and URL sources to their current digest or commit.")
 @click.option("--lock", is_flag=True, help="Add missing sources to .lockwarden/modules.hcl.")
 @click.option("--compare", is_flag=True, help="Compare installed modules with their upstream packages.")
@@ -20,6 +23,7 @@ from lockwarden.cli.shared.options import format_option, host_options
 def modules(
     paths: tuple[str, ...],
     form: str,
+    recursive: bool,
     resolve: bool,
     lock: bool,
     compare: bool,
@@ -41,10 +45,23 @@ def modules(
     if pin or write:
         others = lock or compare or diff
         return pin_modules(
-            paths, build_raw_options(raw_options), form=form, has_other_actions=others, pin=pin, write=write
+            paths,
+            build_raw_options(raw_options),
+            form=form,
+            has_other_actions=others,
+            pin=pin,
+            write=write,
+            recursive=recursive,
         )
     return run_modules(
-        paths, build_raw_options(raw_options), form=form, resolve=resolve, lock=lock, compare=compare, diff=diff
+        paths,
+        build_raw_options(raw_options),
+        form=form,
+        resolve=resolve,
+        lock=lock,
+        compare=compare,
+        diff=diff,
+        recursive=recursive,
     )
 
 

@@ -9,21 +9,33 @@ from lockwarden.cli.shared.output import print_diagnostic, print_styled, write_s
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.report_files import warn_truncated
 from lockwarden.cli.shared.user_settings import load_options
-from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.module_audit.compare import compare_copies
+from lockwarden.core.module_audit.compare import compare_copies, verify_unlocked_dotfiles
 from lockwarden.core.module_audit.diff import diff_packages
+from lockwarden.core.module_audit.entries import build_lock_entries
 from lockwarden.core.module_audit.listing import list_modules
-from lockwarden.core.module_audit.lock_store import compare_with_module_lock, load_module_lock, lock_modules
+from lockwarden.core.module_audit.lock_store import (
+    LoadedModuleLock,
+    compare_with_module_lock,
+    load_module_lock,
+    save_module_lock,
+)
+from lockwarden.core.module_audit.nested import resolve_with_nested_calls
 from lockwarden.core.module_audit.resolve import resolve_modules
+from lockwarden.core.module_audit.roots import search_root_modules
+from lockwarden.core.module_audit.upgrades import identify_upgrades
 from lockwarden.core.modules.model.listing import ModuleListing
-from lockwarden.core.modules.model.module_lock import ModuleLock
+from lockwarden.core.modules.model.module_lock import ModuleLock, update_module_lock
+from lockwarden.core.modules.rules.acceptance import is_lockable
 from lockwarden.core.modules.rules.findings import compute_module_exit_code
 from lockwarden.core.reports.model.module_lines import format_module_listings
 from lockwarden.core.reports.modules.json_listing import render_modules_json
 from lockwarden.core.reports.modules.text_package_diff import render_module_diffs
 from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.review.exit_codes import combine_exit_codes, select_exit_code
 from lockwarden.core.system.environment import get_environ, get_utc_now
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.source_redaction import redact_source
@@ -39,6 +51,7 @@ def run_modules(
     lock: bool,
     compare: bool = False,
     diff: bool = False,
+    recursive: bool = False,
 ) -> int:
     """Print the module calls and return the exit code.
 
@@ -47,28 +60,38 @@ def run_modules(
     options = load_options(raw_options, paths)
     if lock and options.base:
         raise InputError("`--lock` cannot be combined with `--base`", hint="omit `--base` to lock the working tree")
-    listings = list_modules(paths, get_environ())
+    listings = select_listings(paths, recursive=recursive)
     needs_network = resolve or lock or compare or diff
     runtime = build_command_runtime(options, paths) if needs_network or options.base else None
-    if needs_network and runtime is not None:
-        listings = run_with_progress(partial(resolve_modules, listings, options), runtime)
     finder = _build_offline_finder() if runtime is None else create_context_loader(options, runtime)
-    if lock:
-        _lock(listings, finder)
+    if needs_network and runtime is not None:
+        has_lock = lock or any(_has_module_lock(listing, options.base, finder) for listing in listings)
+        resolve_calls = partial(resolve_with_nested_calls, resolve_modules) if has_lock else resolve_modules
+        listings = run_with_progress(partial(resolve_calls, listings, options), runtime)
+    skipped = _lock(listings, finder, options, runtime) if lock and runtime is not None else 0
     listings = tuple(apply_module_lock(listing, options.base, finder) for listing in listings)
+    if needs_network and runtime is not None:
+        listings = run_with_progress(partial(identify_upgrades, listings, options), runtime)
+        listings = run_with_progress(partial(verify_unlocked_dotfiles, listings, options), runtime)
     if compare and runtime is not None:
         listings = run_with_progress(partial(compare_copies, listings, options), runtime)
     diffs = (
         run_with_progress(partial(diff_packages, listings, options), runtime) if diff and runtime is not None else None
     )
     print_module_errors(listings)
-    code = compute_module_exit_code(listings)
+    code = combine_exit_codes([compute_module_exit_code(listings), select_exit_code(incomplete=bool(skipped))])
     lines = [*format_module_listings(listings), *render_module_diffs(diffs)]
     if form == "json":
         write_stdout(render_modules_json(listings, code, diffs=diffs, on_omitted=warn_truncated))
     else:
         print_styled(join_escaped(lines))
     return int(code)
+
+
+def select_listings(paths: Sequence[str], *, recursive: bool) -> tuple[ModuleListing, ...]:
+    if recursive:
+        return search_root_modules(paths, get_environ(), _build_offline_finder().open_repository)
+    return list_modules(paths, get_environ())
 
 
 def _build_offline_finder() -> ContextFinder:
@@ -81,15 +104,34 @@ def print_module_errors(listings: Iterable[ModuleListing]) -> None:
         print_diagnostic(problem.message, prefix=f"{location}: error: ")
 
 
-def _lock(listings: Sequence[ModuleListing], finder: ContextFinder) -> None:
-    """Add missing sources to each module lock and report the added and skipped ones."""
-    for listing in listings:
-        module_lock = load_module_lock(listing.path, finder)
-        update = lock_modules([listing], module_lock, environ=get_environ(), now=get_utc_now())
-        for entry in update.added:
+def _lock(listings: Sequence[ModuleListing], finder: ContextFinder, options: AuditOptions, runtime: Runtime) -> int:
+    """Add missing sources to each module lock and report them. Return the number of skipped calls."""
+    skipped = 0
+    cache: dict[object, LoadedModuleLock] = {}
+    locks = {listing.path: load_module_lock(listing.path, finder, cache=cache) for listing in listings}
+    for module_lock in cache.values():
+        lock = module_lock.lock or ModuleLock()
+        calls = [
+            (listed, listing)
+            for listing in listings
+            if locks[listing.path] is module_lock
+            for listed in listing.calls
+            if is_lockable(listed) and lock.get_entry(listed.call.source, listed.call.version) is None
+        ]
+        update = run_with_progress(partial(build_lock_entries, calls, module_lock, options), runtime)
+        if update.entries:
+            save_module_lock(module_lock, update_module_lock(lock, update.entries))
+        for entry in update.entries:
             print_diagnostic(f"{module_lock.path}: added {redact_source(entry.source)}", prefix="lockwarden: note: ")
         for listed, reason in update.skipped:
             print_diagnostic(f"module not locked: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
+        skipped += len(update.skipped)
+    return skipped
+
+
+def _has_module_lock(listing: ModuleListing, base: str, finder: ContextFinder) -> bool:
+    module_lock = load_module_lock(listing.path, finder, base=base)
+    return module_lock.lock is not None or bool(module_lock.changes)
 
 
 def apply_module_lock(listing: ModuleListing, base: str, finder: ContextFinder) -> ModuleListing:

@@ -3,14 +3,13 @@
 from collections.abc import Iterator
 from functools import partial
 
-from lockwarden.cli.modules.command import apply_module_lock, print_module_errors
+from lockwarden.cli.modules.command import apply_module_lock, print_module_errors, select_listings
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.output import print_diagnostic, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
-from lockwarden.core.module_audit.listing import list_modules
 from lockwarden.core.module_audit.pin import is_module_address, pin_calls, save_pins, select_module_calls
 from lockwarden.core.module_audit.resolve import resolve_modules
 from lockwarden.core.modules.model.pins import PinnedFile
@@ -18,13 +17,19 @@ from lockwarden.core.modules.rules.findings import compute_module_exit_code
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import combine_exit_codes, select_exit_code
-from lockwarden.core.system.environment import get_environ
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError, LockwardenError
 
 
 def pin_modules(
-    arguments: tuple[str, ...], raw_options: RawOptions, *, form: str, has_other_actions: bool, pin: bool, write: bool
+    arguments: tuple[str, ...],
+    raw_options: RawOptions,
+    *,
+    form: str,
+    has_other_actions: bool,
+    pin: bool,
+    write: bool,
+    recursive: bool = False,
 ) -> int:
     """Print or apply the diff and return the exit code of the original calls.
 
@@ -40,7 +45,7 @@ def pin_modules(
     options = load_options(raw_options, arguments)
     addresses = tuple(filter(is_module_address, arguments))
     paths = tuple(argument for argument in arguments if argument not in addresses)
-    listings = list_modules(paths, get_environ())
+    listings = select_listings(paths, recursive=recursive)
     select_module_calls(listings, addresses)  # Validate the names before any network request.
     runtime = build_command_runtime(options, paths)
     listings = run_with_progress(partial(resolve_modules, listings, options), runtime)

@@ -47,7 +47,7 @@ def run_check(
     lock_paths: tuple[str, ...] | None = paths
     if with_modules:
         from lockwarden.core.module_audit.check import load_modules, review_modules
-        from lockwarden.core.module_audit.roots import classify_path_arguments
+        from lockwarden.core.module_audit.roots import allow_missing_lock_files, classify_path_arguments
 
         targets = classify_path_arguments(paths)
         lock_paths = targets.lock_files
@@ -57,13 +57,17 @@ def run_check(
     loaded = LoadedFiles(files=())
     if lock_paths is not None:
         loaded = load_lock_files(lock_paths, finder, base=options.base, recursive=recursive, client=options.client)
+    if with_modules:
+        loaded, targets = allow_missing_lock_files(loaded, targets, recursive=recursive)
     on_loaded(loaded)
 
     # 3. Check the evidence bundle against the lock files, and read the module calls.
     if runtime.evidence is not None:
         runtime.evidence.check_lock_files(file.lock_file for file in loaded.files if file.lock_file is not None)
     if with_modules:
-        modules = load_modules(targets, loaded.files, finder, runtime, base=options.base, recursive=recursive)
+        modules = load_modules(
+            targets, loaded.files, finder, runtime, base=options.base, recursive=recursive, client=options.client
+        )
 
     # 4. Query the sources once per provider release, and give each hash a verdict.
     result = run_step(lambda watched: audit_files(loaded.files, options, runtime, watched.report), runtime)

@@ -1,5 +1,6 @@
 """Check module sources and installed copies against the module lock."""
 
+import asyncio
 import hashlib
 import os
 from collections.abc import Iterable, Sequence
@@ -11,10 +12,13 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.module_audit.compare import check_added_entries
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.module_audit.compare import check_added_entries, verify_unlocked_dotfiles
 from lockwarden.core.module_audit.lock_store import LoadedModuleLock, compare_with_module_lock, load_module_lock
+from lockwarden.core.module_audit.nested import resolve_with_nested_calls
 from lockwarden.core.module_audit.resolve import resolve_modules
 from lockwarden.core.module_audit.roots import PathArguments, find_root_modules
+from lockwarden.core.module_audit.upgrades import identify_upgrades
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.module_lock import ModuleLock
 from lockwarden.core.modules.model.pinned_revisions import get_pinned_revision
@@ -22,6 +26,7 @@ from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -37,6 +42,8 @@ class LoadedModules(Struct, frozen=True, kw_only=True):
     """Module calls and their module locks, before any source is queried."""
 
     listings: tuple[ModuleListing, ...]
+    listing_locks: tuple[LoadedModuleLock, ...]
+    """The lock that applies to each listing."""
     locks: tuple[LoadedModuleLock, ...]
 
 
@@ -48,8 +55,9 @@ def load_modules(
     *,
     base: str = "",
     recursive: bool = False,
+    client: Client | None = None,
 ) -> LoadedModules:
-    """Load the root modules and compare each with its module lock, treating a missing lock as empty.
+    """Load the root modules and their module locks.
 
     Blocks, but does not use the network. Raises InputError, ModuleLockError, GitError or ToolError.
     """
@@ -60,6 +68,7 @@ def load_modules(
         search_roots,
         runtime.environ,
         finder.open_repository,
+        client,
     )
     self_approval = {
         # Keyed by directory, in the same form as `listing.path`.
@@ -68,19 +77,22 @@ def load_modules(
     }
     cache: dict[object, LoadedModuleLock] = {}
     locks: dict[Path, LoadedModuleLock] = {}
-    compared_listings = []
+    listing_locks = []
     for listing in listings:
+        if base and listing.path not in self_approval:
+            empty = LockFile(
+                path=str(Path(listing.path, LOCK_FILE_NAME)), data=b"", providers=(), warnings=(), client=listing.client
+            )
+            self_approval[listing.path] = _allows_self_approval(finder.load_context(empty, base=base))
         loaded_lock = load_module_lock(
             listing.path, finder, base=base, trust_changes=self_approval.get(listing.path, False), cache=cache
         )
         locks[loaded_lock.path] = loaded_lock
-        compared_listings.append(
-            compare_with_module_lock(listing, loaded_lock.lock or ModuleLock(), loaded_lock.changes)
-        )
+        listing_locks.append(loaded_lock)
     for directory in paths.module_locks:
         loaded_lock = load_module_lock(directory, finder, base=base, cache=cache)
         locks.setdefault(loaded_lock.path, loaded_lock)
-    return LoadedModules(listings=tuple(compared_listings), locks=tuple(locks.values()))
+    return LoadedModules(listings=listings, listing_locks=tuple(listing_locks), locks=tuple(locks.values()))
 
 
 def _allows_self_approval(context: ReviewContext) -> bool:
@@ -94,7 +106,13 @@ async def review_modules(modules: LoadedModules, options: AuditOptions, runtime:
 
     With `--offline`, only sources that specify their own revision are resolved.
     """
-    listings = await _resolve_listings(modules.listings, options, runtime)
+    listings = await resolve_with_nested_calls(_resolve_listings, modules.listings, options, runtime)
+    compared = [
+        await asyncio.to_thread(compare_with_module_lock, listing, loaded.lock or ModuleLock(), loaded.changes)
+        for listing, loaded in zip(listings, modules.listing_locks, strict=True)
+    ]
+    listings = await identify_upgrades(compared, options, runtime)
+    listings = await verify_unlocked_dotfiles(listings, options, runtime)
     listings = await check_added_entries(listings, options, runtime)
     called = {(call.call.source, call.call.version) for listing in listings for call in listing.calls}
     return ModuleReview(listings=listings, locks=tuple(_review_lock(lock, called) for lock in modules.locks))

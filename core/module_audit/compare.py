@@ -16,7 +16,7 @@ from lockwarden.core.module_audit.trees import PackageTrees, open_package_trees
 from lockwarden.core.modules.model.comparison import CopyComparison, compare_installed_copy, skip_comparison
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
-from lockwarden.core.modules.model.lock_changes import LockChangeKind, LockedFilesStatus
+from lockwarden.core.modules.model.lock_changes import LockedFilesStatus
 from lockwarden.core.modules.model.module_lock import LockedModule, describe_file_differences
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
@@ -106,10 +106,36 @@ async def check_added_entries(
 
 def _get_added_entry(listed: ListedCall) -> LockedModule | None:
     """Return the call's newly added lock entry, if it lists files."""
-    change = listed.lock_change
-    if change is None or change.kind is not LockChangeKind.ADDED or not change.entry.files:
-        return None
-    return change.entry
+    entry = listed.new_entry
+    return entry if entry is not None and entry.files else None
+
+
+async def verify_unlocked_dotfiles(
+    listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
+) -> tuple[ModuleListing, ...]:
+    """Accept installed dotfiles that are missing from a lock entry, if they belong to the locked revision.
+
+    Such an entry was recorded from the client's second copy of a package.
+    """
+    if not any(
+        call.lock_comparison and call.lock_comparison.differences for listing in listings for call in listing.calls
+    ):
+        return tuple(listings)
+    async with open_package_trees(options, runtime) as trees:
+
+        async def verify(listed: ListedCall, listing: ModuleListing) -> ListedCall:
+            comparison = listed.lock_comparison
+            if comparison is None or comparison.entry is None or not comparison.differences:
+                return listed
+            installed = await asyncio.to_thread(hash_installed_files, listed)
+            if not isinstance(installed, Mapping) or describe_file_differences(installed, dict(comparison.entry.files)):
+                return listed
+            package = await trees.fetch(listed, listing, comparison.entry.revision, contents=False)
+            if isinstance(package, Unresolved) or package.digests != installed:
+                return listed
+            return replace(listed, lock_comparison=replace(comparison, differences=()))
+
+        return await _map_calls(listings, verify)
 
 
 async def _map_calls(listings: Sequence[ModuleListing], transform: _CallTransform) -> tuple[ModuleListing, ...]:

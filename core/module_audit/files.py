@@ -62,8 +62,10 @@ class ModuleFilesOnDisk:
     async def resolve(self, listing: ModuleListing, on_progress: ResolveProgress) -> ModuleListing:
         """Resolve each call to its current revision."""
         from lockwarden.core.module_audit.resolve import resolve_modules
+        from lockwarden.core.module_audit.upgrades import identify_upgrades
 
-        (result,) = await resolve_modules([listing], self._options, self._runtime, on_progress)
+        resolved = await resolve_modules([listing], self._options, self._runtime, on_progress)
+        (result,) = await identify_upgrades(resolved, self._options, self._runtime)
         return result
 
     async def diff(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
@@ -78,7 +80,7 @@ class ModuleFilesOnDisk:
         """Prepare a module lock that records the current state of `calls`."""
         from lockwarden.core.module_audit.accept import accept_calls
 
-        return accept_calls(listing, calls, self._finder, now=self._runtime.now())
+        return accept_calls(listing, calls, self._finder, self._options, replace(self._runtime, report=ignore_event))
 
     def save_acceptance(self, acceptance: Acceptance) -> None:
         """Write the module lock, unless it changed after it was read."""

@@ -1,15 +1,13 @@
 """Load and update the module lock, and compare installed modules with it."""
 
 import os
-from collections.abc import Mapping, Sequence
-from datetime import datetime
+from collections.abc import Mapping
 from pathlib import Path
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.cache.unpacked_packages import hash_directory_files
-from lockwarden.core.git.identity import read_git_identity
 from lockwarden.core.git.model import Commit
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
@@ -19,21 +17,16 @@ from lockwarden.core.modules.model.lock_changes import LockChangeKind, LockChang
 from lockwarden.core.modules.model.module_lock import (
     MAX_BYTES,
     MODULE_LOCK,
-    LockedModule,
     ModuleLock,
     compare_with_lock_entry,
     read_module_lock,
-    update_module_lock,
 )
-from lockwarden.core.modules.model.resolution import Resolved
-from lockwarden.core.modules.rules.acceptance import find_lock_blocker, is_lockable
+from lockwarden.core.modules.rules.acceptance import is_lockable
 from lockwarden.core.system.project_files import read_project_file, save_project_file
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import ArchiveError, ModuleLockError, SaveError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.context_finder import ContextFinder
-
-UNKNOWN_AUTHOR = "unknown"
 
 
 class LoadedModuleLock(Struct, frozen=True, kw_only=True):
@@ -156,41 +149,6 @@ def hash_installed_files(listed: ListedCall) -> Mapping[str, str] | str | None:
         return {name.decode(): digest.hex() for name, digest in digests}
     except UnicodeDecodeError:
         return "a file name is not valid UTF-8"
-
-
-class ModuleLockResult(Struct, frozen=True, kw_only=True):
-    """The entries added to a module lock, and the calls skipped with their reasons."""
-
-    added: tuple[LockedModule, ...]
-    skipped: tuple[tuple[ListedCall, str], ...]
-
-
-def lock_modules(
-    listings: Sequence[ModuleListing], loaded_lock: LoadedModuleLock, *, environ: Mapping[str, str], now: datetime
-) -> ModuleLockResult:
-    """Add an entry for each unlocked source, preserving existing entries. Blocks.
-
-    Raises SaveError, FileChangedError or OwnFileEditError.
-    """
-    lock = loaded_lock.lock or ModuleLock()
-    author = read_git_identity(loaded_lock.path.parent.parent, environ) or UNKNOWN_AUTHOR
-    added: dict[tuple[str, str], LockedModule] = {}
-    skipped: list[tuple[ListedCall, str]] = []
-    for listed in (call for listing in listings for call in listing.calls if is_lockable(call)):
-        key = (listed.call.source, listed.call.version)
-        if lock.get_entry(*key) is not None or key in added:
-            continue
-        tree = hash_installed_files(listed)
-        revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
-        reason = find_lock_blocker(listed, tree, revision)
-        if reason:
-            skipped.append((listed, reason))
-            continue
-        files = tuple(sorted(tree.items())) if isinstance(tree, Mapping) else ()
-        added[key] = LockedModule(source=key[0], version=key[1], revision=revision, files=files, by=author, at=now)
-    if added:
-        save_module_lock(loaded_lock, update_module_lock(lock, added.values()))
-    return ModuleLockResult(added=tuple(added.values()), skipped=tuple(skipped))
 
 
 def save_module_lock(loaded_lock: LoadedModuleLock, data: bytes) -> None:

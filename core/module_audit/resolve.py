@@ -114,6 +114,8 @@ def _attach_resolution(
             description=result.description,
             pinned=pinned,
             location=result.location,
+            version=result.version,
+            subdirectory=result.subdirectory,
         ),
     )
 

@@ -4,10 +4,11 @@ import asyncio
 import os
 import re
 import tempfile
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
+from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 
 from lockwarden.core.audit.network import Network, open_network
 from lockwarden.core.audit.options import AuditOptions
@@ -38,7 +39,8 @@ from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.oci_references import Digest
 
-MAX_PACKAGE_DOWNLOADS: Final = 100
+_Result = TypeVar("_Result")
+MAX_PACKAGE_DOWNLOADS: Final = 500
 _CONCURRENCY: Final = 4
 _LIMIT_HINT: Final = "check fewer directories at a time"
 _COMMIT: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
@@ -66,7 +68,7 @@ class PackageTrees:
 
         The download is verified against the revision. If `contents` is false, load only file digests and sizes.
         """
-        package = _locate_package(listed, listing)
+        package = locate_package(listed, listing)
         if isinstance(package, Unresolved):
             return package
         if self._offline:
@@ -74,24 +76,26 @@ class PackageTrees:
                 reason="the package was not downloaded because of `--offline`",
                 hint=Hint("run without `--offline`", Action.GO_ONLINE),
             )
-        if not _is_valid_revision(package.source, revision):
-            return Unresolved(reason=f"{revision} is not a valid revision for this type of source", hint=_RELOCK_HINT)
         key = (package, revision)
         async with self._locks.setdefault(key, asyncio.Lock()):
             if contents or key not in self._cache:
-                if self._count >= MAX_PACKAGE_DOWNLOADS:
-                    return Unresolved(
-                        reason=f"the run exceeds the limit of {MAX_PACKAGE_DOWNLOADS} package downloads",
-                        hint=_LIMIT_HINT,
-                    )
-                self._count += 1
-                tree = await self._fetch(package, revision, contents=contents)
+                tree = await self.read(package, revision, partial(read_package_tree, name=revision, contents=contents))
                 if contents:
                     return tree  # not cached: contents can be large and are needed only once
                 self._cache[key] = tree
             return self._cache[key]
 
-    async def _fetch(self, package: PackageLocation, revision: str, *, contents: bool) -> PackageTree | Unresolved:
+    async def read(
+        self, package: PackageLocation, revision: str, reader: Callable[[Path], _Result]
+    ) -> _Result | Unresolved:
+        """Download a package to a temporary directory, and call `reader` with that directory in a thread."""
+        if not _is_valid_revision(package.source, revision):
+            return Unresolved(reason=f"{revision} is not a valid revision for this type of source", hint=_RELOCK_HINT)
+        if self._count >= MAX_PACKAGE_DOWNLOADS:
+            return Unresolved(
+                reason=f"the run exceeds the limit of {MAX_PACKAGE_DOWNLOADS} package downloads", hint=_LIMIT_HINT
+            )
+        self._count += 1
         async with self._slots:
             with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=get_temp_dir()) as name:
                 directory = Path(name)
@@ -99,9 +103,7 @@ class PackageTrees:
                     missing = await self._download(package.source, revision, directory)
                     if missing is not None:
                         return missing
-                    return await asyncio.to_thread(
-                        _read_tree, directory, package.subdirectories, revision, contents=contents
-                    )
+                    return await asyncio.to_thread(reader, enter_subdirectories(directory, package.subdirectories))
                 except (SourceError, ArchiveError) as error:
                     absent = isinstance(error, NotThereError)
                     return Unresolved(reason=error.message, hint=error.hint, absent=absent)
@@ -138,14 +140,14 @@ _RELOCK_HINT: Final = Hint(
 )
 
 
-def _read_tree(directory: Path, subdirectories: Sequence[str], revision: str, *, contents: bool) -> PackageTree:
-    """Read the package under `subdirectories`. Raises ArchiveError, including for an escaping symlink."""
+def enter_subdirectories(directory: Path, subdirectories: Sequence[str]) -> Path:
+    """Return the real path of nested `subdirectories`. Raises ArchiveError, including for an escaping symlink."""
     top = directory
     for subdirectory in subdirectories:
         top /= resolve_subdirectory(top, subdirectory)
         if not Path(os.path.realpath(top)).is_relative_to(os.path.realpath(directory)):
             raise ArchiveError("a symlink points outside the package", code=ArchiveFault.LEAVING_LINK)
-    return read_package_tree(top, name=revision, contents=contents)
+    return Path(os.path.realpath(top))
 
 
 def _is_valid_revision(package: PackageSource, revision: str) -> bool:
@@ -159,7 +161,7 @@ def _is_valid_revision(package: PackageSource, revision: str) -> bool:
     return isinstance(package, OciModuleSource) or digest.zh is not None
 
 
-def _locate_package(listed: ListedCall, listing: ModuleListing) -> PackageLocation | Unresolved:
+def locate_package(listed: ListedCall, listing: ModuleListing) -> PackageLocation | Unresolved:
     resolution = listed.resolution
     if isinstance(resolution, Resolved) and resolution.location is not None:
         return resolution.location

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
@@ -14,6 +15,8 @@ from lockwarden.core.tfconfig.files import ConfigurationFiles
 from lockwarden.core.tfconfig.syntax import Block, Body, UnreadableProblem
 
 UNIT_FILE: Final = "terragrunt.hcl"
+_READ_CONFIG: Final = re.compile(r"read_terragrunt_config\((.*)\)", re.DOTALL)
+_MAX_READ_DEPTH: Final = 4
 
 
 class TerragruntSource(Struct, frozen=True, kw_only=True):
@@ -86,13 +89,15 @@ def read_terragrunt_unit(directory: Path, files: ConfigurationFiles) -> Terragru
 class _Scope:
     """Evaluates one Terragrunt file on behalf of a unit. Only functions that compute paths are supported."""
 
-    def __init__(self, path: Path, unit: Path, files: ConfigurationFiles) -> None:
+    def __init__(self, path: Path, unit: Path, files: ConfigurationFiles, readers: tuple[Path, ...] = ()) -> None:
+        """`readers` are the directories whose `read_terragrunt_config` calls led to this file."""
         if path.suffix == ".json" or (body := files.parse_file(path)) is None:
             raise UnreadableProblem("not an HCL file")
         self.path = path
         self.body = body
         self.includes: dict[str, _Scope] = {}
         self._unit = unit
+        self._readers = readers
         self._files = files
         self._locals = Body(tuple(local for block in body.get_blocks("locals") for local in block.body.attributes))
         self._values: dict[str, str | None] = {}
@@ -134,10 +139,26 @@ class _Scope:
             self._values[name] = self.evaluate(self._locals, name)
         return self._values[name]
 
+    def _read_config_local(self, config: str, name: str) -> str | None:
+        """Evaluate a local of the file that the local `config` loads with `read_terragrunt_config`."""
+        key = f"{config}.{name}"
+        attribute = self._locals.get_attribute(config)
+        call = _READ_CONFIG.fullmatch(attribute.expression.strip()) if attribute else None
+        if key not in self._values and call and len(self._readers) < _MAX_READ_DEPTH:
+            self._values[key] = None  # Ends a reference cycle.
+            if (argument := evaluate_string(call[1], self._resolve)) and argument.isprintable():
+                path = Path(os.path.normpath(self._unit / argument))
+                self._values[key] = _Scope(path, path.parent, self._files, (*self._readers, self._unit)).evaluate_local(
+                    name
+                )
+        return self._values.get(key)
+
     def _resolve(self, name: str, arguments: Sequence[str] | None) -> str | None:
         match name.split("."), arguments:
             case ["local", local], None:
                 return self.evaluate_local(local)
+            case ["local", config, "locals", local], None:
+                return self._read_config_local(config, local)
             case ["include", *label, "locals", local], None if "".join(label) in self.includes:
                 return self.includes["".join(label)].evaluate_local(local)
             case ["dirname"], [path]:
@@ -155,7 +176,7 @@ class _Scope:
         root = self._files.within
         results = {
             "get_terragrunt_dir": str(self._unit),
-            "get_original_terragrunt_dir": str(self._unit),
+            "get_original_terragrunt_dir": str((*self._readers, self._unit)[0]),
             "get_repo_root": str(root),
             "get_path_to_repo_root": os.path.relpath(root, self._unit),
             "get_path_from_repo_root": os.path.relpath(self._unit, root),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -13,9 +13,11 @@ from builders.schema import violations
 from contract.oci.kinds import Shelf
 from end_to_end.module_packages import HOST, Bare, module, zipped
 from end_to_end.pull_requests import PullRequest
+from msgspec.structs import replace
 from servers.https import Breakage, Broken, HttpsServer
 from servers.installed import Ended, Lockwarden
 
+from lockwarden.core.modules.model.module_lock import LockedModule, read_module_lock, update_module_lock
 from lockwarden.demo.world import Response
 
 OCI = f"oci://{HOST}/mods/vpc"
@@ -108,3 +110,10 @@ def codes(done: Ended) -> dict[str, list[str]]:
 def tree_on(folder: Path, lockwarden: Lockwarden, files: Mapping[str, str]) -> PullRequest:
     """A repository with a lock file that locks no provider, and these files."""
     return PullRequest.on(folder, lockwarden, {".terraform.lock.hcl": HEADER, ".gitignore": ".terraform/\n", **files})
+
+
+def edit_locked_files(folder: Path, edit: Callable[[LockedModule], Mapping[str, str]]) -> None:
+    """Replace each entry's file digests, to get a module lock that `--lock` would not write."""
+    lock = read_module_lock((folder / LOCK).read_bytes())
+    entries = [replace(entry, files=tuple(sorted(edit(entry).items()))) for entry in lock.modules]
+    (folder / LOCK).write_bytes(update_module_lock(lock, entries))

@@ -50,6 +50,8 @@ class ResolvedSource(Struct, frozen=True, kw_only=True):
     description: str
     location: PackageLocation
     """The final package location. May contain secrets."""
+    version: str = ""
+    subdirectory: str = ""
 
 
 SourceResolution: TypeAlias = ResolvedSource | Unresolved
@@ -124,10 +126,11 @@ class ModuleResolver:
                 "downloads",
             )
         if location.direct:
-            return _add_referrer(
-                await self._resolve(ArchiveUrl(location.address), hops), f"version {version}", location.address
-            )
-        return (await self._follow(location.address, f"version {version}", hops))[0]
+            archive = await self._resolve(ArchiveUrl(location.address), hops)
+            result, subdirectory = _add_referrer(archive, f"version {version}", location.address), ""
+        else:
+            result, subdirectory = await self._follow(location.address, f"version {version}", hops)
+        return result if isinstance(result, Unresolved) else replace(result, version=version, subdirectory=subdirectory)
 
     async def _resolve_page(self, page: PageUrl, hops: int) -> SourceResolution:
         document = await self._http.get_document(

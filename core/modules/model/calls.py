@@ -1,6 +1,6 @@
 """Extract a directory's module calls, applying override files."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
@@ -15,7 +15,7 @@ from lockwarden.core.modules.model.pinning import (
     classify_unknown_source,
 )
 from lockwarden.core.modules.model.sources import ModuleSource, parse_module_source
-from lockwarden.core.tfconfig.syntax import Block, Body, Reference, Span, Text, Value
+from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Span, Text, Value
 from lockwarden.core.values.errors import ModuleSourceError
 
 _MAX_QUOTED_LENGTH: Final = 100
@@ -46,9 +46,9 @@ class ModuleCall:
     span: Span | None = None
     """The position of the source string. None if it is not a literal."""
     source: str = field(default="", repr=False)
-    """As written, so it may contain secrets. Empty if it is not a literal."""
+    """May contain secrets. Empty if it is not constant."""
     version: str = ""
-    """The version constraint. Empty if it is absent or not a literal."""
+    """The version constraint. Empty if it is absent or not constant."""
     versioned: bool = False
     source_unknown: str = ""
     """Why the source cannot be determined, or an empty string."""
@@ -57,6 +57,13 @@ class ModuleCall:
     """Why `init` would reject the call regardless of its source, or an empty string."""
     test: bool = False
     """Whether the call is in a test's `run` block."""
+    is_indirect: bool = False
+    """Whether the source is not written at `path` and `line`, because it is computed or is in a downloaded package."""
+    is_terragrunt: bool = False
+    """Whether this is the `source` of a Terragrunt unit."""
+    arguments: Mapping[str, Attribute] = field(default_factory=dict, compare=False, repr=False)
+    variables: frozenset[str] = frozenset()
+    """The root module variables that were used to evaluate `source` and `version`."""
 
     def parse_source(self, default_registry: str) -> ModuleSource:
         """Parse the source address. Raises ModuleSourceError."""
@@ -136,7 +143,9 @@ def _apply_attributes(call: ModuleCall, file: CallsFile, block: Block) -> Module
             )
         elif attribute.name == "version":
             call = replace(call, version=text, versioned=True, version_unknown=unknown_reason)
-    return call
+    return replace(
+        call, arguments={**call.arguments, **{attribute.name: attribute for attribute in block.body.attributes}}
+    )
 
 
 def _explain_unknown_value(name: str, value: Value) -> str:

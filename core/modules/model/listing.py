@@ -6,7 +6,7 @@ from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.comparison import CopyComparison
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.lock_changes import LockChange, LockedFilesStatus
-from lockwarden.core.modules.model.module_lock import LockComparison
+from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule
 from lockwarden.core.modules.model.pinning import SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.review.package_diff import PackageDiff
@@ -48,6 +48,27 @@ class ListedCall(Struct, frozen=True, kw_only=True):
     """Whether the files in a newly added lock entry match the upstream package."""
     comparison: CopyComparison | None = None
     """The installed copy compared with upstream. None if not requested."""
+    is_downloaded: bool = False
+    """Whether the module's nested calls were read from its upstream package."""
+    download_failure: str = ""
+    """Why the nested calls could not be read from the upstream package."""
+
+    @property
+    def upgrade(self) -> str:
+        """The locked and the current version, if a new release explains the changed revision."""
+        resolution = self.resolution
+        if not isinstance(resolution, Resolved) or not resolution.upgraded_from:
+            return ""
+        return f"{resolution.upgraded_from} → {resolution.version}"
+
+    @property
+    def new_entry(self) -> LockedModule | None:
+        """The lock entry that the change under review adds, or updates to a new release."""
+        change = self.lock_change
+        if change is None or change.after is None:
+            return None
+        is_current = isinstance(self.resolution, Resolved) and self.resolution.revision == change.after.revision
+        return change.after if change.before is None or (self.upgrade and is_current) else None
 
 
 class DiffedCall(Struct, frozen=True, kw_only=True):
@@ -66,8 +87,10 @@ class ModuleListing(Struct, frozen=True, kw_only=True):
     problems: tuple[ReadingProblem, ...]
     other_files: bool = False
     """Whether Terraform and OpenTofu would read different files."""
+    includes: tuple[str, ...] = ()
+    """The absolute paths of the files that a Terragrunt unit includes."""
 
     @property
     def not_installed(self) -> int:
-        """The number of uninstalled modules, whose nested calls could not be listed."""
-        return sum(call.installed is InstalledState.NOT_INSTALLED for call in self.calls)
+        """The number of uninstalled modules whose nested calls could not be listed."""
+        return sum(call.installed is InstalledState.NOT_INSTALLED and not call.is_downloaded for call in self.calls)

@@ -37,8 +37,8 @@ MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_FILES: Final = 2_000
 """Per module."""
 HEADER: Final = """\
-# What the sources of modules meant, and which files they were, when they were accepted. The clients do not read it.
-# Lockwarden adds a block for each source that has none; to accept a change, remove the block and lock again.
+# This file records the accepted revision and files of each module source. Terraform and OpenTofu ignore it.
+# Run "lockwarden modules --lock" to add new sources. To accept a change, delete its block and run that command again.
 """
 _KINDS: Final[Mapping[str, BlockSchema]] = {
     "module": BlockSchema(label="the module source", settings=("version", "revision", "h1", "files", "by", "at"))

@@ -3,8 +3,10 @@
 Runs no programs and uses no network. Unreadable parts are reported as problems and do not stop the walk.
 """
 
+import dataclasses
 import os
 from collections.abc import Iterator, Mapping
+from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
 
@@ -14,6 +16,7 @@ from msgspec.structs import replace
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.read import detect_lock_file_client
 from lockwarden.core.modules.model.calls import CallsFile, ModuleCall, extract_module_calls
+from lockwarden.core.modules.model.constants import ConstantScope, InputReader
 from lockwarden.core.modules.model.installed import (
     DEFAULT_DATA_DIRECTORY,
     MANIFEST,
@@ -22,11 +25,20 @@ from lockwarden.core.modules.model.installed import (
     parse_module_manifest,
 )
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
+from lockwarden.core.modules.model.root_inputs import read_root_input
 from lockwarden.core.modules.model.sources import LocalSource
+from lockwarden.core.modules.model.terragrunt_calls import (
+    TERRAGRUNT_FILES,
+    UNSUPPORTED_FILES,
+    build_unchecked_call,
+    build_unit_call,
+    iter_generated_calls,
+)
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
 from lockwarden.core.tfconfig.names import is_override, is_test, select_configuration_files
 from lockwarden.core.tfconfig.reading import TESTS
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, read_terragrunt_unit
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
@@ -52,14 +64,27 @@ class ModuleFiles(ConfigurationFiles, Protocol):
 
 
 def list_calls(
-    root: Path, files: ModuleFiles, *, display_path: str, data_directory: str = "", client: Client | None = None
+    root: Path,
+    files: ModuleFiles,
+    *,
+    display_path: str,
+    data_directory: str = "",
+    client: Client | None = None,
+    environ: Mapping[str, str] | None = None,
 ) -> ModuleListing:
     """List the module calls under `root`, an absolute path without symlinks. Never raises.
 
     All reads go through `files`. `data_directory` overrides `.terraform`. `client` defaults to the one that wrote the
     lock file.
     """
-    return _ModuleWalker(root, files, display_path, data_directory, client).walk()
+    return _ModuleWalker(root, files, display_path, data_directory, client).walk(
+        partial(read_root_input, root, files, environ or {})
+    )
+
+
+def list_package_calls(module: Path, files: ModuleFiles, client: Client) -> ModuleListing:
+    """List the calls of a module in a downloaded package, ignoring its tests and `.terraform`. Never raises."""
+    return _ModuleWalker(module, files, ".", "", client, is_root=False).walk(None)
 
 
 class _ModuleDirectory(Struct, frozen=True, kw_only=True):
@@ -69,38 +94,55 @@ class _ModuleDirectory(Struct, frozen=True, kw_only=True):
     key: str
     ancestors: frozenset[Path]
     """The directories of the calling modules, for cycle detection."""
+    read_input: InputReader | None = None
 
 
 class _ModuleWalker:
     def __init__(
-        self, root: Path, files: ModuleFiles, display_path: str, data_directory: str, client: Client | None
+        self,
+        root: Path,
+        files: ModuleFiles,
+        display_path: str,
+        data_directory: str,
+        client: Client | None,
+        *,
+        is_root: bool = True,
     ) -> None:
+        self._is_root = is_root
         self._root = root
         self._display_path = display_path
         self._files = files
         self._data_directory = root / (data_directory or DEFAULT_DATA_DIRECTORY)
         self._problems: dict[ReadingProblem, None] = {}
+        self._installed = self._read_manifest() if is_root else {}
         self._client = client or self._detect_client()
         self._other_files = False
         self._calls_by_directory: dict[Path, tuple[ModuleCall, ...] | None] = {}
+        self._files_by_directory: dict[Path, list[CallsFile]] = {}
+        self._includes: tuple[str, ...] = ()
 
-    def walk(self) -> ModuleListing:
-        installed = self._read_manifest()
-        if self._load_calls(self._root) is None:
+    def walk(self, read_input: InputReader | None) -> ModuleListing:
+        if self._load_calls(self._root) is None and self._is_root:
             self._report_problem(self._root, "no configuration files found")
         calls: list[ListedCall] = []
-        pending = [_ModuleDirectory(path=self._root, package=self._files.within, key="", ancestors=frozenset())]
+        pending = [
+            _ModuleDirectory(
+                path=self._root, package=self._files.within, key="", ancestors=frozenset(), read_input=read_input
+            )
+        ]
         while pending:
             directory = pending.pop()
             children = []
+            scope = ConstantScope(self._files_by_directory[directory.path], self._client, directory.read_input)
             for call in self._load_calls(directory.path) or ():
                 if len(calls) >= MAX_CALLS:
                     self._report_problem(self._root, f"the configuration exceeds the limit of {MAX_CALLS} module calls")
                     return self._build_listing(calls)
-                listed, child = self._inspect_call(call, directory, installed)
+                listed, child = self._inspect_call(call if call.test else scope.evaluate_call(call), directory)
                 calls.append(listed)
                 if child is not None and self._check_child(child, call):
-                    children.append(child)
+                    inputs = None if call.is_terragrunt else scope.bind_arguments(call.arguments)
+                    children.append(replace(child, read_input=inputs))
             pending += reversed(children)
         return self._build_listing(calls)
 
@@ -112,10 +154,11 @@ class _ModuleWalker:
             calls=tuple(calls),
             problems=problems,
             other_files=self._other_files,
+            includes=self._includes,
         )
 
     def _inspect_call(
-        self, call: ModuleCall, directory: _ModuleDirectory, installed: Mapping[str, InstalledModule]
+        self, call: ModuleCall, directory: _ModuleDirectory
     ) -> tuple[ListedCall, _ModuleDirectory | None]:
         """Return the listed call and its module directory, if known."""
         key = f"{directory.key}.{call.name}" if directory.key else call.name
@@ -136,7 +179,7 @@ class _ModuleWalker:
             path = self._files.resolve(directory.path / source.path)
             child = _ModuleDirectory(path=path, package=directory.package, key=key, ancestors=ancestors)
             return replace(listed, directory=self._format_path(path)), child
-        entry = installed.get(key)
+        entry = None if call.is_terragrunt else self._installed.get(key)
         if entry is None or not entry.directory:
             return replace(listed, installed=InstalledState.NOT_INSTALLED), None
         path = self._files.resolve(self._root / entry.directory)
@@ -180,13 +223,31 @@ class _ModuleWalker:
     def _load_calls(self, directory: Path) -> tuple[ModuleCall, ...] | None:
         """Return a directory's calls (cached), or None if it has no configuration."""
         if directory not in self._calls_by_directory:
-            files = list(self._read_files(directory, tests=directory == self._root))
-            if directory == self._root:
+            is_root = self._is_root and directory == self._root
+            files = list(self._read_files(directory, tests=is_root))
+            if is_root:
                 files += self._read_files(directory / TESTS, tests=True, only_tests=True)
-            self._calls_by_directory[directory] = (
-                extract_module_calls(file for file in files if file is not None) if files else None
-            )
+            self._files_by_directory[directory] = [file for file in files if file is not None]
+            calls = extract_module_calls(self._files_by_directory[directory])
+            is_unit = is_root and any(self._files.exists(directory / name) for name in TERRAGRUNT_FILES)
+            if is_unit:
+                calls += tuple(
+                    dataclasses.replace(call, path=self._format_path(Path(call.file)))
+                    for call in self._read_unit_calls()
+                )
+            self._calls_by_directory[directory] = calls if files or is_unit else None
         return self._calls_by_directory[directory]
+
+    def _read_unit_calls(self) -> Iterator[ModuleCall]:
+        for name in UNSUPPORTED_FILES:
+            if self._files.exists(self._root / name):
+                yield build_unchecked_call(self._root / name, f"Lockwarden does not read {name}")
+        if self._files.exists(self._root / UNIT_FILE):
+            unit = read_terragrunt_unit(self._root, self._files)
+            self._includes = tuple(map(str, unit.includes))
+            if call := build_unit_call(unit, self._root, self._files.exists):
+                yield call
+            yield from iter_generated_calls(unit)
 
     def _read_files(self, directory: Path, *, tests: bool, only_tests: bool = False) -> Iterator[CallsFile | None]:
         """Yield a directory's configuration files, with None for each unreadable one."""
@@ -247,10 +308,14 @@ class _ModuleWalker:
             return False  # reported when the directory is read
 
     def _detect_client(self) -> Client:
-        """Detect the client from the lock file, defaulting to OpenTofu."""
+        """Detect the client from the lock file, or else from the installed modules, defaulting to OpenTofu."""
         path = self._root / LOCK_FILE_NAME
         if not self._files.exists(path):
-            return Client.OPENTOFU
+            hosts = {module.source.partition("/")[0] for module in self._installed.values()}
+            return next(
+                (client for client in (Client.OPENTOFU, Client.TERRAFORM) if client.default_registry in hosts),
+                Client.OPENTOFU,
+            )
         try:
             return detect_lock_file_client((self._files.read(path) or b"").decode(errors="replace"))
         except UnreadableProblem:

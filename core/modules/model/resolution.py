@@ -55,6 +55,12 @@ class Resolved(Struct, frozen=True, kw_only=True):
     """An immutable form of the source. May contain secrets. Empty if it is already immutable or cannot be pinned."""
     location: PackageLocation | None = None
     """None if the source was not queried. May contain secrets."""
+    version: str = ""
+    """The selected version of a registry module."""
+    subdirectory: str = ""
+    """The module's directory in the package, if the registry specifies one."""
+    upgraded_from: str = ""
+    """An older version that still resolves to the locked revision. Empty if none is known."""
 
 
 class Unresolved(Struct, frozen=True, kw_only=True):

@@ -16,7 +16,9 @@ _BLOCKING_CODES: Final = frozenset(
     {ProblemCode.MODULE_SECRET, ProblemCode.MODULE_MISSING, ProblemCode.MODULE_OTHER_SOURCE, ProblemCode.MODULE_ABSENT}
 )
 """Findings that accepting the module would not fix."""
-_INDIVIDUAL_REVIEW_CODES: Final = frozenset({ProblemCode.MODULE_MOVED, ProblemCode.MODULE_CHANGED})
+_INDIVIDUAL_REVIEW_CODES: Final = frozenset(
+    {ProblemCode.MODULE_MOVED, ProblemCode.MODULE_UPGRADED, ProblemCode.MODULE_CHANGED}
+)
 _NOTHING_TO_LOCK: Final = "the module is not installed and its source could not be resolved"
 
 

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final, assert_never
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.modules.model.comparison import CopyComparison, CopyState
 from lockwarden.core.modules.model.installed import InstalledState
@@ -24,6 +25,11 @@ _REINSTALL_HINT: Final = "run `terraform init` or `tofu init` to reinstall the m
 _MOVED_HINT: Final = Hint(
     "find out why the source changed. To accept it, remove its entry from .lockwarden/modules.hcl and run "
     "`lockwarden modules --lock`",
+    Action.ACCEPT_MOVED_MODULE,
+)
+_UPGRADE_HINT: Final = Hint(
+    "review the release with `lockwarden modules --diff`. To accept it, remove its entry from .lockwarden/modules.hcl, "
+    "then run `get -update` with Terraform or OpenTofu, and `lockwarden modules --lock`",
     Action.ACCEPT_MOVED_MODULE,
 )
 _RELOCKED_HINT: Final = Hint(
@@ -57,6 +63,23 @@ def _iter_findings(listed: ListedCall) -> Iterator[ModuleFinding]:
             severity=Severity.ERROR if failure.absent else Severity.WARNING,
             message=f"cannot resolve the module source: {failure.reason}",
             hint=failure.hint,
+        )
+    if listed.call.variables:
+        names = ", ".join(f"var.{name}" for name in sorted(listed.call.variables))
+        yield ModuleFinding(
+            code=ProblemCode.MODULE_UNKNOWN,
+            severity=Severity.NOTE,
+            message=f"values passed with `-var` or `-var-file` were not checked for {names}",
+            hint="use a local value if the module must be the same in every run",
+        )
+    if listed.download_failure:
+        yield ModuleFinding(
+            code=ProblemCode.MODULE_UNRESOLVED,
+            severity=Severity.WARNING,
+            message=f"the module's nested calls were not checked: {listed.download_failure}",
+            hint="check access to the source"
+            if listed.call.is_terragrunt
+            else "check access to the source, or install the module first with `terraform get` or `tofu get`",
         )
     if listed.lock_change is not None:
         yield _check_lock_change(listed, listed.lock_change)
@@ -126,14 +149,24 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
             )
         return
     relocked = change is not None and change.kind is LockChangeKind.RELOCKED and not change.is_trusted
-    if not relocked and isinstance(resolution, Resolved) and entry.revision and resolution.revision != entry.revision:
+    revision = resolution.revision if isinstance(resolution, Resolved) else entry.revision
+    is_outdated = not relocked and entry.revision not in {"", revision}
+    if is_outdated and listed.upgrade:
+        yield ModuleFinding(
+            code=ProblemCode.MODULE_UPGRADED,
+            severity=Severity.ERROR,
+            message=f"a fresh `init` would upgrade the module to a release that is not locked: {listed.upgrade}",
+            hint=_UPGRADE_HINT,
+        )
+    elif is_outdated:
         yield ModuleFinding(
             code=ProblemCode.MODULE_MOVED,
             severity=Severity.ERROR,
-            message=f"the module source has moved: locked at {entry.revision}, now resolves to {resolution.revision}",
+            message=f"the module source has moved: locked at {entry.revision}, now resolves to {revision}",
             hint=_MOVED_HINT,
         )
-    if comparison.differences:
+    # A newer release is expected to differ from the locked files.
+    if comparison.differences and not (is_outdated and listed.upgrade and not _has_old_release(listed)):
         yield ModuleFinding(
             code=ProblemCode.MODULE_CHANGED,
             severity=Severity.ERROR,
@@ -153,11 +186,22 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
         )
 
 
+def _has_old_release(listed: ListedCall) -> bool:
+    return isinstance(listed.resolution, Resolved) and listed.version == listed.resolution.upgraded_from
+
+
 def _check_lock_change(listed: ListedCall, change: LockChange) -> ModuleFinding:
     """Check a changed lock entry against the source's current revision."""
     current_revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
     if change.kind is LockChangeKind.ADDED:
         return _check_added_entry(change.entry.revision, current_revision, listed.locked_files)
+    if listed.new_entry is not None:
+        finding = _check_added_entry(change.entry.revision, current_revision, listed.locked_files)
+        if finding.severity is not Severity.NOTE:
+            return finding
+        return replace(
+            finding, code=ProblemCode.MODULE_UPGRADED, message=f"this change upgrades the module: {listed.upgrade}"
+        )
     severity = Severity.NOTE if change.is_trusted else Severity.ERROR
     if change.kind is LockChangeKind.REMOVED:
         return ModuleFinding(

@@ -40,5 +40,9 @@ def find_pin_blocker(listed: ListedCall) -> str:
     if not resolution.pinned:
         return "this source has no immutable form"
     if listed.call.span is None:
-        return "`source` is not a literal string"
+        return (
+            "edit the Terragrunt `source` by hand. `lockwarden modules --resolve` shows the pinned form"
+            if listed.call.is_terragrunt
+            else "`source` is not a literal string"
+        )
     return ""

@@ -86,7 +86,7 @@ def iter_call_findings(listed: ListedCall) -> Iterator[LocatedModuleFinding]:
     source = redact_source(call.source) if call.source else ""
     # Rebuilt from the redacted address, because the line in the file may contain credentials.
     attribute = '"source":' if call.path.endswith(".json") else "source ="
-    source_line = f'  {attribute} "{source}"' if source else ""
+    source_line = f'  {attribute} "{source}"' if source and not call.is_indirect else ""
     for module_finding in collect_call_findings(listed):
         finding = _convert_finding(module_finding, call.line, f"source {source}" if source else "", source_line)
         yield LocatedModuleFinding(path=call.path, finding=finding, name=format_call_name(listed), source=source)

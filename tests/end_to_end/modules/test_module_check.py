@@ -86,7 +86,8 @@ def test_a_tag_that_moves_is_a_finding_with_both_revisions_in_every_form_of_the_
 def test_without_an_answer_nothing_is_settled_and_offline_nobody_is_asked(sources: Sources, tree: PullRequest) -> None:
     sources.down = True
     open_ones = {"oci": ["module-unresolved"], "git": ["module-unresolved"]}
-    assert codes(checked(tree, expected=3)) == open_ones
+    unread = {"digest": ["module-unresolved"], "commit": ["module-unresolved"]}  # their nested calls
+    assert codes(checked(tree, expected=3)) == open_ones | unread
     sources.server.journal.clear()
     done = checked(tree, "--offline", "--base=HEAD", expected=3)
     assert codes(done) == open_ones

@@ -12,7 +12,18 @@ from typing import Any
 
 import pytest
 from builders.schema import violations
-from end_to_end.checked_modules import GIT, LOCK, OCI, Repository, Sources, checked, codes, installed, tree_on
+from end_to_end.checked_modules import (
+    GIT,
+    LOCK,
+    OCI,
+    Repository,
+    Sources,
+    checked,
+    codes,
+    edit_locked_files,
+    installed,
+    tree_on,
+)
 from end_to_end.module_packages import HOST, call, zipped
 from end_to_end.pull_requests import PullRequest
 from servers.https import HttpsServer
@@ -180,17 +191,16 @@ def test_modules_of_registries_and_behind_pages_are_held_against_what_they_lead_
         assert each["comparison"]["state"] == "different", each["key"]
         assert each["comparison"]["differences"] == [f"{named} was modified"]
 
-    # What a change writes into the module lock is held against the packages, whatever is installed.
-    tree.lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
-    told = checked(tree, "--base=main", expected=1)
-    assert codes(told) == {key: ["module-lock-false"] for key in LED}
+    tree.lockwarden.run("modules", "--lock", folder=tree.folder, expected=3)
+    assert not (tree.folder / LOCK).exists()
     for key, (_, _, below) in LED.items():
         text = "# child\n" if below or key == "below" else "# main\n"
         (modules / key / below / "main.tf").write_text(text)
-    (tree.folder / LOCK).unlink()
     tree.lockwarden.run("modules", "--lock", folder=tree.folder, expected=0)
     told = checked(tree, "--base=main", expected=0)
     assert codes(told) == {key: ["module-lock-added"] for key in LED}
+    edit_locked_files(tree.folder, lambda entry: dict(entry.files) | {"main.tf": "0" * 64})
+    assert codes(checked(tree, "--base=main", expected=1)) == {key: ["module-lock-false"] for key in LED}
 
 
 def test_a_sub_directory_that_is_a_link_out_of_the_package_is_not_read(

@@ -56,7 +56,7 @@ def test_a_tag_that_moves_and_a_byte_that_changes_are_found_and_named(
     https_server: HttpsServer, lockwarden: Lockwarden, root: Path
 ) -> None:
     shelf = Shelf()
-    first = module(shelf, ZIP, tag="1.0.0")
+    first = module(shelf, zipped({"main.tf": b"# main\n", ".hidden": b"hidden\n"}), tag="1.0.0")
     serve(https_server, shelf)
     done = run(lockwarden, root, "--lock", expected=0)
     lock = root / ".lockwarden" / "modules.hcl"

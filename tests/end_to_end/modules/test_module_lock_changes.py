@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import shutil
 from pathlib import Path
 
@@ -15,6 +16,7 @@ from end_to_end.checked_modules import (
     Sources,
     checked,
     codes,
+    edit_locked_files,
     installed,
     tree_on,
 )
@@ -103,7 +105,8 @@ def test_an_entry_that_a_change_adds_is_checked_and_never_believed(
 
     # Files that are not the package's, which the change installs as well.
     installed(tree.folder, {"new": source}, {"new": {"main.tf": "# evil\n"}})
-    relock(tree)
+    forged = {"main.tf": hashlib.sha256(b"# evil\n").hexdigest()}
+    edit_locked_files(tree.folder, lambda entry: forged if entry.source == source else dict(entry.files))
     done = checked(tree, "--base=HEAD", expected=1)
     assert codes(done) == {"new": ["module-lock-false"]}
     shutil.rmtree(tree.folder / ".terraform")

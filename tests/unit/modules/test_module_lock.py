@@ -38,7 +38,7 @@ def test_what_is_written_is_what_is_read() -> None:
     )
     data = update_module_lock(ModuleLock(), [ENTRY, odd])
     lock = read_module_lock(data)
-    assert data.startswith(b"# What the sources")
+    assert data.startswith(b"# This file records")
     assert [(module.source, module.version, module.files) for module in lock.modules] == [
         (module.source, module.version, module.files) for module in (ENTRY, odd)
     ]
@@ -71,7 +71,7 @@ GOOD = update_module_lock(ModuleLock(), [ENTRY]).decode()
         ("2026-11-28T05:00:00Z", "yesterday", "“yesterday”"),
         ("  by ", "  boy ", "“boy”"),
         ("  at ", "  by ", "already set"),
-        ("module ", "modul ", "“modul”"),
+        ('module "', 'modul "', "“modul”"),
         (GOOD, GOOD + GOOD, "duplicate"),
         (GOOD, "x" * (MAX_BYTES + 1), "larger than the limit"),
         (GOOD, "x {}\n" * 200, "stopped after"),

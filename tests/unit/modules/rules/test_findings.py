@@ -241,3 +241,26 @@ def test_places_can_be_told_from_elsewhere() -> None:
     assert found.listings[0].calls[0].call.path == "infra/main.tf"
     assert found.listings[0].problems[0].path == "infra/a.tf"
     assert found.locks[0].path == "infra/.lockwarden/modules.hcl"
+
+
+def test_unread_nested_calls_make_the_check_incomplete() -> None:
+    call = replace(PLAIN, download_failure="timeout")
+    assert (call.new_entry, call.upgrade) == (None, "")
+    assert listing(replace(call, installed=InstalledState.NOT_INSTALLED)).not_installed == 1
+    assert compute_module_exit_code([listing(call)]) is ExitCode.INCOMPLETE
+
+
+def test_upgrade_is_an_error_until_a_verified_change_locks_it() -> None:
+    def summarize(call: ListedCall) -> list[str]:
+        return [f"{finding.severity} {finding.code}" for finding in collect_module_findings(call)]
+
+    old = LockedModule(source="acme/vpc/aws", revision="a" * 40, by="Ada", at=datetime(2026, 1, 1, tzinfo=UTC))
+    new = replace(old, revision="b" * 40)
+    resolution = Resolved(revision=new.revision, description="", version="1.1.0", upgraded_from="1.0.0")
+    call = replace(PLAIN, resolution=resolution, lock_comparison=LockComparison(entry=old, differences=("main.tf",)))
+    assert summarize(replace(call, version="1.1.0")) == ["error module-upgraded"]
+    assert summarize(replace(call, version="1.0.0")) == ["error module-upgraded", "error module-changed"]
+    change = LockChange(kind=LockChangeKind.RELOCKED, before=old, after=new)
+    call = replace(call, lock_change=change, lock_comparison=LockComparison(entry=new))
+    assert summarize(call) == ["note module-upgraded"]
+    assert summarize(replace(call, locked_files=LockedFilesStatus.MISMATCH)) == ["error module-lock-false"]

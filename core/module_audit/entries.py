@@ -1,0 +1,99 @@
+"""Build module lock entries whose files belong to their revision."""
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.git.identity import read_git_identity
+from lockwarden.core.module_audit.compare import read_installed_commit
+from lockwarden.core.module_audit.lock_store import LoadedModuleLock, hash_installed_files
+from lockwarden.core.module_audit.trees import PackageTrees, open_package_trees
+from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
+from lockwarden.core.modules.model.lock_changes import identify_module_source
+from lockwarden.core.modules.model.module_lock import LockedModule, describe_file_differences
+from lockwarden.core.modules.model.pinning import Pinning
+from lockwarden.core.modules.model.resolution import Resolved, Unresolved
+from lockwarden.core.modules.rules.acceptance import find_lock_blocker
+
+_UNKNOWN_AUTHOR: Final = "unknown"
+
+
+class NewEntries(Struct, frozen=True, kw_only=True):
+    """Entries for a module lock, and the calls skipped with their reasons."""
+
+    entries: tuple[LockedModule, ...]
+    skipped: tuple[tuple[ListedCall, str], ...]
+
+
+async def build_lock_entries(
+    calls: Sequence[tuple[ListedCall, ModuleListing]], lock: LoadedModuleLock, options: AuditOptions, runtime: Runtime
+) -> NewEntries:
+    """Build one entry per source. A source that is installed anywhere is only locked from an installed copy."""
+    author = await asyncio.to_thread(read_git_identity, lock.path.parent.parent, runtime.environ) or _UNKNOWN_AUTHOR
+    installed = {(listed.call.source, listed.call.version) for listed, _ in calls if listed.package}
+    entries: dict[tuple[str, str], LockedModule] = {}
+    skipped: list[tuple[ListedCall, str]] = []
+    async with open_package_trees(options, runtime) as trees:
+        for listed, listing in calls:
+            key = (listed.call.source, listed.call.version)
+            if key in entries or (key in installed and not listed.package):
+                continue
+            revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
+            files = await _select_files(listed, listing, revision, trees)
+            if isinstance(files, str):
+                skipped.append((listed, files))
+                continue
+            entries[key] = LockedModule(
+                source=key[0],
+                version=key[1],
+                revision=revision,
+                files=tuple(sorted(files.items())),
+                by=author,
+                at=runtime.now(),
+            )
+    return NewEntries(entries=tuple(entries.values()), skipped=tuple(skipped))
+
+
+async def _select_files(
+    listed: ListedCall, listing: ModuleListing, revision: str, trees: PackageTrees
+) -> Mapping[str, str] | str:
+    """Return the file digests to record, or the reason that the call cannot be locked."""
+    installed = await asyncio.to_thread(hash_installed_files, listed)
+    if reason := find_lock_blocker(listed, installed, revision):
+        return reason
+    if not isinstance(installed, Mapping):
+        return {}
+    comparison = listed.lock_comparison
+    if comparison and comparison.differences and comparison.entry and comparison.entry.revision == revision:
+        return installed  # the user is accepting local edits in the TUI
+    package = await trees.fetch(listed, listing, revision, contents=False)
+    if isinstance(package, Unresolved):
+        files, commit = await asyncio.to_thread(_find_first_copy, listed, listing, installed)
+        if revision in {"", commit} or listed.classification.pinning is Pinning.IMMUTABLE:
+            return files
+        return f"cannot confirm that the installed files belong to {revision}: {package.reason}"
+    if differences := describe_file_differences(package.digests, installed):
+        return (
+            f"the installed files differ from the source's current revision ({'; '.join(differences)}). "
+            f"Run `{listing.client.command} get -update` and review the module again"
+        )
+    return package.digests
+
+
+def _find_first_copy(
+    listed: ListedCall, listing: ModuleListing, installed: Mapping[str, str]
+) -> tuple[Mapping[str, str], str]:
+    """Return the files and commit of the copy that `init` downloaded. Later copies lack dotfiles and `.git`."""
+    identity = identify_module_source(listed.call.source, listed.call.version)
+    copies = [(installed, "")]
+    for other in listing.calls:
+        if other.package and identify_module_source(other.call.source, other.call.version) == identity:
+            files = hash_installed_files(other)
+            if isinstance(files, Mapping) and not describe_file_differences(files, installed):
+                copies.append((files, read_installed_commit(Path(other.package))))
+    return max(copies, key=lambda copy: (len(copy[0]), copy[1]))

@@ -1,0 +1,65 @@
+"""Represent the `source` of a Terragrunt unit as a module call."""
+
+import os
+import re
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import Final
+
+from lockwarden.core.modules.model.calls import ModuleCall
+from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
+from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, TerragruntUnit
+from lockwarden.core.values.errors import ModuleSourceError
+
+UNSUPPORTED_FILES: Final = ("terragrunt.hcl.json", "terragrunt.stack.hcl")
+TERRAGRUNT_FILES: Final = (UNIT_FILE, *UNSUPPORTED_FILES)
+_MODULE_BLOCK: Final = re.compile(r'^[ \t]*module[ \t]+["\w]', re.MULTILINE)
+_REGISTRY: Final = re.compile(r"tfr:///?(?P<address>[^?]+)(?:\?version=(?P<version>[^&%]+))?")
+
+
+def build_unchecked_call(file: Path, reason: str, line: int = 1) -> ModuleCall:
+    return ModuleCall(
+        name="terragrunt",
+        path=str(file),
+        file=str(file),
+        line=line,
+        source_unknown=reason,
+        is_terragrunt=True,
+        is_indirect=True,
+    )
+
+
+def build_unit_call(unit: TerragruntUnit, directory: Path, exists: Callable[[Path], bool]) -> ModuleCall | None:
+    """Return the unit's source in `module` block syntax, or None if it has no source."""
+    source = unit.source
+    if unit.gaps and (source is None or source.path != directory / UNIT_FILE):
+        return build_unchecked_call(directory / UNIT_FILE, unit.gaps[0])
+    if source is None:
+        return None
+    unknown = build_unchecked_call(source.path, "the Terragrunt `source` could not be evaluated", source.line)
+    if not source.value:
+        return unknown
+    call = replace(unknown, source=source.value, source_unknown="")
+    if match := _REGISTRY.fullmatch(source.value):
+        return replace(call, source=match["address"], version=match["version"] or "", versioned=True)
+    local = source.find_local_directory(directory)
+    if local is None:
+        with suppress(ModuleSourceError):
+            if isinstance(parse_module_source(source.value), RemoteSource):
+                return call
+        local = directory / source.value  # Terragrunt does not require `./`.
+        if not exists(local):
+            return replace(unknown, source_unknown="the Terragrunt `source` has an unsupported format")
+    path = os.path.relpath(local, directory)
+    return None if path == "." else replace(call, source=path if path.startswith("../") else f"./{path}")
+
+
+def iter_generated_calls(unit: TerragruntUnit) -> Iterator[ModuleCall]:
+    """Yield an unchecked call for each `generate` block that is known to contain a module block."""
+    for file in unit.generated:
+        if _MODULE_BLOCK.search(file.contents or ""):
+            yield build_unchecked_call(
+                file.path, "module calls in a Terragrunt `generate` block are not read", file.line
+            )
