@@ -46,7 +46,7 @@ class EvidenceJson(Struct, frozen=True, kw_only=True):
     """The fingerprint of the SSH signing key. Empty if the bundle is unsigned."""
     doubt: str
     """Why the bundle is not trusted. Empty if it is."""
-    live_sources: tuple[str, ...] = ()
+    live_sources: list[str]
     """IDs of the sources that were queried and checked against the bundle."""
 
     @classmethod
@@ -60,5 +60,5 @@ class EvidenceJson(Struct, frozen=True, kw_only=True):
             signer=recorded.signer,
             fingerprint=recorded.fingerprint,
             doubt=recorded.doubt,
-            live_sources=recorded.live_sources,
+            live_sources=list(recorded.live_sources),
         )

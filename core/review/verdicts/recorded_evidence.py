@@ -25,6 +25,7 @@ from lockwarden.core.evidence.source_answers import (
 )
 from lockwarden.core.policy.model import OtherKey, Policy
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
+from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
@@ -72,8 +73,13 @@ def restrict_untrusted_bundle(audit: Audit, policy: Policy, now: datetime) -> Au
     return replace(audit, source_answers=(*results, *_report_missing_origin(audit, recorded)))
 
 
-def _restore_packages(result: SourceResult, live: Iterable[SourceResult]) -> SourceResult:
-    """Replace discarded packages with the live mirrors' copies whose checksums a pinned key signed."""
+def _restore_packages(result: SourceResult, live: Collection[SourceResult]) -> SourceResult:
+    """Replace discarded packages with the live mirrors' copies whose checksums a pinned key signed.
+
+    Platforms that no live mirror has are left out. They matter only if a locked hash remains unchecked.
+    """
+    if not live:
+        return result
     signed = {
         (hash_, observation.platform)
         for hash_, observation in result.observations
@@ -85,7 +91,24 @@ def _restore_packages(result: SourceResult, live: Iterable[SourceResult]) -> Sou
         for package in mirror.packages
         if (package.zh, package.platform) in signed
     }
-    return replace(result, packages=tuple(copies.get(package.platform, package) for package in result.packages))
+    recomputed = {(hash_, copy.zh, copy.platform) for copy in copies.values() for hash_ in copy.hashes}
+    mirrored = {platform for mirror in live for platform in mirror.platforms or ()}
+
+    def restore(hash_: Hash, observation: Observation) -> Observation:
+        if (
+            isinstance(observation, ComputedLocally)
+            and (hash_, observation.package_zh, observation.platform) in recomputed
+        ):
+            return replace(observation, refused="")
+        return observation
+
+    return replace(
+        result,
+        observations=tuple((hash_, restore(hash_, observation)) for hash_, observation in result.observations),
+        packages=tuple(
+            copies.get(package.platform, package) for package in result.packages if package.platform in mirrored
+        ),
+    )
 
 
 def _report_missing_origin(audit: Audit, recorded: RecordedEvidence) -> Iterator[SourceResult]:

@@ -1,12 +1,16 @@
 """Verdicts and findings when a mirror is queried without the origin."""
 
+from datetime import timedelta
+
 import pytest
 from builders.audits import (
     COSIGN_KEY,
+    DARWIN,
     FINGERPRINT,
     LINUX,
     MIRROR,
     ORIGIN,
+    SIGNED_AT,
     answer,
     audit,
     computed,
@@ -16,10 +20,12 @@ from builders.audits import (
     signed_otherwise,
     zh,
 )
+from builders.policies import key as gpg_key
 from builders.policies import mirror, policy, requirement, signed_by
 from builders.reviews import entry
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind, SourceResult
 from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule
 from lockwarden.core.review.context import ReviewContext
@@ -109,3 +115,20 @@ def test_pinned_cosign_key_warns_unless_it_signed_or_is_required() -> None:
     assert list_codes(pinned, unsigned) == ["signer-not-enforced", "mirror-only"]
     assert list_codes(another_key, signed) == ["signer-not-enforced", "mirror-only"]
     assert list_codes(required, unsigned) == ["signature-required", "mirror-only"]
+
+
+@pytest.mark.parametrize(("locked", "exit_code"), [("linux_amd64", 0), ("darwin_arm64", 3)])
+def test_unsigned_bundle_confirms_only_what_the_live_mirror_serves(locked: str, exit_code: int) -> None:
+    archive, content = zh("linux_amd64"), h1("linux_amd64")
+    live = replace(
+        SERVED,
+        observations=((content, computed(LINUX, source=MIRROR, package_zh=archive)),),
+        packages=(package(LINUX, zh=archive, h1=content),),
+    )
+    bundle = RecordedEvidence(digest="", made=SIGNED_AT, age=timedelta(), tool="", live_sources=(MIRROR.id,))
+    replayed = replace(audit(signed_by(FINGERPRINT, downloaded=[LINUX, DARWIN]), live), recorded=bundle)
+    context = ReviewContext(policy=policy(gpg_key()))
+    review = review_provider(
+        entry(h1(locked)), replayed, settings=ClientSettings(), platforms=frozenset({LINUX}), context=context
+    )
+    assert review.exit_code == exit_code
