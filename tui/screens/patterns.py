@@ -17,6 +17,12 @@ from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.widgets.picker import Picker
 
 
+class _PatternPicker(Picker):
+    """Enter continues, as in the other forms. Space toggles a choice."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "screen.preview", "Preview", show=False)]
+
+
 class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
     """Returns the selected patterns, or an empty tuple if cancelled."""
 
@@ -25,6 +31,7 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("patterns", show=False),
         Binding("escape", "answer(False)", "Back", id="patterns.back", tooltip="Go back without changing the policy"),
+        Binding("y", "preview", "Preview", show=False, id="patterns.preview"),
         Binding("left", "app.focus_previous", "Previous", show=False, id="patterns.previous"),
         Binding("right", "app.focus_next", "Next", show=False, id="patterns.next"),
     ]
@@ -49,11 +56,11 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
             yield Static(render_plain(self._title, "bold"), markup=False)
             if self._warning:
                 yield Static(render_plain(self._warning, "$text-error"), markup=False)
-            yield Picker(id="patterns", single=False)
+            yield _PatternPicker(id="patterns", single=False)
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
-                yield Button("Cancel", id="cancel")
-                yield Button("Preview", id="look")
+                yield Button("Cancel (esc)", id="cancel")
+                yield Button("Preview (y)", id="look")
 
     def on_mount(self) -> None:
         self._draw()
@@ -78,6 +85,10 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
     @on(Button.Pressed)
     def _handle_button(self, event: Button.Pressed) -> None:
         self.action_answer(event.button.id == "look")
+
+    def action_preview(self) -> None:
+        if self._selected:
+            self.action_answer(True)
 
     def action_answer(self, confirmed: bool) -> None:
         self.dismiss(

@@ -251,7 +251,7 @@ class SourcesScreen(BaseScreen):
         elif self._has_changes:
             text = "You changed sources or platforms but have not re-run the audit."
             self.app.push_screen(
-                ChoiceScreen("Apply your changes?", text, (_RERUN, _DISCARD), cancel_label="Keep editing"),
+                ChoiceScreen("Discard your changes?", text, (_RERUN, _DISCARD), cancel_label="Keep editing"),
                 self._handle_close_choice,
             )
         else:

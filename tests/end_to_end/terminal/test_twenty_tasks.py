@@ -58,7 +58,7 @@ TASKS: Final = (
     task("of acme/gauge", "1 decision unsaved"),
     task("undone: drop"),
     task("accepted ", "hashes for"),
-    task("Your decisions add", back=("esc",)),
+    task("2 providers changed", "Your unsaved decisions", back=("esc",)),
     task("wrote ", w="Writing adds"),
     task("reverted the lock file", z="Reverts the last write", back=("z",)),
     task("wrote approvals.hcl", R="Record an approval", enter2="Adds one approval"),
@@ -163,7 +163,7 @@ def test_every_task_is_done_by_its_keys(tmux: Tmux, repository: Path, size: tupl
     window = shell(tmux, size, tmp_path, environment)
     window.write("lockwarden demo")
     window.press("Enter")
-    window.wait_for("11/11 providers", "line 33")
+    window.wait_for("11/11 providers", "1.7.2 → 1.8.0", "different signing key", "lost darwin_amd64")
     *in_the_demo, in_the_repository = zip(rows(), TASKS, strict=True)
     for cells, done in in_the_demo:
         walk(window, cells[1], done)

@@ -72,3 +72,14 @@ def test_file_list_opens_on_the_modified_files(tmp_path: Path) -> None:
         await driver.until_shown("5 providers changed")
 
     drive(build_app(tmp_path, "prod", "dev"), scenario)
+
+
+def test_y_and_enter_continue_from_the_key_dialog() -> None:
+    async def scenario(driver: Driver) -> None:
+        await driver.press("K")
+        for key in ("y", "enter"):
+            await driver.press("t", key)
+            await driver.until_shown("Write (y)")
+            await driver.press("escape")
+
+    drive(change_app(), scenario, size=(80, 24))
