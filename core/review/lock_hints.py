@@ -17,8 +17,6 @@ _LOCK_ACTIONS: Final = frozenset(
         Action.LOCK_HASHES,
         Action.LOCK_PLATFORM,
         Action.LOCK_PLATFORMS,
-        Action.LOCK_REMOVED_PLATFORMS,
-        Action.LOCK_SWAPPED_PLATFORMS,
         Action.REPLACE_HASHES,
         Action.REVIEW_AND_LOCK,
     }
