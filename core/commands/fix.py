@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import build_review
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.runner import open_audit_runner
@@ -59,8 +59,8 @@ async def fix_lock_files(
 
     Raises InputError for an unusable policy or an unknown provider in `upgrade`, and ToolError if gpg is missing.
     """
-    finder = create_context_loader(options, runtime)
-    targets, unreadable, skipped = load_targets(paths, finder, recursive=recursive)
+    finder = create_checking_loader(replace(options, read_configuration=True), runtime)
+    targets, unreadable, skipped = load_targets(paths, finder, recursive=recursive, base=options.base)
     upgraded = match_providers(upgrade, targets) if targets else frozenset()
     groups: defaultdict[tuple[ClientSettings, tuple[SourceSpec, ...]], list[_Job]] = defaultdict(list)
     for target in targets:
@@ -132,8 +132,9 @@ async def _finish_file(job: _Job, releases: Releases, finder: ContextFinder, *, 
         if job.fixes:
             edited = write_entries(lock_file, [fix.after for fix in job.fixes], finder.second_reader)
             lock_file = finder.apply_client_rules(edited)
-            context = finder.load_context(lock_file)
             await releases.audit((entry, job.platforms) for entry in lock_file.moved)
+        if finder.configurations is not None:
+            context = finder.configurations.add_problems(lock_file, context)
         context = replace(context, problems=(*job.problems, *context.problems))
         review = build_review(
             lock_file, releases.audits, releases.settings, job.platforms, context, shared_evaluator=releases.evaluator

@@ -10,6 +10,7 @@ from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -24,12 +25,14 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     original: bytes | None
     """The content on disk, or None if the file is missing."""
     context: ReviewContext
+    client: Client
+    """The client whose registry applies to a `source` without a host."""
     requirements: ConfigurationRequirements
 
     @property
     def addresses(self) -> tuple[ProviderAddress, ...]:
         """The providers that are locked or required."""
-        required = self.requirements.group_by_provider(self.lock_file.client)
+        required = self.requirements.group_by_provider(self.client)
         return tuple(dict.fromkeys((*(entry.address for entry in self.lock_file.entries), *required)))
 
 

@@ -6,6 +6,8 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from lockwarden.core.fix.editing import normalise_constraints
 from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.git.paths import find_git_root
@@ -14,11 +16,12 @@ from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
 from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
+from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import InputError, LockFileError, LockFileInvalidError
 from lockwarden.core.values.severity import Severity
+from lockwarden.core.workspace.configuration_checks import ConfigurationChecker, infer_client
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory, read_lock_file_bytes
 from lockwarden.core.workspace.lock_files import (
@@ -27,49 +30,65 @@ from lockwarden.core.workspace.lock_files import (
     convert_lock_file_error,
     search_lock_files,
 )
+from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
 
 
 def load_targets(
-    paths: Sequence[str], finder: ContextFinder, *, recursive: bool
+    paths: Sequence[str], finder: ContextFinder, *, recursive: bool, base: str
 ) -> tuple[list[FixTarget], list[FileResult], tuple[SkippedPaths, ...]]:
     """Return the files to fix, the unusable files and notes on skipped paths. Raises InputError or ToolError."""
     search = search_lock_files(paths, finder, None, recursive=recursive)
     names = [name for name in search.present if isinstance(name, str)]
     errors = [error for error in search.present if isinstance(error, LockFileError)]
-    files: dict[str, Path] = {}
-    for name in names:
-        path = Path(name, LOCK_FILE_NAME) if is_directory(name) else Path(name)
-        files.setdefault(name if "\0" in name else os.path.realpath(path), path)
-    clients = _read_clients(files.values())
-    targets = []
-    for path in files.values():
+    files = [Path(name, LOCK_FILE_NAME) if is_directory(name) else Path(name) for name in names]
+    clients = _read_clients(files)
+    checker = finder.configurations
+    assert checker is not None  # noqa: S101 - `fix` always reads the configuration
+    finder = replace(finder, configurations=None)  # The files are checked after the fix.
+    by_real_path: dict[str, FixTarget] = {}
+
+    def load(path: Path) -> None:
         try:
-            targets.append(_load_target(path, finder, clients))
+            target = _load_target(path, finder, checker, clients, base)
         except LockFileError as error:
             errors.append(error)
+            return
+        # A file that several roots share through symlinks follows the configuration beside it.
+        if not path.is_symlink() or os.path.realpath(path) not in by_real_path:
+            by_real_path[os.path.realpath(path)] = target
+
+    for path in files:
+        load(path)
+    for root in tuple(find_unlocked_roots(paths, map(str, files), finder, checker)) if recursive else ():
+        if not root.is_ignored:
+            errors = [error for error in errors if Path(error.path) not in root.file.parents]  # The tree is not empty.
+            load(root.file.with_name(LOCK_FILE_NAME))
+    targets = list(by_real_path.values())
     check_hash_limit(LoadedLockFile(path="", lock_file=target.lock_file, problems=()) for target in targets)
     unusable = [FileResult(path=error.path, problems=convert_lock_file_error(error)) for error in errors]
     return targets, unusable, search.skipped
 
 
-def _load_target(path: Path, finder: ContextFinder, clients: set[Client]) -> FixTarget:
+def _load_target(
+    path: Path, finder: ContextFinder, checker: ConfigurationChecker, clients: set[Client], base: str
+) -> FixTarget:
     is_missing = path.name == LOCK_FILE_NAME and is_directory(str(path.parent)) and not os.path.lexists(path)
     data = original = None if is_missing else read_lock_file_bytes(path)
     directory = Path(os.path.realpath(path.parent))
     if data is None or not data.strip():
         data = render_lock_file((), client=finder.client or _choose_client(directory, finder, clients))
     lock_file = finder.apply_client_rules(_parse_leniently(data, path, finder))
-    requirements = read_requirements_from_disk(
-        directory, within=find_git_root(directory / "any") or directory, client=lock_file.client
-    )
+    client = finder.client or infer_client(lock_file)
+    requirements = checker.read(path.parent, client) if path.name == LOCK_FILE_NAME else NOTHING_REQUIRED
     if is_missing and not requirements.has_configuration:
         raise LockFileError(
             f"{path.parent} has no lock file and no configuration",
             path=str(path),
             hint="specify the directory of a root module, or use `--recursive`",
         )
-    context = finder.load_context(lock_file)
-    return FixTarget(lock_file=lock_file, original=original, context=context, requirements=requirements)
+    # A base revision supplies only the policy and approvals.
+    context = replace(finder.load_context(lock_file, base=base), sides=(), proposed=None)
+    return FixTarget(lock_file=lock_file, original=original, context=context, client=client, requirements=requirements)
 
 
 def _parse_leniently(data: bytes, path: Path, finder: ContextFinder) -> LockFile:

@@ -20,7 +20,7 @@ async def select_version(
     A locked version is kept if the configuration allows it, unless `upgrade` is set.
     """
     entry, requirements = target.lock_file.entry(address), target.requirements
-    known = requirements.group_by_provider(target.lock_file.client).get(address, ())
+    known = requirements.group_by_provider(target.client).get(address, ())
     constraints = requirements.get_constraints(address) if known else None
     if constraints is None:
         unused = not known and requirements.has_configuration and requirements.is_complete

@@ -46,7 +46,7 @@ class ConfigurationChecker:
         path = Path(lock_file.path)
         if path.name != LOCK_FILE_NAME:
             return context
-        client = self._client or _infer_client(lock_file)
+        client = self._client or infer_client(lock_file)
         required = self.read(path.parent, client)
         problems = tuple(check_configuration(lock_file, required, client, partial(format_path_from, path.parent)))
         if any(problem.code is ProblemCode.ENTRY_REMOVED for problem in context.problems):
@@ -63,7 +63,7 @@ def format_path_from(directory: Path, path: str) -> str:
     return os.path.normpath(directory / os.path.relpath(path, os.path.realpath(directory)))
 
 
-def _infer_client(lock_file: LockFile) -> Client:
+def infer_client(lock_file: LockFile) -> Client:
     """Use the file's own header, not the base's, so that a migration to the other client is not an error."""
     hosts = {entry.address.hostname.ascii for entry in lock_file.providers} & DEFAULT_REGISTRIES
     return client_named_in(lock_file.data) or (Client.TERRAFORM if hosts == {TERRAFORM_REGISTRY} else lock_file.client)

@@ -1,0 +1,270 @@
+"""`fix` repairs damaged entries and leaves evidence of tampering in place."""
+
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+from builders.versioned_releases import (
+    DARWIN,
+    LINUX,
+    LOCK_FILE,
+    PLATFORMS,
+    WINDOWS,
+    list_hashes,
+    make_key,
+    make_release,
+    render_configuration,
+    render_entry,
+    render_header,
+)
+from fakes.git_commands import git
+from servers.https import HttpsServer, of_world
+from servers.installed import Ended, Lockwarden
+
+from lockwarden.demo.keys import KeyMaker
+from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
+from lockwarden.demo.releases import Release, build_registry_sites
+from lockwarden.demo.world import Response, World
+
+ADDRESS = "registry.terraform.io/acme/widget"
+LOCKED = (LINUX, DARWIN)
+PLANTED_ZH, PLANTED_H1 = "zh:" + "f" * 64, "h1:" + "A" * 43 + "="
+UPGRADE = ("--upgrade", "widget")
+REMOTE_MODULE = 'module "vpc" {\n  source = "acme/vpc/aws"\n}\n'
+
+
+@pytest.fixture(scope="module")
+def releases(key_maker: KeyMaker) -> dict[str, Release]:
+    key, other = make_key(key_maker, "publisher"), make_key(key_maker, "stranger")
+    return {
+        "old": make_release(key_maker, key, ADDRESS, "1.0.0"),
+        "new": make_release(key_maker, key, ADDRESS, "1.1.0"),
+        "linux only": make_release(key_maker, key, ADDRESS, "1.1.0", platforms=[LINUX]),
+        "old, other key": make_release(key_maker, other, ADDRESS, "1.0.0"),
+        "new, other key": make_release(key_maker, other, ADDRESS, "1.1.0"),
+        "all replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=PLATFORMS),
+        "darwin replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[DARWIN]),
+        "windows replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[WINDOWS]),
+    }
+
+
+@dataclass
+class Project:
+    directory: Path
+    releases: dict[str, Release]
+    server: HttpsServer
+    lockwarden: Lockwarden
+
+    @property
+    def lock_file(self) -> Path:
+        return self.directory / LOCK_FILE
+
+    def publish(self, *names: str) -> World:
+        world = World.from_sites(build_registry_sites(tuple(self.releases[name] for name in names)))
+        self.server.serve(of_world(world))
+        return world
+
+    def require(self, constraint: str, extra: str = "") -> None:
+        (self.directory / "main.tf").write_text(render_configuration({"acme/widget": constraint}) + extra)
+
+    def render(self, name: str, *extra: str, constraints: str = "", platforms: Iterable[str] = LOCKED) -> str:
+        release = self.releases[name]
+        return render_header() + render_entry(release, [*list_hashes(release, platforms), *extra], constraints)
+
+    def commit(self) -> None:
+        git(self.directory, "init")
+        git(self.directory, "config", "user.name", "Test")
+        git(self.directory, "config", "user.email", "test@example.test")
+        git(self.directory, "add", ".")
+        git(self.directory, "commit", "-m", "Update")
+
+    def run(self, command: str, *arguments: str, expected: int = 0) -> Ended:
+        return self.lockwarden.run(command, "--platform", LINUX, *arguments, folder=self.directory, expected=expected)
+
+    def assert_fixed(self, text: str, *arguments: str) -> str:
+        output = self.run("fix", *arguments).out
+        assert self.lock_file.read_bytes().decode() == text
+        self.assert_unchanged(*arguments, expected=0)
+        return output
+
+    def assert_unchanged(self, *arguments: str, expected: int = 1) -> str:
+        before = self.lock_file.read_bytes()
+        output = self.run("fix", *arguments, expected=expected).out
+        assert self.lock_file.read_bytes() == before
+        return output
+
+
+@pytest.fixture
+def project(releases: dict[str, Release], https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path) -> Project:
+    project = Project(tmp_path / "project", releases, https_server, lockwarden)
+    project.directory.mkdir()
+    project.publish("old", "new")
+    project.require("")
+    project.lock_file.write_text(project.render("old"))
+    return project
+
+
+def drop_zh(text: str) -> str:
+    return "".join(line for line in text.splitlines(keepends=True) if '"zh:' not in line)
+
+
+def test_dry_run_prints_the_diff(project: Project) -> None:
+    assert '\n+  version = "1.1.0"\n' in project.assert_unchanged("--dry-run", *UPGRADE, expected=0)
+
+
+@pytest.mark.parametrize(("before", "after"), [("1.0.0", "1.1.0"), ("1.0.0", ""), ("", "1.1.0")])
+def test_upgrade_keeps_comments_and_line_endings(project: Project, before: str, after: str) -> None:
+    def annotate(text: str) -> str:
+        return text.replace("version     =", "version =").replace("{\n", "{\n  # Reviewed\n").replace("\n", "\r\n")
+
+    project.require(after)
+    project.lock_file.write_text(annotate(project.render("old", constraints=before)))
+    project.assert_fixed(annotate(project.render("new", constraints=after)), *UPGRADE)
+
+
+def test_constraints_that_the_client_rejects_are_normalised(project: Project) -> None:
+    project.require("", REMOTE_MODULE)
+    project.lock_file.write_text(project.render("old", constraints="<2,>= 1.0"))
+    project.assert_fixed(project.render("old", constraints=">= 1.0.0, < 2.0.0"))
+
+
+def test_surplus_hashes_are_removed_and_unchecked_ones_kept(project: Project) -> None:
+    project.lock_file.write_text(project.render("old", PLANTED_ZH, PLANTED_H1, "h9:future"))
+    project.commit()
+    project.assert_unchanged("--offline", expected=3)
+    output = project.run("fix", expected=3).out
+    assert project.lock_file.read_text() == project.render("old", "h9:future")
+    assert f"{PLANTED_ZH} (disowned" in output
+    assert f"{PLANTED_H1} (unexplained" in output
+
+
+@pytest.mark.parametrize("h1_only", [False, True])
+def test_hashes_of_another_version_are_replaced(project: Project, h1_only: bool) -> None:
+    text = project.render("old").replace('"1.0.0"', '"1.1.0"')
+    project.lock_file.write_text(drop_zh(text) if h1_only else text)
+    project.assert_fixed(project.render("new"))
+
+
+@pytest.mark.parametrize("arguments", [(), UPGRADE])
+@pytest.mark.parametrize("name", ["all replaced", "darwin replaced", "windows replaced"])
+def test_replaced_release_is_left_alone(project: Project, name: str, arguments: tuple[str, ...]) -> None:
+    project.publish(name, "new")
+    assert "fix-refused" in project.assert_unchanged(*arguments)
+
+
+def test_replaced_release_is_left_alone_without_zh(project: Project) -> None:
+    project.lock_file.write_text(drop_zh(project.render("old")))
+    project.publish("darwin replaced", "new")
+    assert "fix-refused" in project.assert_unchanged()
+
+
+@pytest.mark.parametrize("witness", ["git", "cache"])
+def test_replacement_is_found_after_its_hashes_were_added(project: Project, witness: str) -> None:
+    if witness == "git":
+        project.commit()
+    else:
+        project.run("fix")
+    project.publish("darwin replaced", "new")
+    project.lock_file.write_text(project.render("old", *list_hashes(project.releases["darwin replaced"], LOCKED)))
+    assert "fix-refused" in project.assert_unchanged()
+
+
+def test_new_signer_must_be_pinned(project: Project) -> None:
+    project.publish("old", "new, other key")
+    assert "fix-refused" in project.assert_unchanged(*UPGRADE)
+    old, new = (
+        f'signing_key "{project.releases[name].offered[0].fingerprint}" {{\n  providers = ["*/*/*"]\n}}\n'
+        for name in ("old", "new, other key")
+    )
+    (project.directory / ".lockwarden.hcl").write_text(old)
+    assert "fix-refused" in project.assert_unchanged(*UPGRADE)
+    (project.directory / ".lockwarden.hcl").write_text(old + new)
+    project.assert_fixed(project.render("new"), *UPGRADE)
+
+
+def test_signer_change_at_the_same_version_is_refused_on_every_run(project: Project) -> None:
+    project.run("fix")
+    project.publish("old, other key", "new, other key")
+    for _ in range(2):
+        assert "fix-refused" in project.assert_unchanged(*UPGRADE, "--platform", WINDOWS)
+
+
+@pytest.mark.parametrize("name", ["old", "new"])
+def test_failed_download_prevents_an_upgrade(project: Project, name: str) -> None:
+    release = project.releases[name]
+    failure = {release.package_path(DARWIN): Response.from_status(503)}
+    project.server.serve(of_world(project.publish("old", "new").with_responses(release.host, failure)))
+    assert "fix-incomplete" in project.assert_unchanged(*UPGRADE, expected=3)
+
+
+def test_discontinued_platform_is_reported(project: Project) -> None:
+    project.publish("old", "linux only")
+    project.assert_unchanged(*UPGRADE, "--platform", DARWIN)
+    assert DARWIN in project.assert_fixed(project.render("linux only", platforms=[LINUX]), *UPGRADE)
+
+
+def test_withdrawn_version_needs_an_upgrade(project: Project) -> None:
+    project.publish("new")
+    project.assert_unchanged()
+    project.assert_fixed(project.render("new", platforms=[LINUX]), *UPGRADE)
+
+
+def test_incomplete_requirements_select_no_version(project: Project) -> None:
+    project.require("", REMOTE_MODULE)
+    assert "fix-incomplete" in project.assert_unchanged(*UPGRADE, expected=3)
+    project.lock_file.unlink()
+    assert "fix-incomplete" in project.run("fix", expected=1).out
+    assert not project.lock_file.exists()
+
+
+def test_provider_that_the_policy_forbids_is_not_added(project: Project) -> None:
+    (project.directory / ".lockwarden.hcl").write_text(
+        'require {\n  providers = ["*/*/*"]\n  namespaces = ["other"]\n}\n'
+    )
+    project.lock_file.write_text(render_header())
+    assert "fix-refused" in project.assert_unchanged()
+
+
+@pytest.mark.parametrize("source", ["./mirror", "https://mirror.example.test/"])
+def test_upgrade_from_a_mirror_follows_the_policy(project: Project, source: str) -> None:
+    pair = (project.releases["old"], project.releases["new"])
+    mirrored = [
+        MirroredRelease(address=ADDRESS, version=release.version, packages=release.packages) for release in pair
+    ]
+    write_packed(project.directory / "mirror", mirrored)
+    project.server.serve(of_world(World.from_sites([build_mirror_site("https://mirror.example.test/", mirrored)])))
+    policy = project.directory / ".lockwarden.hcl"
+    policy.write_text('require {\n  providers = ["*/*/*"]\n  signed = true\n}\n')
+    assert "fix-refused" in project.assert_unchanged(*UPGRADE, "--source", source)
+    policy.unlink()
+    project.assert_fixed(drop_zh(project.render("new")), *UPGRADE, "--source", source)
+
+
+@pytest.mark.parametrize("arguments", [("--upgrade", "gadget"), ("missing",), ("main.tf",), ("..",)])
+def test_bad_input_exits_2(project: Project, arguments: tuple[str, ...]) -> None:
+    project.assert_unchanged(*arguments, expected=2)
+
+
+def test_recursive_fix_creates_lock_files_for_roots_only(project: Project) -> None:
+    project.lock_file.unlink()
+    project.require("", 'provider "widget" {}\nmodule "child" {\n  source = "./child"\n}\n')
+    (project.directory / "child").mkdir()
+    (project.directory / "child/main.tf").write_text(render_configuration({"acme/widget": "1.0.0"}))
+    (project.directory / ".terraform-version").write_text("1.15.0\n")
+    project.assert_fixed(project.render("old", constraints="1.0.0", platforms=[LINUX]), "-r")
+    assert not (project.directory / "child" / LOCK_FILE).exists()
+
+
+def test_upgrade_of_100_roots_fetches_each_file_once(project: Project) -> None:
+    for number in range(99):
+        root = project.directory / str(number)
+        root.mkdir()
+        (root / "main.tf").write_text(render_configuration({"acme/widget": ""}))
+        (root / LOCK_FILE).write_text(project.render("old"))
+    project.run("fix", "-r", "--no-cache", *UPGRADE)
+    assert [path.read_text() for path in project.directory.rglob(LOCK_FILE)] == [project.render("new")] * 100
+    requests = Counter(request.path for request in project.server.journal.to("registry.terraform.io", "/releases/"))
+    assert set(requests.values()) == {1}
+    assert sum(path.endswith(".zip") for path in requests) == 4
