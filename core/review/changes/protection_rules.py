@@ -7,7 +7,7 @@ from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKi
 from lockwarden.core.review.changes.model import EntryChange
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
-from lockwarden.core.values.hints import Hint
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.severity import Severity
 
@@ -20,8 +20,11 @@ def suggest_lock_command(hashes: Iterable[Hash], evidence: Evidence | None) -> H
 
 def _build_lock_hint(platforms: Iterable[Platform]) -> Hint:
     options = " ".join(f"--platform {platform}" for platform in sorted(platforms, key=by_popularity))
-    return (
-        f"`lockwarden lock {options}`" if options else "`lockwarden lock` with `--platform` for each platform you use"
+    return Hint(
+        f"run `lockwarden lock {options}`"
+        if options
+        else "run `lockwarden lock` with `--platform` for each platform you use",
+        Action.LOCK_PLATFORMS,
     )
 
 
@@ -79,7 +82,7 @@ def _report_lost_platforms(message: str, platforms: Iterable[Platform] = ()) -> 
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
-        hint="if you still need the hashes, " + _build_lock_hint(platforms),
+        hint=Hint(f"if you still need the hashes, {_build_lock_hint(platforms)}", Action.LOCK_PLATFORMS),
     )
 
 

@@ -15,6 +15,7 @@ from lockwarden.core.review.changes.similar_names import LookalikeName, describe
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.severity import Severity
 
 
@@ -147,7 +148,10 @@ def _build_swap_hint(scheme: str, command: str, *, is_repair: bool, is_restored:
     if is_repair:
         return "removing the old hashes fixes the entry. Check the verdicts of the new ones"
     if is_restored and scheme == H1:
-        return "regenerating a lock file on another platform can cause this. To keep both, " + command
+        return Hint(
+            f"regenerating a lock file on another platform can cause this. To keep both, {command}",
+            Action.LOCK_PLATFORMS,
+        )
     return "find out who changed the hashes and why before merging. A release's hashes should never change"
 
 

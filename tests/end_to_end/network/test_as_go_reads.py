@@ -45,6 +45,7 @@ def test_a_mirrors_url_is_read_as_go_reads_it(
     assert done.code == 3
     assert said in done.out + done.err
     assert ("[no-source]" if "https://" in said else "[mirror-host-unusable]") in done.out
+    assert done.out.count("[mirror-host-unusable]") <= 1
     assert everything.journal.requests == ()
 
 

@@ -18,10 +18,10 @@ from lockwarden.core.values.problem_codes import ProblemCode
 OUTAGE = Cause(code=ProblemCode.SOURCE_FAILED, status=503)
 
 
-def build_tables(*causes: Cause | None) -> OrganisationTables:
+def build_tables(*causes: Cause | None, host: str = "registry.example.test") -> OrganisationTables:
     repositories = []
     for index, cause in enumerate(causes):
-        address = ProviderAddress.parse(f"registry.example.test/acme/p{index}")
+        address = ProviderAddress.parse(f"{host}/acme/p{index}")
         source = replace(silent_origin(), cause=cause, detail=f"maintenance, request {index}")
         review = review_of([locked(LINUX_ZH, address=address)], audit(source, address=address))
         repositories.append(repository(f"r{index}", {"lock": review}))
@@ -36,6 +36,13 @@ def test_shared_cause_is_listed_once() -> None:
     html = render_organisation_html(tables, style="", script="")
     for report in (render_organisation_report(tables, "text"), render_organisation_report(tables, "markdown"), html):
         assert report.count("maintenance") == 1
+
+
+@pytest.mark.parametrize("output_format", ["text", "markdown"])
+def test_default_registry_host_is_omitted(output_format: str) -> None:
+    report = render_organisation_report(build_tables(OUTAGE, OUTAGE, None, host="registry.opentofu.org"), output_format)
+    assert "acme/p0" in report
+    assert "registry.opentofu.org/" not in report
 
 
 @pytest.mark.parametrize("causes", [(OUTAGE, replace(OUTAGE, status=429)), (None, None)])
