@@ -1,1 +1,1 @@
-"""Measures Lockwarden side by side with the clients and with what the machine could do at best: `make bench`."""
+"""Benchmarks of Lockwarden, Terraform and OpenTofu against a local registry. See RESULTS.md."""

@@ -1,81 +1,75 @@
-"""`python -m benchmarks`: build the world where it is missing, measure, print the table."""
-
-from __future__ import annotations
+"""Run the benchmarks and print the results as Markdown."""
 
 import argparse
 import json
 import sys
 import tempfile
-from collections.abc import Sequence
+import time
+from collections.abc import Iterator
+from dataclasses import asdict, replace
 from pathlib import Path
 
 import platformdirs
 
-from benchmarks.machine import described, load
+from benchmarks.machine import describe_machine
 from benchmarks.processes import RunError
-from benchmarks.serving import serving
-from benchmarks.table import Result, as_json, lines
-from benchmarks.works import WORKS, Bench
-from benchmarks.world import World
+from benchmarks.releases import build_releases, read_releases
+from benchmarks.runner import Runner
+from benchmarks.scenarios import QUICK_SCENARIOS, SCENARIOS
+from benchmarks.server import serve_registry
+from benchmarks.table import Row, format_table
 
 
-def main(arguments: Sequence[str] | None = None) -> int:
-    """Run the benchmarks; returns 1 when something that is measured did not do its work."""
-    parser = _parser()
-    asked = parser.parse_args(arguments)
-    if unknown := set(asked.works) - {each.name for each in WORKS}:
-        parser.error(f"there is no work {min(unknown)}")
-    works = [each for each in WORKS if not asked.works or each.name in asked.works]
-    if asked.quick:
-        works = [each for each in works if each.quick]
-    world = World.at(asked.world)
-    for chosen in dict.fromkeys(chosen for work in works for chosen in work.needs):
-        _tell(f"world: {chosen.name}")
-        world.add(chosen)
-    results: list[Result] = []
-    before = load()
-    with serving(world.folder) as registry, tempfile.TemporaryDirectory(prefix="lockwarden-bench-") as folder:
-        bench = Bench(folder=Path(folder), world=world, registry=registry, rounds=asked.rounds)
+def main() -> int:
+    """Return 1 if a program failed or produced a wrong result. A missed goal is not a failure."""
+    options = _parse_arguments()
+    machine = describe_machine()
+    rows: list[Row] = []
+    exit_code = 0
+    for name in options.scenarios or (QUICK_SCENARIOS if options.quick else SCENARIOS):
+        sys.stderr.write(f"{time.strftime('%X')} running {name}\n")
         try:
-            for work in works:
-                _tell(f"measuring: {work.name}")
-                results += work.measure(bench)
+            rows += _run_scenario(name, options)
         except RunError as error:
-            _tell(str(error))
-            return 1
-    machine = described() | {"load before": before}
-    sys.stdout.write("\n".join([*(f"{name}: {value}" for name, value in machine.items()), "", *lines(results), ""]))
-    if asked.json is not None:
-        asked.json.write_text(json.dumps(as_json(machine, results), indent=1) + "\n", encoding="utf-8")
-    return 0
+            sys.stderr.write(f"{error}\n")
+            rows.append(Row(name, {}, "**Failed.**"))
+            exit_code = 1
+    sys.stdout.write(f"{machine} Rounds: {options.rounds}.\n\n{format_table(rows)}")
+    if options.json is not None:
+        document = {"schema": "lockwarden.benchmarks/2", "machine": machine, "rows": list(map(asdict, rows))}
+        options.json.write_text(json.dumps(document, indent=1) + "\n", encoding="utf-8")
+    return exit_code
 
 
-def _parser() -> argparse.ArgumentParser:
+def _run_scenario(name: str, options: argparse.Namespace) -> Iterator[Row]:
+    providers, measure = SCENARIOS[name]
+    if name == "large" and options.large_provider is not None:
+        providers = replace(providers, content=options.large_provider.resolve())
+    releases = build_releases(options.cache, providers)
+    with (
+        tempfile.TemporaryDirectory(prefix="lockwarden-bench-") as directory,
+        serve_registry(releases, Path(directory, "ca.pem")) as registry,
+    ):
+        yield from measure(Runner(Path(directory), registry, providers, read_releases(releases), options.rounds))
+
+
+def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m benchmarks", description=__doc__)
-    parser.add_argument(
-        "--world",
-        type=Path,
-        default=platformdirs.user_cache_path("lockwarden-benchmarks"),
-        metavar="DIR",
-        help="where the packages are built, once (about 2 GB)",
-    )
-    parser.add_argument("--rounds", type=_rounds, default=5, metavar="N", help="runs of each contender (default 5)")
-    parser.add_argument("--quick", action="store_true", help="only what takes little time and room")
-    parser.add_argument("--json", type=Path, metavar="FILE", help="keep every single run")
-    parser.add_argument(
-        "works", nargs="*", metavar="WORK", help=f"only these works: {', '.join(each.name for each in WORKS)}"
-    )
-    return parser
-
-
-def _rounds(text: str) -> int:
-    if not text.isdigit() or not 1 <= int(text) <= 100:
-        raise argparse.ArgumentTypeError("a number from 1 to 100")
-    return int(text)
-
-
-def _tell(line: str) -> None:
-    sys.stderr.write(line + "\n")
+    cache = platformdirs.user_cache_path("lockwarden-benchmarks")
+    parser.add_argument("scenarios", nargs="*", metavar="SCENARIO", help=f"default: {', '.join(SCENARIOS)}")
+    parser.add_argument("--quick", action="store_true", help=f"run only {' and '.join(QUICK_SCENARIOS)}")
+    parser.add_argument("--rounds", type=int, default=3, metavar="N", help="runs of each command (default: 3)")
+    parser.add_argument("--large-provider", type=Path, metavar="FILE", help="executable for the `large` scenario")
+    parser.add_argument("--cache", type=Path, default=cache, metavar="DIR", help="where to keep packages (about 1 GB)")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="also save the individual runs")
+    options = parser.parse_args()
+    if unknown := set(options.scenarios) - SCENARIOS.keys():
+        parser.error(f"unknown scenario {min(unknown)}. Choose from {', '.join(SCENARIOS)}")
+    if options.rounds < 1:
+        parser.error("--rounds must be at least 1")
+    if options.large_provider is not None and not options.large_provider.is_file():
+        parser.error(f"{options.large_provider} is not a file")
+    return options
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""A registry that may do what it likes, over real HTTPS on this machine: each path has an answer or a way to answer."""
+"""An HTTPS registry on loopback that serves arbitrary responses."""
 
 from __future__ import annotations
 
@@ -16,63 +16,65 @@ from typing import Any, Final
 import trustme
 
 Send = Callable[[bytes], object]
-Answer = bytes | Callable[[Send], None]
-"""A body, or what writes one to the open connection."""
+Body = bytes | Callable[[Send], None]
+"""A response body, or a function that writes one to the connection."""
 SERVICE: Final = "/v1/providers/"
 
 
 @dataclass(kw_only=True)
 class HostileRegistry:
-    """What is answered; paths may be added while it runs."""
+    """The responses by path. More can be added while the server runs."""
 
     host: str
     ca_file: Path
-    answers: dict[str, tuple[Mapping[str, str], Answer]] = field(default_factory=dict)
+    responses: dict[str, tuple[Mapping[str, str], Body]] = field(default_factory=dict)
 
-    def on(self, path: str, body: Answer | object, **headers: str) -> str:
-        """Answer a path; anything but bytes and functions is sent as JSON. The path."""
-        answer = body if isinstance(body, bytes) or callable(body) else json.dumps(body).encode("utf-8")
-        self.answers[path] = ({"Content-Type": "application/json", **headers}, answer)
+    def add_response(self, path: str, body: Body | object, **headers: str) -> str:
+        """Serve `body` at `path` and return the path. Values other than bytes and functions are sent as JSON."""
+        response = body if isinstance(body, bytes) or callable(body) else json.dumps(body).encode("utf-8")
+        self.responses[path] = ({"Content-Type": "application/json", **headers}, response)
         return path
 
-    def release(self, name: str, version: str, platforms: int, metadata: Callable[[int], dict[str, Any]]) -> None:
-        """A release with made-up platforms, whose answers are those of a registry but for `metadata`."""
-        named = [{"os": f"os{number}", "arch": "arch"} for number in range(platforms)]
+    def add_release(self, name: str, version: str, platforms: int, metadata: Callable[[int], dict[str, Any]]) -> None:
+        """Add a release with generated platforms. `metadata` overrides fields of each download response."""
+        targets = [{"os": f"os{number}", "arch": "arch"} for number in range(platforms)]
         base = f"{SERVICE}acme/{name}/"
-        entry = {"version": version, "protocols": ["5.0"], "platforms": named}
-        self.on(f"{base}versions", {"versions": [entry]})
-        for number, platform in enumerate(named):
-            answer = {"protocols": ["5.0"], **platform, "filename": f"{name}{number}.zip", "shasum": "0" * 64}
-            self.on(f"{base}{version}/download/{platform['os']}/{platform['arch']}", {**answer, **metadata(number)})
+        entry = {"version": version, "protocols": ["5.0"], "platforms": targets}
+        self.add_response(f"{base}versions", {"versions": [entry]})
+        for number, platform in enumerate(targets):
+            response = {"protocols": ["5.0"], **platform, "filename": f"{name}{number}.zip", "shasum": "0" * 64}
+            self.add_response(
+                f"{base}{version}/download/{platform['os']}/{platform['arch']}", {**response, **metadata(number)}
+            )
 
 
 @contextlib.contextmanager
-def hostile_registry(folder: Path) -> Iterator[HostileRegistry]:
-    """Serve until the block ends; the certificate of its authority is put into `folder`."""
+def serve_hostile_registry(directory: Path) -> Iterator[HostileRegistry]:
+    """Run the registry, and write its CA certificate to `directory`."""
     authority = trustme.CA()
-    ca_file = folder / "ca.pem"
+    ca_file = directory / "ca.pem"
     authority.cert_pem.write_to_path(str(ca_file))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     authority.issue_cert("localhost").configure_cert(context)
     registry = HostileRegistry(host="", ca_file=ca_file)
-    registry.on("/.well-known/terraform.json", {"providers.v1": SERVICE})
+    registry.add_response("/.well-known/terraform.json", {"providers.v1": SERVICE})
 
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
 
         def do_GET(self) -> None:
-            headers, answer = registry.answers.get(self.path, ({}, b""))
+            headers, response = registry.responses.get(self.path, ({}, b""))
             with contextlib.suppress(OSError):
-                self.send_response(200 if self.path in registry.answers else 404)
+                self.send_response(200 if self.path in registry.responses else 404)
                 for name, value in headers.items():
                     self.send_header(name, value)
-                if isinstance(answer, bytes):
-                    self.send_header("Content-Length", str(len(answer)))
+                if isinstance(response, bytes):
+                    self.send_header("Content-Length", str(len(response)))
                     self.end_headers()
-                    self.wfile.write(answer)
+                    self.wfile.write(response)
                 else:
                     self.end_headers()
-                    answer(self.wfile.write)
+                    response(self.wfile.write)
 
         def log_message(self, *_: object) -> None:
             return
@@ -94,8 +96,8 @@ def hostile_registry(folder: Path) -> Iterator[HostileRegistry]:
         server.shutdown()
 
 
-def a_byte_every(seconds: float, length: int) -> Answer:
-    """A body that comes a byte at a time; the headers have to announce its length."""
+def build_slow_body(seconds: float, length: int) -> Body:
+    """Return a body that is sent one byte at a time. The caller must set Content-Length."""
 
     def drip(send: Send) -> None:
         for _ in range(length):

@@ -1,7 +1,6 @@
-"""The app on a large lock file whose results arrive all the time: `python -m benchmarks.large_review FILE KEYS`.
+"""Run the TUI on a large lock file with simulated audit results: `python -m benchmarks.large_review FILE LOG`.
 
-It takes its own keys from the terminal and writes to KEYS, one a line, the name of each key and the seconds from
-reading it to the end of the painting that follows its handling.
+Each line of LOG has a key's name and the seconds from reading the key to the end of the next repaint.
 """
 
 from __future__ import annotations
@@ -45,25 +44,25 @@ from lockwarden.tui.state.ports import AuditGroup, GroupReport, ReviewSetup
 
 PROVIDERS: Final = 300
 HASHES: Final = 17
-_EVERY: Final = 0.03
+_RESULT_INTERVAL: Final = 0.03
 """Seconds from one result to the next."""
 _ORIGIN: Final = SourceRef(id="direct", kind=SourceKind.DIRECT, location="origin registries")
 _SUMS: Final = Document(name="SHA256SUMS", url="https://registry.example.test/SHA256SUMS", sha256="5" * 64)
 
 
-def lock_text() -> str:
-    """A lock file of 300 providers with 17 hashes each."""
+def build_lock_text() -> str:
+    """Return a lock file with 300 providers of 17 hashes each."""
     blocks = (
         f'\nprovider "registry.example.test/acme/p{number:04}" {{\n  version = "1.0.0"\n  hashes = [\n'
-        + "".join(f'    "zh:{number:032x}{place:032x}",\n' for place in range(HASHES))
+        + "".join(f'    "zh:{number:032x}{index:032x}",\n' for index in range(HASHES))
         + "  ]\n}\n"
         for number in range(PROVIDERS)
     )
-    return "# Made for measuring.\n" + "".join(blocks)
+    return "# Generated for benchmarks.\n" + "".join(blocks)
 
 
 class MeasuredApp(LockwardenApp):
-    """Notes how long each key takes to be seen."""
+    """Logs the latency of each key press."""
 
     CSS_PATH = [  # noqa: RUF012
         Path(sys.modules[LockwardenApp.__module__].__file__ or "").with_name("app.tcss"),
@@ -73,31 +72,31 @@ class MeasuredApp(LockwardenApp):
     def __init__(self, setup: ReviewSetup, *, keys: Path) -> None:
         super().__init__(setup)
         self._keys = keys.open("w", encoding="ascii")
-        self._read_last = 0.0
+        self._last_key_time = 0.0
         self._pressed: list[tuple[str, float]] = []
-        """When the keys were read that were handled and not painted yet."""
+        """The keys that await a repaint, with the time at which each was read."""
 
     async def on_event(self, event: events.Event) -> None:
-        """Handle it; a key's time runs from when it was read."""
+        """Handle the event, and start measuring if it is a key press."""
         await super().on_event(event)
         # A key passes here twice when no widget takes it.
-        if isinstance(event, events.Key) and event.time != self._read_last:
-            self._read_last = event.time
+        if isinstance(event, events.Key) and event.time != self._last_key_time:
+            self._last_key_time = event.time
             self._pressed.append((event.key, event.time))
 
-    def _display(self, *given: Any) -> None:
-        super()._display(*given)
+    def _display(self, *arguments: Any) -> None:
+        super()._display(*arguments)
         now = time.monotonic()
         self._keys.writelines(f"{key} {now - pressed:.6f}\n" for key, pressed in self._pressed)
         self._keys.flush()
         self._pressed.clear()
 
 
-def _audited(entry: LockedProvider) -> Audit:
-    seen = ReportedByRegistry(
+def _build_audit(entry: LockedProvider) -> Audit:
+    observation = ReportedByRegistry(
         source=_ORIGIN.id, document=_SUMS, shape=ListShape.SUMS, platform=None, refused="", file_name=""
     )
-    listed = HashList(
+    hash_list = HashList(
         scheme="zh",
         documents=(_SUMS,),
         hashes=entry.hash_set,
@@ -105,14 +104,14 @@ def _audited(entry: LockedProvider) -> Audit:
         authenticated=False,
         signers=frozenset(),
     )
-    answer = SourceResult(
+    result = SourceResult(
         source=_ORIGIN,
         outcome=Outcome.ANSWERED,
-        observations=tuple((hash_, seen) for hash_ in sorted(entry.hash_set)),
+        observations=tuple((hash_, observation) for hash_ in sorted(entry.hash_set)),
         platforms=frozenset(),
-        lists=(listed,),
+        lists=(hash_list,),
     )
-    return Audit(address=entry.address, version=entry.version, source_answers=(answer,))
+    return Audit(address=entry.address, version=entry.version, source_answers=(result,))
 
 
 async def _audit(
@@ -120,21 +119,21 @@ async def _audit(
 ) -> None:
     for group in groups:
         entries = [entry for lock_file, _ in group.files for entry in lock_file.providers]
-        tell = partial(report, group.settings)
-        tell(AuditPlanned(releases=tuple((provider.address, provider.version) for provider in entries)))
+        emit = partial(report, group.settings)
+        emit(AuditPlanned(releases=tuple((provider.address, provider.version) for provider in entries)))
         for entry in entries:
-            await asyncio.sleep(_EVERY)
-            tell(ProviderAudited(audit=_audited(entry)))
-        tell(AuditFinished())
+            await asyncio.sleep(_RESULT_INTERVAL)
+            emit(ProviderAudited(audit=_build_audit(entry)))
+        emit(AuditFinished())
 
 
-async def _no_list(source: SourceSpec) -> tuple[Any, ...]:
-    raise NotThereError(f"{source.location} has no list", stage=Stage.DISCOVERY)
+async def _list_repositories(source: SourceSpec) -> tuple[Any, ...]:
+    raise NotThereError(f"{source.location} has no catalog", stage=Stage.DISCOVERY)
 
 
 def main() -> None:
-    """Run the app until it is left."""
-    file, keys = (Path(each) for each in sys.argv[1:])
+    """Run the TUI until it exits."""
+    file, keys = (Path(argument) for argument in sys.argv[1:])
     tune_gc(interactive=True)
     spec = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
     second_reader = SecondReader()
@@ -147,7 +146,7 @@ def main() -> None:
         platforms=PlatformChoice(requested=frozenset({Platform("linux", "amd64")}), explain=True),
         settings_for=lambda _: ClientSettings(),
         parse_source=lambda _: spec,
-        list_repositories=_no_list,
+        list_repositories=_list_repositories,
         store=ContextFinder(environ=os.environ, directory=file.parent, now=get_utc_now, second_reader=second_reader),
         now=get_utc_now,
         current_platform=Platform("linux", "amd64"),

@@ -1,59 +1,75 @@
-"""Runs a program and says how long it took and how much memory it had, by the operating system's own accounts."""
-
-from __future__ import annotations
+"""Run a program in an isolated environment and measure its time and memory."""
 
 import json
+import os
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
+import tempfile
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+LOCKWARDEN: Final = str(Path(sys.executable).with_name("lockwarden"))
 
-class RunError(Exception):
-    """A program that is measured did something else than it should."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Usage:
-    """What one finished run of a program took."""
-
-    seconds: float
-    cpu_seconds: float
-    """User and system time, also of the programs that it started and waited for."""
-    peak_bytes: int
-    """The most memory that it, or one program that it started, had resident at one time."""
-
-
-def run(
-    command: Sequence[str], *, folder: Path, environ: Mapping[str, str], expected: frozenset[int] = frozenset({0})
-) -> Usage:
-    """Run a program to its end. Raises RunError when it ends with another exit code than one of `expected`."""
-    log = folder / "output.log"
-    with log.open("wb") as output:
-        # A process begins with the memory of the one that started it, which the system counts: so it is a small one.
-        helper = subprocess.run(
-            [sys.executable, "-I", "-S", "-c", _STARTER, *map(str, command)],
-            cwd=folder,
-            env=dict(environ),
-            stdin=subprocess.DEVNULL,
-            stdout=output,
-            stderr=subprocess.PIPE,
-            check=True,
-        )
-    code, seconds, cpu_seconds, kibibytes = json.loads(helper.stderr)
-    if code not in expected:
-        told = log.read_text(encoding="utf-8", errors="replace")[-2000:]
-        raise RunError(f"{' '.join(command[:3])}… ended with {code}: {told}")
-    return Usage(seconds=seconds, cpu_seconds=cpu_seconds, peak_bytes=kibibytes * 1024)
-
-
-_STARTER: Final = """
+# A child's peak memory includes what it inherits, so a small launcher starts the program.
+_LAUNCHER: Final = """
 import json, os, subprocess, sys, time
 start = time.perf_counter()
 process = subprocess.Popen(sys.argv[1:], stderr=subprocess.STDOUT)
 _, status, usage = os.wait4(process.pid, 0)
 seconds = time.perf_counter() - start
-json.dump([os.waitstatus_to_exitcode(status), seconds, usage.ru_utime + usage.ru_stime, usage.ru_maxrss], sys.stderr)
+peak = usage.ru_maxrss * (1 if sys.platform == "darwin" else 1024)
+json.dump([os.waitstatus_to_exitcode(status), seconds, usage.ru_utime + usage.ru_stime, peak], sys.stderr)
 """
+
+
+class RunError(Exception):
+    """A measured program failed or produced a wrong result."""
+
+
+@dataclass(frozen=True)
+class Usage:
+    seconds: float
+    cpu_seconds: float
+    """User and system time, including child processes."""
+    peak_bytes: int
+    """The peak resident memory of the largest process."""
+    downloads: int = 0
+
+
+def create_environment(home: Path) -> dict[str, str]:
+    """Return variables that keep all configuration and caches in `home`."""
+    home.mkdir(parents=True, exist_ok=True)
+    (home / "empty.tfrc").touch()
+    return {
+        **{f"XDG_{kind}_HOME": str(home / kind.lower()) for kind in ("CACHE", "CONFIG", "DATA", "STATE")},
+        "PATH": os.environ["PATH"],
+        "HOME": str(home),
+        "LANG": "C.UTF-8",
+        "TF_CLI_CONFIG_FILE": str(home / "empty.tfrc"),
+        "CHECKPOINT_DISABLE": "1",
+    }
+
+
+def run(
+    command: Sequence[str], *, directory: Path, environ: Mapping[str, str], expected: Collection[int] = (0,)
+) -> Usage:
+    """Run a program. Raises RunError for an unexpected exit code."""
+    with tempfile.TemporaryFile() as output:
+        launcher = subprocess.run(
+            [sys.executable, "-I", "-S", "-c", _LAUNCHER, *command],
+            cwd=directory,
+            env=environ,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=subprocess.PIPE,
+            check=True,
+        )
+        code, *usage = json.loads(launcher.stderr)
+        if code not in expected:
+            output.seek(0)
+            raise RunError(
+                f"`{' '.join(command)}` exited with {code}:\n{output.read()[-2000:].decode(errors='replace')}"
+            )
+    return Usage(*usage)

@@ -1,160 +1,116 @@
-"""The registry of the benchmarks: a process of its own that serves a world over HTTPS, as fast as Python can.
+"""A provider registry that is reached as an HTTPS proxy on loopback.
 
-One thread a connection, kept alive; packages go out of mapped memory in one call, during which other threads run.
-Started as `python -m benchmarks.server WORLD`, it prints its port. Each line on its standard input is answered with
-what was served since the last one, as JSON; it ends when its input does.
+The server accepts CONNECT and then serves the tunnel itself, so no relay competes with the measured program for CPU.
 """
-
-from __future__ import annotations
 
 import contextlib
 import json
-import mmap
-import os
-import socket
+import socketserver
 import ssl
-import sys
 import threading
+from collections import defaultdict
+from collections.abc import Iterator
+from io import BufferedIOBase
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
-from benchmarks.world import NAMESPACE, VERSION, archive
+import trustme
+
+from benchmarks.releases import HOST, NAMESPACE, read_releases
 
 _SERVICE: Final = "/v1/providers/"
-_JSON: Final = "application/json"
-_LONGEST_REQUEST: Final = 64 * 1024
-_PIECE: Final = 1024 * 1024
+_BLOCK_SIZE: Final = 1024 * 1024
 
 
-class Counts:
-    """What was served since it was last taken."""
+class Registry(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+    request_queue_size = 128
 
-    def __init__(self) -> None:
-        self._lock = threading.Lock()
-        self._now = {"documents": 0, "packages": 0, "package_bytes": 0}
-
-    def add(self, kind: str, number: int) -> None:
-        """Count something."""
-        with self._lock:
-            self._now[kind] += number
-
-    def take(self) -> dict[str, int]:
-        """What was counted; begin anew."""
-        with self._lock:
-            taken, self._now = self._now, dict.fromkeys(self._now, 0)
-        return taken
-
-
-class Site:
-    """All answers, made before the first question."""
-
-    def __init__(self, folder: Path) -> None:
-        self.documents: dict[str, bytes] = {"/.well-known/terraform.json": _json({"providers.v1": _SERVICE})}
-        self.packages: dict[str, mmap.mmap] = {}
-        for described in folder.glob("*/release.json"):
-            self._add(described.parent, json.loads(described.read_text(encoding="utf-8")))
-
-    def package(self, path: str) -> mmap.mmap | None:
-        """The package at a path; what begins with `/copy/` and a number is the same as without."""
-        return self.packages.get("/" + path.split("/", 3)[3] if path.startswith("/copy/") else path)
-
-    def _add(self, folder: Path, release: dict[str, Any]) -> None:
-        name = folder.name
-        base = f"{_SERVICE}{NAMESPACE}/{name}/"
-        files = f"/files/{name}/"
-        targets = [tuple(platform.split("_")) for platform in release["digests"]]
-        entry = {
-            "version": VERSION,
-            "protocols": ["5.0"],
-            "platforms": [{"os": system, "arch": machine} for system, machine in targets],
-        }
-        self.documents[f"{base}versions"] = _json({"versions": [entry]})
-        for document in ("SHA256SUMS", "SHA256SUMS.sig"):
-            self.documents[files + document] = (
-                _head((body := (folder / document).read_bytes()), "application/octet-stream") + body
-            )
-        keys = [{"key_id": release["key_id"], "ascii_armor": release["armor"]}]
-        for (system, machine), (platform, digest) in zip(targets, release["digests"].items(), strict=True):
-            file_name = archive(name, platform)
-            with (folder / file_name).open("rb") as file:
-                self.packages[files + file_name] = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
-            self.documents[f"{base}{VERSION}/download/{system}/{machine}"] = _json(
-                {
-                    "protocols": ["5.0"],
-                    "os": system,
-                    "arch": machine,
-                    "filename": file_name,
-                    "download_url": files + file_name,
-                    "shasum": digest,
-                    "shasums_url": f"{files}SHA256SUMS",
-                    "shasums_signature_url": f"{files}SHA256SUMS.sig",
-                    "signing_keys": {"gpg_public_keys": keys},
-                }
-            )
+    def __init__(self, directory: Path, ca_file: Path) -> None:
+        """Serve the releases in `directory`, and write the CA certificate to `ca_file`."""
+        super().__init__(("127.0.0.1", 0), _Handler)
+        self.documents = _build_documents(directory)
+        self.files = {path.name: path for path in directory.iterdir()}
+        self.downloads: list[str] = []
+        """The URL paths of the packages served."""
+        authority = trustme.CA()
+        authority.cert_pem.write_to_path(str(ca_file))
+        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        authority.issue_cert(HOST).configure_cert(self.context)
+        self.environ = {"HTTPS_PROXY": f"http://127.0.0.1:{self.server_address[1]}", "SSL_CERT_FILE": str(ca_file)}
 
 
-def _json(value: object) -> bytes:
-    body = json.dumps(value).encode("utf-8")
-    return _head(body, _JSON) + body
+@contextlib.contextmanager
+def serve_registry(directory: Path, ca_file: Path) -> Iterator[Registry]:
+    with Registry(directory, ca_file) as registry:
+        threading.Thread(target=registry.serve_forever, daemon=True).start()
+        try:
+            yield registry
+        finally:
+            registry.shutdown()
 
 
-def _head(body: bytes | mmap.mmap, content_type: str) -> bytes:
-    return f"HTTP/1.1 200 OK\r\nContent-Type: {content_type}\r\nContent-Length: {len(body)}\r\n\r\n".encode("ascii")
+class _Handler(socketserver.StreamRequestHandler):
+    server: Registry
+    disable_nagle_algorithm = True
+
+    def handle(self) -> None:
+        with contextlib.suppress(OSError):
+            _read_request(self.rfile)
+            self.request.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
+            with self.server.context.wrap_socket(self.request, server_side=True) as tls, tls.makefile("rb") as reader:
+                while request := _read_request(reader):
+                    for block in self._respond(request[1]):
+                        tls.sendall(block)
+                        if request[0] == "HEAD":
+                            break
+
+    def _respond(self, path: str) -> Iterator[bytes]:
+        """Yield the response headers, then the body."""
+        if document := self.server.documents.get(path):
+            yield _format_headers(len(document), "application/json")
+            yield document
+        elif file := self.server.files.get(path.rpartition("/")[2]):
+            yield _format_headers(file.stat().st_size, "application/octet-stream")
+            if file.suffix == ".zip":
+                self.server.downloads.append(path)
+            with file.open("rb") as stream:
+                while block := stream.read(_BLOCK_SIZE):
+                    yield block
+        else:
+            yield b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n"
 
 
-def _serve(raw: socket.socket, context: ssl.SSLContext, site: Site, counts: Counts) -> None:
-    raw.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    with contextlib.suppress(OSError), context.wrap_socket(raw, server_side=True) as connection:
-        waiting = b""
-        while True:
-            while b"\r\n\r\n" not in waiting:
-                if not (got := connection.recv(_LONGEST_REQUEST)) or len(waiting) > _LONGEST_REQUEST:
-                    return
-                waiting += got
-            request, _, waiting = waiting.partition(b"\r\n\r\n")
-            method, path, _ = request.decode("latin-1").split(" ", 2)
-            if (document := site.documents.get(path)) is not None:
-                counts.add("documents", 1)
-                connection.sendall(document if method == "GET" else document.partition(b"\r\n\r\n")[0] + b"\r\n\r\n")
-            elif (package := site.package(path)) is not None:
-                connection.sendall(_head(package, "application/zip"))
-                if method != "GET":
-                    continue
-                counts.add("packages", 1)
-                with memoryview(package) as view:
-                    for at in range(0, len(package), _PIECE):
-                        piece = view[at : at + _PIECE]
-                        connection.sendall(piece)
-                        counts.add("package_bytes", len(piece))
-                        piece.release()
-            else:
-                connection.sendall(b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n")
+def _read_request(reader: BufferedIOBase) -> list[str]:
+    """Return the method and target, or an empty list if the connection is closed."""
+    request = reader.readline().decode("latin-1").split()[:2]
+    while reader.readline().strip():
+        pass
+    return request
 
 
-def main(folder: Path) -> None:
-    """Serve the world in `folder` until the standard input ends."""
-    site, counts = Site(folder), Counts()
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(folder / "server.pem")
-    context.set_alpn_protocols(["http/1.1"])
-    listening = socket.create_server(("127.0.0.1", 0), backlog=128)
-
-    def accept() -> None:
-        while True:
-            connection, _ = listening.accept()
-            threading.Thread(target=_serve, args=(connection, context, site, counts), daemon=True).start()
-
-    threading.Thread(target=accept, daemon=True).start()
-    _say(str(listening.getsockname()[1]))
-    for _ in sys.stdin:
-        _say(json.dumps(counts.take()))
+def _format_headers(size: int, content_type: str) -> bytes:
+    return f"HTTP/1.1 200 OK\r\nContent-Type: {content_type}\r\nContent-Length: {size}\r\n\r\n".encode()
 
 
-def _say(line: str) -> None:
-    sys.stdout.write(line + "\n")
-    sys.stdout.flush()
-
-
-if __name__ == "__main__":
-    main(Path(sys.argv[1]))
-    os._exit(0)
+def _build_documents(directory: Path) -> dict[str, bytes]:
+    documents: dict[str, object] = {"/.well-known/terraform.json": {"providers.v1": _SERVICE}}
+    versions: defaultdict[str, list[object]] = defaultdict(list)
+    for release in read_releases(directory):
+        base = f"{_SERVICE}{NAMESPACE}/{release.name}"
+        targets = {name: dict(zip(("os", "arch"), name.split("_"), strict=True)) for name in release.hashes}
+        versions[base].append({"version": release.version, "protocols": ["5.0"], "platforms": [*targets.values()]})
+        documents[f"{base}/versions"] = {"versions": versions[base]}
+        for platform, target in targets.items():
+            file_name = release.get_file_name(f"{platform}.zip")
+            documents[f"{base}/{release.version}/download/{target['os']}/{target['arch']}"] = {
+                **target,
+                "protocols": ["5.0"],
+                "filename": file_name,
+                "download_url": f"/files/{file_name}",
+                "shasum": release.hashes[platform]["zh"],
+                "shasums_url": f"/files/{release.get_file_name('SHA256SUMS')}",
+                "shasums_signature_url": f"/files/{release.get_file_name('SHA256SUMS.sig')}",
+                "signing_keys": {"gpg_public_keys": [{"key_id": release.key_id, "ascii_armor": release.public_key}]},
+            }
+    return {path: json.dumps(document).encode() for path, document in documents.items()}

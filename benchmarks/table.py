@@ -1,79 +1,57 @@
-"""The results as one table for people, and as JSON for keeping."""
+"""Format the results as a Markdown table."""
 
-from __future__ import annotations
-
+import statistics
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict, dataclass
-from typing import Any, Final
+from dataclasses import dataclass
+from typing import Final
 
-from benchmarks.rounds import Series
+from benchmarks.machine import CLIENTS
+from benchmarks.processes import Usage
 
-_MEGABYTE: Final = 1_000_000
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Goal:
-    """What was to be reached, and what was."""
-
-    text: str
-    reached: str
-    met: bool
+_COLUMNS: Final = ("Scenario", "Lockwarden", "Peak memory", "Downloads", "Terraform", "OpenTofu", "Notes")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Result:
-    """One work: what everybody took for it."""
-
-    work: str
-    series: Mapping[str, Series]
-    goals: tuple[Goal, ...] = ()
-
-
-def lines(results: Iterable[Result]) -> list[str]:
-    """A Markdown table of all contenders, and one of the goals."""
-    results = tuple(results)
-    rows = [("work", "who", "median s", "x lockwarden", "CPU s", "peak MB", "packages MB", "requests")]
-    for result in results:
-        every = tuple(result.series.values())
-        rows += [
-            (
-                result.work if each is every[0] else "",
-                each.name,
-                f"{each.seconds:.3f}",
-                f"{every[0].times_of(each):.2f}",
-                f"{each.cpu_seconds:.2f}",
-                f"{each.peak_bytes / _MEGABYTE:.0f}",
-                f"{each.package_bytes / _MEGABYTE:.1f}",
-                f"{each.packages} + {each.documents}",
-            )
-            for each in every
-        ]
-    goals = [("work", "goal", "reached", "")]
-    goals += [
-        (each.work, goal.text, goal.reached, "met" if goal.met else "MISSED") for each in results for goal in each.goals
-    ]
-    return [*_table(rows), "", *_table(goals)]
+@dataclass(frozen=True)
+class Row:
+    title: str
+    runs: Mapping[str, Sequence[Usage]]
+    """The runs of each command. Lockwarden's are under `lockwarden`."""
+    note: str = ""
 
 
-def _table(rows: Sequence[Sequence[str]]) -> list[str]:
-    widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
-    told = [
-        "| " + " | ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)) + " |" for row in rows
-    ]
-    return [told[0], "| " + " | ".join("-" * width for width in widths) + " |", *told[1:]]
+def compute_ratio(runs: Mapping[str, Sequence[Usage]], name: str) -> float:
+    """Return a command's median time divided by Lockwarden's."""
+    return compute_median(runs[name]) / compute_median(runs["lockwarden"])
 
 
-def as_json(machine: Mapping[str, str], results: Iterable[Result]) -> dict[str, Any]:
-    """Every single run, so that other numbers can be made of them later."""
-    return {
-        "schema": "lockwarden.benchmarks/1",
-        "machine": dict(machine),
-        "works": [
-            {
-                "work": result.work,
-                "goals": [asdict(goal) for goal in result.goals],
-                "contenders": {name: [asdict(run) for run in series.runs] for name, series in result.series.items()},
-            }
-            for result in results
-        ],
-    }
+def compute_median(runs: Sequence[Usage]) -> float:
+    return statistics.median(usage.seconds for usage in runs)
+
+
+def format_goal(goal: str, *, met: bool) -> str:
+    return f"Goal {'met' if met else '**missed**'}: {goal}."
+
+
+def format_speed_goal(runs: Mapping[str, Sequence[Usage]], ratio: float) -> str:
+    goal = f"{ratio:g}x as fast as both"
+    if not runs.keys() >= set(CLIENTS):
+        return f"Goal not measured: {goal}."
+    return format_goal(goal, met=all(compute_ratio(runs, client) >= ratio for client in CLIENTS))
+
+
+def format_table(rows: Iterable[Row]) -> str:
+    lines = [_COLUMNS, ("---", *["---:"] * 5, "---"), *map(_format_cells, rows)]
+    return "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
+
+
+def _format_cells(row: Row) -> tuple[str, ...]:
+    if not row.runs:
+        return row.title, *[""] * 5, row.note
+    runs = row.runs["lockwarden"]
+    clients = (
+        f"{compute_median(row.runs[name]):.1f} s ({compute_ratio(row.runs, name):.1f}x)" if name in row.runs else ""
+        for name in CLIENTS
+    )
+    memory = f"{max(usage.peak_bytes for usage in runs) / 1e6:.0f} MB"
+    downloads = f"{max(usage.downloads for usage in runs):,}"
+    return row.title, f"{compute_median(runs):.2f} s", memory, downloads, *clients, row.note

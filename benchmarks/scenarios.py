@@ -1,0 +1,178 @@
+"""The measured scenarios. Each yields one or more rows of the results table."""
+
+import json
+import statistics
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from benchmarks.large_review import HASHES, PROVIDERS, build_lock_text
+from benchmarks.machine import find_clients
+from benchmarks.processes import LOCKWARDEN, RunError, Usage
+from benchmarks.releases import HOST, PLATFORMS, ProviderSet, Release
+from benchmarks.roots import LOCK_FILE, verify_lock_file, write_root, write_tree
+from benchmarks.runner import Runner
+from benchmarks.table import Row, compute_median, compute_ratio, format_goal, format_speed_goal
+from benchmarks.terminal import measure_key_presses, measure_startup
+
+_MB: Final = 1_000_000
+_COMMON: Final = PLATFORMS[:3]
+_COMMIT: Final = (
+    "git init -q --template= -b main && git add . && git -c user.name=B -c user.email=b@b.test commit -qm B"
+)
+
+
+def _run_lock(runner: Runner, program: str, releases: Sequence[Release], platforms: Sequence[str]) -> Usage:
+    """Add hashes to a lock file that has only versions, with an empty cache."""
+    root = runner.create_directory(program)
+    write_root(root, releases, ())
+    command, flag = ((LOCKWARDEN,), "--platform") if program == "lockwarden" else ((program, "providers"), "-platform")
+    usage = runner.run(root, *command, "lock", *(f"{flag}={platform}" for platform in platforms), cold=True)
+    verify_lock_file(root, releases, platforms)
+    return usage
+
+
+def _compare_lock(runner: Runner) -> dict[str, list[Usage]]:
+    lock = partial(_run_lock, runner, releases=runner.releases, platforms=runner.providers.platforms)
+    return runner.measure({program: partial(lock, program) for program in (*find_clients(), "lockwarden")})
+
+
+def _measure_pull_request(runner: Runner) -> Iterator[Row]:
+    root = runner.create_directory("repository")
+    before, after = runner.releases[:-1], runner.releases[1:]
+    write_root(root, before, _COMMON)
+    runner.run(root, "sh", "-c", _COMMIT)
+    write_root(root, after, _COMMON)
+    check = partial(runner.run, root, LOCKWARDEN, "check", "--base=main", cold=True)
+    clients = {client: partial(_run_lock, runner, client, after, _COMMON) for client in find_clients()}
+    for title, commands, limit in (
+        (
+            "Cold `check --changed-only`, 1 of 20 providers upgraded",
+            {"lockwarden": partial(check, "--changed-only")},
+            5,
+        ),
+        ("Cold `check` of all 20 providers (2 MB)", {"lockwarden": check, **clients}, 80),
+    ):
+        runs = runner.measure(commands)
+        met = all(usage.downloads <= limit for usage in runs["lockwarden"])
+        yield Row(title, runs, format_goal(f"at most {limit} downloads", met=met))
+
+
+def _measure_large_package(runner: Runner) -> Iterator[Row]:
+    content = runner.providers.content
+    name, size = (
+        (f"`{content.name}`", content.stat().st_size) if isinstance(content, Path) else ("generated data", content)
+    )
+    zipped = runner.registry.files[runner.releases[0].get_file_name(f"{PLATFORMS[0]}.zip")].stat().st_size
+    runs = _compare_lock(runner)
+    memory_goal = format_goal("under 150 MB", met=all(usage.peak_bytes < 150 * _MB for usage in runs["lockwarden"]))
+    title = f"Cold `lock` of {name} ({size / _MB:,.0f} MB, {zipped / _MB:.0f} MB zipped)"
+    yield Row(title, runs, f"{format_speed_goal(runs, 2.5)} {memory_goal}")
+
+
+def _measure_upgrade(runner: Runner) -> Iterator[Row]:
+    old, new = runner.releases
+
+    def upgrade(*command: str) -> Usage:
+        tree = runner.create_directory("tree")
+        write_tree(tree, [old], _COMMON, roots=100)
+        usage = runner.run(tree, *command, cold=True)
+        for root in tree.glob("root*"):
+            verify_lock_file(root, [new], _COMMON)
+        return usage
+
+    runs = runner.measure({"lockwarden": partial(upgrade, LOCKWARDEN, "fix", "-r", f"--upgrade={new.address}")})
+    flags = " ".join(f"-platform={platform}" for platform in _COMMON)
+    for client in find_clients():
+        # One round is enough, because it already repeats the commands 100 times.
+        steps = f"{client} -chdir=$root init -upgrade -backend=false; {client} -chdir=$root providers lock {flags}"
+        runs[client] = [upgrade("sh", "-ec", f"for root in root*; do {steps}; done")]
+    yield Row("Cold `fix --upgrade`, 100 roots, 3 platforms (20 MB)", runs, format_speed_goal(runs, 30))
+
+
+def _prepare_warm_check(runner: Runner, roots: int) -> partial[Usage]:
+    tree = runner.create_directory("tree")
+    write_tree(tree, runner.releases, _COMMON, roots=roots)
+    runner.run(tree, LOCKWARDEN, "check", *map(str, sorted(tree.iterdir())[: len(runner.releases)]))
+    return partial(runner.run, tree, LOCKWARDEN, "check", "-r")
+
+
+def _measure_configuration(runner: Runner) -> Iterator[Row]:
+    check = _prepare_warm_check(runner, 100)
+    runs = runner.measure({"lockwarden": check, "no-config": partial(check, "--no-config")})
+    overhead = 1 / compute_ratio(runs, "no-config") - 1
+    note = f"{overhead:+.0%} over `--no-config` ({compute_median(runs['no-config']):.2f} s)."
+    yield Row("Warm `check -r`, 100 roots", runs, f"{note} {format_goal('at most +30%', met=overhead <= 0.3)}")
+
+
+def _measure_large_tree(runner: Runner) -> Iterator[Row]:
+    yield Row("Warm `check -r`, 1,000 roots", runner.measure({"lockwarden": _prepare_warm_check(runner, 1000)}))
+
+
+def _measure_small_packages(runner: Runner) -> Iterator[Row]:
+    yield Row("Cold `lock`, 10 providers, 5 platforms (20 MB)", _compare_lock(runner))
+    check = partial(runner.run, runner.directory / "lockwarden", LOCKWARDEN, "check")
+    yield Row("Warm `check` of that lock file", runner.measure({"lockwarden": check}))
+
+
+def _measure_organisation(runner: Runner) -> Iterator[Row]:
+    tree = runner.create_directory("repositories")
+    write_tree(tree, runner.releases, _COMMON, roots=500)
+    runner.run(tree, "sh", "-ec", f"for root in root*; do (cd $root && {_COMMIT}); done")
+    reports = "--report=html:report.html", "--report=json:report.json"
+    usage = runner.run(runner.directory, LOCKWARDEN, "organisation", *reports, str(tree), cold=True)
+    yield Row("Cold `organisation`, 500 repositories", {"lockwarden": [usage]}, "One run.")
+
+
+def _measure_backfill(runner: Runner) -> Iterator[Row]:
+    directory = runner.create_directory("metadata")
+    (release,) = runner.releases
+    for number in range(400):
+        targets = []
+        for platform, hashes in release.hashes.items():
+            system, arch = platform.split("_")
+            name = release.get_file_name(f"{platform}.zip")
+            url = f"https://{HOST}/copy{number}/{name}"
+            targets.append({"os": system, "arch": arch, "filename": name, "download_url": url, "shasum": hashes["zh"]})
+        path = directory / f"providers/c/copy{number}/{release.name}.json"
+        path.parent.mkdir(parents=True)
+        path.write_text(json.dumps({"versions": [{"version": release.version, "targets": targets}]}, indent=2))
+    usage = runner.run(directory, LOCKWARDEN, "registry", "backfill", ".", "--step=run", "--host-starts=1000")
+    if (done := (directory / "lockwarden-backfill.jsonl").read_text("utf-8").count('"state":"done"')) != 2000:
+        raise RunError(f"the backfill hashed {done} of 2000 packages")
+    yield Row("`registry backfill`, 2,000 packages (2 MB)", {"lockwarden": [usage]}, "One run.")
+
+
+def _measure_tui(runner: Runner) -> Iterator[Row]:
+    path = runner.create_directory("root") / LOCK_FILE
+    path.write_text(build_lock_text(), "ascii")
+    command = [LOCKWARDEN, "--offline", str(path)]
+    startups = [measure_startup(command, directory=path.parent, environ=runner.environ) for _ in range(runner.rounds)]
+    move, switch = (
+        1000 * sorted(times)[int(len(times) * 0.95)] for times in measure_key_presses(path, environ=runner.environ)
+    )
+    note = (
+        f"Opens in {statistics.median(startups):.2f} s. Keys (p95): {move:.0f} ms, or {switch:.0f} ms to switch views."
+    )
+    yield Row(f"TUI, {PROVIDERS * HASHES:,} hashes", {}, note)
+
+
+class Scenario(NamedTuple):
+    providers: ProviderSet
+    measure: Callable[[Runner], Iterator[Row]]
+
+
+_SHARED: Final = ProviderSet("shared", 30, _COMMON, _MB)
+SCENARIOS: Final = {
+    "pull-request": Scenario(ProviderSet("pull", 20, PLATFORMS, 2 * _MB, has_upgrade=True), _measure_pull_request),
+    "large": Scenario(ProviderSet("large", 1, PLATFORMS[:1], 1300 * _MB), _measure_large_package),
+    "upgrade": Scenario(ProviderSet("upgrade", 1, PLATFORMS[:5], 20 * _MB, has_upgrade=True), _measure_upgrade),
+    "configuration": Scenario(_SHARED, _measure_configuration),
+    "tree": Scenario(_SHARED, _measure_large_tree),
+    "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),
+    "organisation": Scenario(_SHARED, _measure_organisation),
+    "backfill": Scenario(ProviderSet("backfill", 1, PLATFORMS[:5], 2 * _MB), _measure_backfill),
+    "tui": Scenario(_SHARED, _measure_tui),
+}
+QUICK_SCENARIOS: Final = ("pull-request", "configuration")

@@ -1,0 +1,86 @@
+"""Measure the TUI's start-up time and key latency in a pseudo-terminal."""
+
+from __future__ import annotations
+
+import os
+import pty
+import select
+import signal
+import struct
+import sys
+import termios
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from fcntl import ioctl
+from pathlib import Path
+from typing import Final
+
+from benchmarks.processes import RunError
+
+_KEYS: Final = (b"j", b"j", b"n", b"N", b"l", b" ", b"z", b"h", b"k", b"/", b"\x1b", b"K", b"\x1b", b"?", b"\x1b")
+"""Every key must cause a repaint, which ends its measurement."""
+_KEY_INTERVAL: Final = 0.2
+"""Seconds between keys. A key within 0.1 seconds of Escape would be read as an escape sequence."""
+_VIEW_KEYS: Final = frozenset({"slash", "escape", "K", "question_mark"})
+"""Keys that open or close a view, which requires a full layout."""
+_ROUNDS: Final = 4
+_FIRST_PROVIDER: Final = b"p0000"
+_TIMEOUT: Final = 60.0
+
+
+def measure_startup(command: Sequence[str], *, directory: Path, environ: Mapping[str, str]) -> float:
+    """Return the seconds until the first provider is displayed."""
+    start = time.perf_counter()
+    with _open_terminal(command, directory, environ) as terminal:
+        _wait_for(terminal, _FIRST_PROVIDER)
+        return time.perf_counter() - start
+
+
+def measure_key_presses(file: Path, *, environ: Mapping[str, str]) -> tuple[list[float], list[float]]:
+    """Return the latencies in seconds during an audit, for keys within a view and for keys that switch views."""
+    keys = file.parent / "keys.txt"
+    command = [sys.executable, "-m", "benchmarks.large_review", str(file), str(keys)]
+    root = Path(__file__).resolve().parent.parent
+    with _open_terminal(command, root, environ) as terminal:
+        _wait_for(terminal, _FIRST_PROVIDER)
+        for key in _KEYS * _ROUNDS:
+            os.write(terminal, key)
+            _read_for(terminal, _KEY_INTERVAL)
+    timings = [line.split() for line in keys.read_text(encoding="ascii").splitlines()]
+    moving = [float(seconds) for key, seconds in timings if key not in _VIEW_KEYS]
+    return moving, [float(seconds) for key, seconds in timings if key in _VIEW_KEYS]
+
+
+@contextmanager
+def _open_terminal(command: Sequence[str], directory: Path, environ: Mapping[str, str]) -> Iterator[int]:
+    child, terminal = pty.fork()
+    if child == 0:
+        os.chdir(directory)
+        os.execve(command[0], list(command), {**environ, "TERM": "xterm-256color"})  # noqa: S606
+    ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", 40, 120, 0, 0))
+    try:
+        yield terminal
+    finally:
+        os.kill(child, signal.SIGKILL)
+        os.waitpid(child, 0)
+        os.close(terminal)
+
+
+def _wait_for(terminal: int, text: bytes) -> None:
+    output, deadline = b"", time.monotonic() + _TIMEOUT
+    while text not in output:
+        if time.monotonic() > deadline:
+            raise RunError("the TUI did not show the lock file")
+        output = (output + _read_for(terminal, 0.005))[-200_000:]
+
+
+def _read_for(terminal: int, seconds: float) -> bytes:
+    chunks, deadline = [], time.monotonic() + seconds
+    while (remaining := deadline - time.monotonic()) > 0:
+        if select.select([terminal], [], [], remaining)[0]:
+            try:
+                chunks.append(os.read(terminal, 65_536))
+            except OSError as error:
+                raise RunError("the TUI exited unexpectedly") from error
+    return b"".join(chunks)
