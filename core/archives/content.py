@@ -5,8 +5,11 @@ A member that Go's archive/zip rejects is rejected here too, because Terraform c
 
 import hashlib
 import os
-from collections.abc import Callable, Iterator
+from collections import deque
+from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
+from itertools import islice
 from typing import Final
 
 from isal import igzip_lib, isal_zlib
@@ -17,6 +20,9 @@ from lockwarden.core.archives.oddities import AnomalyLog, OddityCode, format_mem
 
 _READ_SIZE: Final = 256 * 1024
 _MAX_OUTPUT_SIZE: Final = 1024 * 1024
+_INLINE_CHUNKS: Final = 32
+"""Content with no more chunks than this is not worth a second thread."""
+_MAX_PENDING_CHUNKS: Final = 2
 _MIB: Final = 1024 * 1024
 
 
@@ -62,11 +68,46 @@ class UnpackBudget:
             raise ReadingStoppedError
 
 
-def hash_member(file: int, placed: LocatedMember, budget: UnpackBudget, log: AnomalyLog) -> bytes:
+@dataclass(frozen=True, slots=True, kw_only=True)
+class HashedRange:
+    """The content of a byte range that holds exactly one deflate stream."""
+
+    digest: bytes
+    size: int
+    crc: int
+
+
+HashedRanges = Mapping[tuple[int, int], HashedRange]
+"""Keyed by the start and end offsets in the archive."""
+
+
+def hash_member(
+    file: int, placed: LocatedMember, budget: UnpackBudget, log: AnomalyLog, prehashed: HashedRanges | None = None
+) -> bytes:
     """Return the SHA-256 digest of a member's content. Raises the same errors as `read_member`."""
+    member = placed.member
+    known = (prehashed or {}).get((placed.data_start, placed.data_end))
+    if known is None or member.method != DEFLATED or member.size != known.size or member.has_trailing_slash:
+        return hash_chunks(read_member(file, placed, budget, log))
+    budget.consumed += member.compressed_size
+    budget.spend(known.size)
+    _check_crc(file, placed, known.crc, log)
+    return known.digest
+
+
+def hash_chunks(chunks: Iterator[bytes]) -> bytes:
+    """Return the SHA-256 digest. For large content, a second thread hashes each chunk while the next is produced."""
     digest = hashlib.sha256()
-    for chunk in read_member(file, placed, budget, log):
+    for chunk in islice(chunks, _INLINE_CHUNKS):
         digest.update(chunk)
+    with ThreadPoolExecutor(max_workers=1) as hasher:
+        pending: deque[Future[None]] = deque()
+        for chunk in chunks:
+            pending.append(hasher.submit(digest.update, chunk))
+            if len(pending) > _MAX_PENDING_CHUNKS:
+                pending.popleft().result()
+        for update in pending:
+            update.result()
     return digest.digest()
 
 

@@ -9,7 +9,7 @@ import stat
 from collections.abc import Callable
 from pathlib import Path
 
-from lockwarden.core.archives.content import MemberError, ReadingStoppedError, UnpackBudget, hash_member
+from lockwarden.core.archives.content import HashedRanges, MemberError, ReadingStoppedError, UnpackBudget, hash_member
 from lockwarden.core.archives.directory import ArchiveMember
 from lockwarden.core.archives.extraction import h1_after_extraction
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
@@ -42,22 +42,31 @@ def inspect_archive(
 
 
 def inspect_open_archive(
-    file: int, *, limits: ArchiveLimits | None = None, stop: Callable[[], bool] = lambda: False
+    file: int,
+    *,
+    limits: ArchiveLimits | None = None,
+    stop: Callable[[], bool] = lambda: False,
+    prehashed: HashedRanges | None = None,
 ) -> ArchiveFacts:
-    """Like `inspect_archive`, for an open file descriptor, whose position is neither used nor moved."""
+    """Like `inspect_archive`, for an open file descriptor, whose position is neither used nor moved.
+
+    `prehashed` must have been computed from this file.
+    """
     effective_limits = limits or ArchiveLimits()
     status = os.fstat(file)
     if not stat.S_ISREG(status.st_mode):
         raise ArchiveError("not a regular file", code=ArchiveFault.NOT_A_FILE)
     try:
-        return _inspect(file, status.st_size, effective_limits, stop)
+        return _inspect(file, status.st_size, effective_limits, stop, prehashed)
     except OSError as error:
         raise ArchiveError(f"cannot read the file: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
     except ReadingStoppedError as error:
         raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED) from error
 
 
-def _inspect(file: int, size: int, limits: ArchiveLimits, stop: Callable[[], bool]) -> ArchiveFacts:
+def _inspect(
+    file: int, size: int, limits: ArchiveLimits, stop: Callable[[], bool], prehashed: HashedRanges | None
+) -> ArchiveFacts:
     log = AnomalyLog()
     archive = open_archive(file, size, limits, log)
     members = archive.members
@@ -71,7 +80,7 @@ def _inspect(file: int, size: int, limits: ArchiveLimits, stop: Callable[[], boo
         max_size=limits.unpacked_size, max_ratio=limits.ratio, ratio_floor=limits.ratio_floor, stop=stop
     )
     try:
-        digests = [hash_member(file, located, budget, log) for located in archive.placed]
+        digests = [hash_member(file, located, budget, log, prehashed) for located in archive.placed]
     except MemberError as error:
         log.add(error.code, error.message, fatal=True)
         return _build_result(log, members=len(members), executables=executables, unpacked_size=budget.produced)

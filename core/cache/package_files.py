@@ -12,7 +12,7 @@ import sys
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final, Self
+from typing import TYPE_CHECKING, Final, Self
 
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
 from lockwarden.core.system.safe_open import open_to_read
@@ -21,7 +21,12 @@ from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.late_patterns import LazyPattern
 
+if TYPE_CHECKING:
+    from lockwarden.core.archives.prehashing import Prehasher
+
 READ_SIZE: Final = 1024 * 1024
+_MIN_PREHASH_SIZE: Final = 8 * 1024 * 1024
+"""Smaller packages are inflated too quickly to gain from another thread."""
 PACKAGES_DIRECTORY: Final = "packages"
 METADATA_DIRECTORY: Final = "facts"
 RELEASES_DIRECTORY: Final = "releases"
@@ -51,12 +56,16 @@ def write_cache_file(path: Path, data: bytes) -> None:
 class IncomingFile:
     """A temporary file that is hashed as it is written. The caller must close it."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, prehash_limits: ArchiveLimits | None = None) -> None:
+        """With `prehash_limits`, the members of a large zip archive are also hashed as they arrive."""
         file, name = tempfile.mkstemp(suffix=PARTIAL_SUFFIX, dir=directory)
         self._file = file
         self._path: Path | None = Path(name)
         self._directory = directory
         self._digest = hashlib.sha256()
+        self._size = 0
+        self._prehash_limits = prehash_limits
+        self._prehasher: Prehasher | None = None
 
     def add(self, data: bytes | bytearray) -> None:
         """Append bytes. Raises OSError."""
@@ -64,6 +73,12 @@ class IncomingFile:
         rest = memoryview(data)
         while rest:
             rest = rest[os.write(self._file, rest) :]
+        self._size += len(data)
+        if self._prehash_limits is not None and self._size >= _MIN_PREHASH_SIZE:
+            from lockwarden.core.archives.prehashing import Prehasher
+
+            self._prehasher = self._prehasher or Prehasher(self._file, self._prehash_limits)
+            self._prehasher.advance(self._size)
 
     @property
     def digest(self) -> bytes:
@@ -85,10 +100,13 @@ class IncomingFile:
         """Inspect the archive. This works even if another process has deleted the file."""
         from lockwarden.core.archives.inspection import inspect_open_archive
 
-        return inspect_open_archive(self._file, limits=limits, stop=stop)
+        prehashed = None if self._prehasher is None else self._prehasher.finish(stop)
+        return inspect_open_archive(self._file, limits=limits, stop=stop, prehashed=prehashed)
 
     def close(self) -> None:
         """Close the file, and delete it unless it was committed."""
+        if self._prehasher is not None:
+            self._prehasher.close()
         os.close(self._file)
         if self._path is not None:
             self._path.unlink(missing_ok=True)

@@ -139,7 +139,7 @@ class PackageStore:
         """
         return IncomingPackage(
             limit=self._limits.package,
-            open_file=lambda: IncomingFile(self._package_directory),
+            open_file=lambda: IncomingFile(self._package_directory, self._limits.archive),
             keep=partial(self.keep, promised=promised),
         )
 

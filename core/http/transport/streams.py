@@ -14,6 +14,8 @@ import httpcore
 from lockwarden.core.http.transport.dns import DnsResolver, connect_to_any
 
 _SOCKET_READ_SIZE: Final = 256 * 1024
+_RECORD_SIZE: Final = 16 * 1024
+_LARGE_RESPONSE_SIZE: Final = 1024 * 1024
 
 
 class BufferedTlsBackend(httpcore.AsyncNetworkBackend):
@@ -94,6 +96,7 @@ class _TlsStream(_PlainStream):
         self._incoming = ssl.MemoryBIO()
         self._outgoing = ssl.MemoryBIO()
         self._ssl = context.wrap_bio(self._incoming, self._outgoing, server_hostname=name)
+        self._response_size = 0
 
     async def do_handshake(self, timeout: float | None) -> None:
         """Perform the TLS handshake. `timeout` applies to each step."""
@@ -110,13 +113,17 @@ class _TlsStream(_PlainStream):
                 return
 
     async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
+        """Read decrypted data. In a large response, return all that has arrived, even if it exceeds `max_bytes`.
+
+        httpcore always asks for 64 KiB but accepts more, and its cost per chunk dominates a fast download.
+        """
         if self._incoming.pending or self._ssl.pending():
             await asyncio.sleep(0)  # a buffered read never blocks, so let other tasks run first
         chunks: list[bytes] = []
-        remaining = max_bytes
+        remaining = max_bytes if self._response_size < _LARGE_RESPONSE_SIZE else _LARGE_RESPONSE_SIZE
         while remaining:
             try:
-                chunk = self._ssl.read(remaining)
+                chunk = self._ssl.read(min(remaining, _RECORD_SIZE))
             except ssl.SSLWantReadError:
                 if chunks:
                     break
@@ -131,9 +138,12 @@ class _TlsStream(_PlainStream):
                 break
             chunks.append(chunk)
             remaining -= len(chunk)
-        return b"".join(chunks)
+        data = b"".join(chunks)
+        self._response_size += len(data)
+        return data
 
     async def write(self, buffer: bytes, timeout: float | None = None) -> None:
+        self._response_size = 0
         try:
             self._ssl.write(buffer)
         except ssl.SSLError as error:

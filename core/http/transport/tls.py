@@ -4,6 +4,7 @@ import asyncio
 import os
 import ssl
 import stat
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
@@ -50,6 +51,11 @@ def create_tls_context(*, ca_file: str = "", ca_directories: str = "") -> ssl.SS
 
 
 def _create_system_context() -> ssl.SSLContext:
+    if sys.platform == "linux" and ssl.get_default_verify_paths().cafile:
+        # truststore would use the same certificates, but parse them again for every connection.
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.set_default_verify_paths()
+        return context
     import truststore  # not needed with custom CA certificates
 
     try:

@@ -140,7 +140,21 @@ def test_a_private_authority_is_trusted_wherever_it_is_named(
     assert len(corp_proxy.connects.requests) == before + proxied
 
 
-def test_without_variables_the_systems_store_is_asked() -> None:
+def test_linux_ca_bundle_is_loaded_once(corp: trustme.CA, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("sys.platform", "linux")
+    with corp.cert_pem.tempfile() as bundle:
+        monkeypatch.setenv("SSL_CERT_FILE", bundle)  # moves OpenSSL's default bundle
+        context = create_tls_context()
+    assert context.get_ca_certs(binary_form=True) == [ssl.PEM_cert_to_DER_cert(corp.cert_pem.bytes().decode())]
+    assert (context.verify_mode, context.check_hostname) == (ssl.CERT_REQUIRED, True)
+
+
+@pytest.mark.parametrize(
+    ("platform", "bundle"), [("darwin", __file__), ("linux", "missing.pem")], ids=["macOS", "Linux"]
+)
+def test_other_system_stores_use_truststore(platform: str, bundle: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("sys.platform", platform)
+    monkeypatch.setenv("SSL_CERT_FILE", bundle)
     assert isinstance(create_tls_context(), truststore.SSLContext)
 
 
