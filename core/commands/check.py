@@ -9,9 +9,9 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.workspace.lock_files import LoadedFiles, load_lock_files
 
 _Result = TypeVar("_Result")
@@ -52,14 +52,19 @@ def run_check(
         targets = classify_path_arguments(paths)
         lock_paths = targets.lock_files
 
-    # 2. Read each lock file with its policy, approvals and base revision.
-    finder = create_context_loader(options, runtime)
+    # 2. Read each lock file with its policy, approvals and base revision, and compare it with its configuration.
+    finder = create_checking_loader(options, runtime)
     loaded = LoadedFiles(files=())
     if lock_paths is not None:
         loaded = load_lock_files(lock_paths, finder, base=options.base, recursive=recursive, client=options.client)
     if with_modules:
         loaded, targets = allow_missing_lock_files(loaded, targets, recursive=recursive)
     on_loaded(loaded)
+    unlocked: tuple[FileResult, ...] = ()
+    if recursive and options.read_configuration:
+        from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+
+        unlocked = check_unlocked_roots(paths, (file.path for file in loaded.files), finder, base=options.base)
 
     # 3. Check the evidence bundle against the lock files, and read the module calls.
     if runtime.evidence is not None:
@@ -75,4 +80,4 @@ def run_check(
     # 5. Resolve the module sources and compare them with the module locks.
     if with_modules:
         result = replace(result, modules=run_step(partial(review_modules, modules, options), runtime))
-    return replace(result, left_out=loaded.skipped)
+    return replace(result, left_out=loaded.skipped, unlocked_roots=unlocked)
