@@ -237,5 +237,7 @@ def _format_findings(findings: Iterable[Finding], max_length: int) -> str:
 
 def _format_finding(finding: Finding) -> Iterator[str]:
     location = "" if finding.line is None else f" (line {finding.line})"
+    if finding.path:
+        location = f" ({finding.path}:{finding.line or 1})"
     yield f"{finding.severity}: {finding.name}: {finding.message}{location}"
     yield from (f"  {line}" for line in finding.lines)

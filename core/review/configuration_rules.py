@@ -71,7 +71,9 @@ def check_configuration(
 def _describe_missing_entry(
     address: ProviderAddress, cause: ProviderRequirement, lock_file: LockFile, client: Client
 ) -> tuple[str, str]:
-    message = f"{address} is required but has no entry in the lock file"
+    # An empty file does not show which client, and so which default registry, is in use.
+    name = f"{address.namespace}/{address.type}" if cause.has_implicit_host and not lock_file.providers else address
+    message = f"{name} is required but has no entry in the lock file"
     hint = "run `lockwarden fix` to add the entry"
     if cause.has_implicit_host and any(map(lock_file.entry, iter_equivalent_addresses(address))):
         message += f". {CLIENT_NAMES[client]} does not use the entry for {client.other.default_registry}"

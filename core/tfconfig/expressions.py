@@ -13,13 +13,16 @@ Resolver: TypeAlias = Callable[[str, Sequence[str] | None], str | None]
 _HEREDOC: Final = re.compile(r"<<-?([\w-]+)\r?\n(|.*\n)[ \t]*\1", re.DOTALL)
 _TEMPLATE_MARK: Final = re.compile(r"\$\$\{|%%\{|[$%]\{")
 _MAX_LENGTH: Final = 256 * 1024
-_UNKNOWN: Final = "${unknown}"
+_UNKNOWN: Final = "run--time_value"
+"""Valid as an HCL identifier, but not in a provider address or a version constraint."""
+TRUNCATED: Final = "\n# truncated at a template directive"
 
 
 def evaluate_string(expression: str, resolve: Resolver, *, partial: bool = False) -> str | None:
     """Return the value of an expression, or None if it is unknown. Heredocs keep their indentation.
 
-    With `partial`, the value is HCL source in which unknown interpolations remain as non-constant expressions.
+    With `partial`, the value is HCL source with a placeholder for each unknown interpolation. It stops at the first
+    template directive, and then ends with `TRUNCATED`.
     """
     try:
         if heredoc := _HEREDOC.fullmatch(expression.strip()):
@@ -73,16 +76,13 @@ def _render(template: str, resolve: Resolver, *, quoted: bool, partial: bool) ->
     while mark := _TEMPLATE_MARK.search(template, position):
         text += decode(template[position : mark.start()])
         if mark[0] == "%{" or len(text) > _MAX_LENGTH:
-            return None
+            return text + TRUNCATED if partial else None
         if mark[0] != "${":
             text, position = text + mark[0][1:], mark.end()
             continue
         position = scanner.find_interpolation_end(mark.start())
         value = evaluate_string(template[mark.end() : position - 1], resolve)
-        if value is None:
-            if not partial:
-                return None
-            is_whole_value = text.endswith("= ") and template.startswith("\n", position)
-            value = f'"{_UNKNOWN}"' if is_whole_value else _UNKNOWN
-        text += value
+        if value is None and not partial:
+            return None
+        text += _UNKNOWN if value is None else value
     return text + decode(template[position:])

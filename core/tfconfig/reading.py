@@ -11,6 +11,7 @@ from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
+from lockwarden.core.tfconfig.expressions import TRUNCATED
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits, parse_configuration
 from lockwarden.core.tfconfig.names import is_configuration, is_override, is_test, select_configuration_files
 from lockwarden.core.tfconfig.requirements import (
@@ -204,6 +205,8 @@ class _ModuleWalker:
         for name, entry in entries.items():
             try:
                 files.append(self._parse_entry(name, entry))
+                if isinstance(entry, GeneratedFile) and (entry.contents or "").endswith(TRUNCATED):
+                    raise UnreadableProblem("Terragrunt generates part of it at run time")
             except UnreadableProblem as problem:
                 gaps.append(f"cannot read {name}: {problem}")
                 self._is_certain &= not is_override(name)

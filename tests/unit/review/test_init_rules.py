@@ -1,0 +1,112 @@
+"""The rules that predict a failing `init`: requirements, platforms and removed entries."""
+
+import pytest
+from builders.audits import ADDRESS, DARWIN, LINUX, MIRROR, ORIGIN, answer, audit, h1, origin_with
+from builders.coverage import archive
+from builders.reviews import lock_file
+from builders.run_results import locked
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.changes.removal_rules import check_removed_entries
+from lockwarden.core.review.configuration_rules import check_configuration
+from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
+from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.versions import Version
+
+TERRAFORM, OPENTOFU = (ProviderAddress.parse(f"registry.{host}/acme/a") for host in ("terraform.io", "opentofu.org"))
+INCOMPLETE = "requirements-incomplete"
+
+
+def lock(version: str, constraints: str = "", address: ProviderAddress = TERRAFORM) -> LockedProvider:
+    return LockedProvider(address=address, version=Version.parse(version), constraints=constraints, hashes=(), line=9)
+
+
+def require(*constraints: str, gaps: tuple[str, ...] = (), is_implied: bool = False) -> ConfigurationRequirements:
+    addresses = frozenset({TERRAFORM, OPENTOFU})
+    requirements = frozenset(
+        ProviderRequirement(
+            addresses=addresses,
+            constraints=frozenset({text}),
+            path="a/" * (line - 1) + "main.tf",
+            line=line,
+            is_implied=is_implied,
+        )
+        for line, text in enumerate(constraints, 1)
+    )
+    return ConfigurationRequirements(requirements=requirements, gaps=gaps, has_configuration=True)
+
+
+@pytest.mark.parametrize(
+    ("provider", "required", "expected"),
+    [
+        (lock("1.2.0"), require("~> 1.0", ""), {}),
+        (lock("1.2.0"), require("~> 1.0", "< 1.2"), {"version-not-allowed": 2}),
+        (lock("1.2.0"), require("2.0", gaps=("remote",)), {"version-not-allowed": 1, INCOMPLETE: None}),
+        (lock("1.2.0"), require("invalid"), {INCOMPLETE: None}),
+        (lock("2.0.0-rc1"), require(">= 1.0"), {"version-not-allowed": 1}),
+        (lock("2.0.0-rc1"), require(">= 1.0", "2.0.0-rc1"), {}),
+        (lock("2.0.0-rc1"), require(">= 1.0", gaps=("remote",)), {INCOMPLETE: None}),
+        (None, require(""), {"provider-not-locked": 1}),
+        (lock("1.2.0", address=OPENTOFU), require(""), {"provider-not-locked": 1}),
+        (
+            lock("1.2.0", address=ProviderAddress.parse("other/a")),
+            require("", is_implied=True),
+            {"provider-not-locked": 1, "provider-not-required": 9},
+        ),
+        (lock("1.2.0"), require(gaps=("remote",)), {INCOMPLETE: None}),
+        (lock("1.2.0", "~> 2.0"), require(""), {"constraints-stale": 9}),
+        (lock("1.2.0", "~> 2.0"), ConfigurationRequirements(), {}),
+    ],
+)
+def test_entry_against_requirements(
+    provider: LockedProvider | None, required: ConfigurationRequirements, expected: dict[str, int | None]
+) -> None:
+    file = replace(lock_file(), path=".terraform.lock.hcl", providers=(provider,) if provider else ())
+    problems = check_configuration(file, required, Client.TERRAFORM, str)
+    assert [(problem.code, problem.line) for problem in problems] == list(expected.items())
+
+
+@pytest.mark.parametrize(
+    ("constraints", "allowed", "code"),
+    [((), TERRAFORM, "removal-allowed"), ((), ADDRESS, "requirement-open"), (("",), TERRAFORM, "entry-removed")],
+)
+def test_allowed_removal_settles_only_unknown_cases(
+    constraints: tuple[str, ...], allowed: ProviderAddress, code: str
+) -> None:
+    required = require(*constraints, gaps=("remote",))
+    problems = check_removed_entries(
+        [lock("1.2.0")], lock_file(), required, base="main", had_configuration=True, allowed=[allowed]
+    )
+    assert [problem.code for problem in problems] == [code]
+
+
+BOTH = origin_with(LINUX, DARWIN)
+NAMED = RequiredPlatforms(frozenset({LINUX, DARWIN}))
+DOWN = answer(MIRROR, outcome=Outcome.NO_ANSWER, platforms=None)
+LINUX_ONLY = answer(MIRROR, packages=[archive("linux_amd64")], platforms=[LINUX])
+
+
+@pytest.mark.parametrize(
+    ("result", "required", "fails"),
+    [
+        (audit(BOTH), NAMED, True),
+        (audit(BOTH), RequiredPlatforms(all_published=True), True),
+        (audit(BOTH), RequiredPlatforms(), False),
+        (audit(LINUX_ONLY), NAMED, True),
+        (audit(DOWN), NAMED, False),
+        (replace(audit(LINUX_ONLY, BOTH), chain=(MIRROR.id, ORIGIN.id)), NAMED, True),
+        (replace(audit(DOWN, BOTH), chain=(MIRROR.id, ORIGIN.id)), NAMED, False),
+    ],
+)
+def test_required_platform_must_install(result: Audit, required: RequiredPlatforms, fails: bool) -> None:
+    context = ReviewContext(required_platforms=required)
+    review = review_provider(
+        locked(h1("linux_amd64")), result, settings=ClientSettings(), platforms=NAMED.named, context=context
+    )
+    failures = [problem.subject for problem in review.problems if problem.code == "install-fails"]
+    assert (failures, review.has_failed) == (["darwin_arm64"] if fails else [], fails)

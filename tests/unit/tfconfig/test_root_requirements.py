@@ -1,0 +1,194 @@
+"""Requirements through Terragrunt, installed modules and override files."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from lockwarden.core.system.configuration_files import read_requirements_from_disk
+from lockwarden.core.tfconfig.expressions import evaluate_string
+from lockwarden.core.tfconfig.native_parser import parse_native_body
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, SourceFile, build_module
+from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.values.clients import Client
+
+RESOURCE = 'resource "cloud_server" "a" {}\n'
+INCLUDE = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'
+SOURCE = 'terraform {\n  source = "../../modules//app"\n}\n'
+UNIT = "live/app/terragrunt.hcl"
+
+
+def declare(version: str) -> str:
+    return (
+        f'terraform {{\n required_providers {{\n  cloud = {{ source = "acme/cloud", version = "{version}" }}\n }}\n}}\n'
+    )
+
+
+def generate(contents: str, path: str = "versions.tf", settings: str = 'if_exists = "overwrite"') -> str:
+    return f'generate "file" {{\n  path = "{path}"\n  {settings}\n  contents = <<-EOF\n{contents}  EOF\n}}\n'
+
+
+def read(top: Path, files: dict[str, str], client: Client = Client.TERRAFORM) -> ConfigurationRequirements:
+    for name, text in files.items():
+        (top / name).parent.mkdir(parents=True, exist_ok=True)
+        (top / name).write_text(text)
+    return read_requirements_from_disk(top / "live/app", within=top, client=client)
+
+
+def summarize(required: ConfigurationRequirements) -> list[str]:
+    return sorted(
+        " ".join((f"{address.namespace}/{address.type}", *(requirement.constraints or ())))
+        for address, requirements in required.group_by_provider(Client.TERRAFORM).items()
+        for requirement in requirements
+    )
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "../../modules//app",
+        "${get_repo_root()}/modules/${basename(get_terragrunt_dir())}",
+        "${get_path_to_repo_root()}//modules/app",
+        '${dirname(find_in_parent_folders("root.hcl", "fallback"))}/modules/app',
+        "${get_parent_terragrunt_dir()}/modules/app",
+        '${path_relative_from_include("root")}/modules/app',
+        "${include.root.locals.modules}/app",
+    ],
+)
+def test_terragrunt_local_source_is_followed(tmp_path: Path, source: str) -> None:
+    files = {
+        "root.hcl": 'locals {\n  modules = "${get_parent_terragrunt_dir()}/modules"\n}\nterraform {}\n',
+        UNIT: f'{INCLUDE}terraform {{\n  source = "{source}" # comment\n}}\n',
+        "modules/app/main.tf": 'module "db" {\n  source = "../db"\n}\n',
+        "modules/db/main.tf": declare("1.0"),
+    }
+    required = read(tmp_path, files)
+    assert required.is_complete
+    assert [(Path(item.path), item.line) for item in required.requirements] == [(tmp_path / "modules/db/main.tf", 3)]
+
+
+@pytest.mark.parametrize(
+    ("parent", "version", "is_complete"),
+    [
+        (generate(declare("2.0")), "2.0", True),
+        (generate(declare("2.0"), "a_override.tf"), "2.0", True),
+        (generate(declare("${local.v}")) + 'locals {\n  v = "2.0"\n}\n', "2.0", True),
+        (generate(declare("2.0"), settings='if_exists = "skip"'), "1.0", True),
+        (generate(declare("2.0"), settings="disable = true"), "1.0", True),
+        (generate('provider "cloud" {\n  ids = [${local.id}]\n}\n', "provider.tf"), "1.0", True),
+        (generate(declare("2.0") + "%{ if local.x }\n%{ endif }\n"), "2.0", False),
+        (generate(declare("2.0"), settings="disable = local.x"), None, False),
+        (generate("${local.x}\n", "a_override.tf"), None, False),
+        (generate("", "${local.x}"), None, False),
+        ("generate = local.common.generate\n", None, False),
+        ("invalid", None, False),
+    ],
+)
+def test_generated_files_replace_requirements(
+    tmp_path: Path, parent: str, version: str | None, is_complete: bool
+) -> None:
+    module = {"modules/app/versions.tf": declare("1.0"), "modules/app/main.tf": RESOURCE}
+    required = read(tmp_path, {"root.hcl": parent, UNIT: INCLUDE + SOURCE, **module})
+    assert summarize(required) == ([f"acme/cloud {version}"] if version else [])
+    assert required.is_complete is is_complete
+
+
+def test_generated_requirement_is_located_in_its_block(tmp_path: Path) -> None:
+    (requirement,) = read(tmp_path, {UNIT: generate(declare("1.0.0-${local.x}"))}).requirements
+    assert (Path(requirement.path), requirement.line) == (tmp_path / UNIT, 7)
+    assert requirement.parse_constraints() is None
+
+
+def test_unmerged_include_is_ignored(tmp_path: Path) -> None:
+    unit = INCLUDE.replace("}", '  merge_strategy = "no_merge"\n}')
+    assert summarize(read(tmp_path, {"root.hcl": SOURCE, UNIT: unit, "live/app/a.tf": RESOURCE})) == ["hashicorp/cloud"]
+
+
+@pytest.mark.parametrize(
+    "unit",
+    [
+        'terraform { source = "tfr:///acme/app/cloud?version=1.0.0" }',
+        'terraform { source = get_env("SOURCE") }',
+        "terraform { source = dependency.a.b }",
+        "terraform { source = local.a }\nlocals { a = local.a }",
+        'include { path = "../root.hcl.json" }',
+        'include { path = "\\u0000" }',
+        SOURCE,
+        INCLUDE,
+        "invalid",
+    ],
+)
+def test_unreadable_unit_implies_no_provider(tmp_path: Path, unit: str) -> None:
+    required = read(tmp_path, {UNIT: unit, "live/app/extra.tf": RESOURCE})
+    assert required.gaps
+    assert summarize(required) == []
+
+
+@pytest.mark.parametrize(
+    ("source", "version", "is_used"),
+    [
+        ("acme/net/cloud", '"~> 1.0"', True),
+        ("acme/net/cloud", '"~> 2.0"', False),
+        ("acme/net/cloud", "var.version", False),
+        ("acme/other/cloud", '"~> 1.0"', False),
+        ("not a source", '"~> 1.0"', False),
+    ],
+)
+def test_installed_module_is_used_only_if_current(tmp_path: Path, source: str, version: str, is_used: bool) -> None:
+    directory = ".terraform/modules/a.net"
+    entry = {"Key": "a.net", "Source": "registry.terraform.io/acme/net/cloud", "Version": "1.2.0", "Dir": directory}
+    files = {
+        "live/app/main.tf": 'module "a" {\n  source = "./a"\n}\n',
+        "live/app/a/main.tf": f'module "net" {{\n  source = "{source}"\n  version = {version}\n}}\n',
+        "live/app/.terraform/modules/modules.json": json.dumps({"Modules": [entry]}),
+        f"live/app/{directory}/main.tf": declare("1.0"),
+    }
+    required = read(tmp_path, files)
+    assert (summarize(required), required.is_complete) == (["acme/cloud 1.0"] if is_used else [], is_used)
+
+
+def test_override_replaces_single_arguments(tmp_path: Path) -> None:
+    files = {
+        "live/app/main.tf": 'resource "a_b" "c" { provider = beta }\nprovider "beta" { version = "1.0" }\n',
+        "live/app/override.tf": 'resource "a_b" "c" { count = 1 }\nprovider "beta" { version = "2.0" }\n',
+    }
+    assert summarize(read(tmp_path, files)) == ["hashicorp/beta", "hashicorp/beta 2.0"]
+
+
+@pytest.mark.parametrize(("client", "names"), [(Client.TERRAFORM, "beta"), (Client.OPENTOFU, "a beta tested")])
+def test_clients_differ_on_imports_and_tests(tmp_path: Path, client: Client, names: str) -> None:
+    files = {
+        "live/app/main.tf": 'resource "a_b" "c" { provider = beta }\nimport { to = a_b.c }\n',
+        "live/app/a.tftest.hcl": 'provider "tested" {}\nmock_provider "mocked" {}\n',
+    }
+    assert summarize(read(tmp_path, files, client)) == [f"hashicorp/{name}" for name in names.split()]
+
+
+@pytest.mark.parametrize(
+    ("expression", "value"),
+    [('"$${a}\\t${a}"', "${a}\tA"), ("f(\n  a,\n)", "F"), ('a ? "b" : "c"', None), ("f([])", None), ('"a', None)],
+)
+def test_string_expressions(expression: str, value: str | None) -> None:
+    assert evaluate_string(expression, lambda name, _: name.upper()) == value
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "provider = beta.west",
+        "/* } */ provider = beta",
+        'a = "}${f("}", { b = 1 })}$${"\n  provider = beta',
+        "a = <<EOF\n}\n  provider = wrong\nEOF",
+        "nested { # }\n  provider = wrong\n}\n  a = 1 / 2 < 3 // {",
+    ],
+)
+def test_outline_has_the_same_requirements(body: str) -> None:
+    text = f'locals {{\n}}\n# comment\nresource "a_b" "c" {{\n  {body}\n}}\n{RESOURCE}'
+    full, outline = (build_module([SourceFile(body=parse_native_body(text, outline=flag))]) for flag in (False, True))
+    assert outline == full
+    assert len(outline.requirements) == 2
+
+
+def test_outline_rejects_an_unclosed_block() -> None:
+    with pytest.raises(UnreadableProblem):
+        parse_native_body("locals {\n", outline=True)
