@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceKind
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.model import Policy, PolicyRequirement
+from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule
 from lockwarden.core.review.requirements import is_signed_with
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
@@ -49,7 +49,7 @@ def check_mirror_only(
 def check_pinned_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
     """Warn about OCI mirrors that lack a signature by a pinned cosign key or identity, unless a rule requires one."""
     address = audit.address
-    pins = [
+    pins: list[tuple[Rule, SignatureScheme]] = [
         (key.rule, key.scheme) for key in policy.other_keys_for(address) if key.scheme is SignatureScheme.COSIGN_KEY
     ]
     pins += [(identity.rule, SignatureScheme.SIGSTORE) for identity in policy.identities_for(address)]

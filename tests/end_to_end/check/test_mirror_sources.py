@@ -7,7 +7,7 @@ import pytest
 from builders.reviews import HEADER, entry_text
 from builders.three_providers import HOST, MIRROR, ThreeProviders, another_package
 from servers.https import HttpsServer, of_world
-from servers.installed import Ended, Lockwarden
+from servers.installed import PATIENCE, Ended, Lockwarden
 
 from lockwarden.core.values.hashes import Hash
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
@@ -180,3 +180,12 @@ def test_saved_mirror_gets_only_its_own_credentials(
     assert collect_logins("--source", MIRROR) == {"Bearer catch-all", "Basic YTpi"}
     assert collect_logins() == {""}
     assert collect_logins(TF_TOKEN_mirror_example_test="own") == {"", "Bearer own"}
+
+
+@pytest.mark.usefixtures("served")
+def test_tui_names_what_was_checked(project: Path, lockwarden: Lockwarden) -> None:
+    with lockwarden.in_terminal("--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
+        terminal.wait_for(b"mirror only; origin, signatures unchecked", seconds=PATIENCE)
+    save_sources(project)
+    with lockwarden.in_terminal(folder=project) as terminal:
+        terminal.wait_for(f"direct, {MIRROR_HOST}".encode(), seconds=PATIENCE)
