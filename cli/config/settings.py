@@ -40,6 +40,7 @@ _SCREENS: Final = {
     "review": "Review",
     "keys": "Signing keys",
     "sources": "Sources",
+    "mirror": "Mirror approval",
     "modules": "Modules",
     "resolving": "Merge conflicts",
     "files": "Lock files",
