@@ -232,7 +232,8 @@ def _describe_source(case: InstallCase) -> str:
 
 
 def _format_platforms(platforms: Iterable[Platform]) -> str:
-    return summarize_names(sorted(platforms, key=by_popularity), _MAX_LISTED_PLATFORMS)
+    ordered = sorted(platforms, key=by_popularity)
+    return summarize_names(ordered, _MAX_LISTED_PLATFORMS)
 
 
 def _append_detail(text: str, detail: str) -> str:

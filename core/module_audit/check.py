@@ -34,7 +34,7 @@ from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 _OFFLINE: Final = Unresolved(
     reason="the source was not queried because of `--offline`",
-    hint=Hint("run without `--offline` to query the source", Action.QUERY_MODULE_ONLINE),
+    hint=Hint("run without `--offline` to query the source", Action.QUERY_ONLINE),
 )
 
 

@@ -39,7 +39,6 @@ class Action(Enum):
     MOVE_CACHE = auto()
     MOVE_FILE_OUTSIDE = auto()
     QUERY_MODULES = auto()
-    QUERY_MODULE_ONLINE = auto()
     QUERY_ONLINE = auto()
     RAISE_TIMEOUT = auto()
     RAISE_TIMEOUT_OR_INVESTIGATE = auto()

@@ -52,7 +52,6 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
     Action.MOVE_FILE_OUTSIDE: "to compare with a base revision, move it outside the working tree",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨ask modules⟩ to query it",
-    Action.QUERY_MODULE_ONLINE: "restart without `--offline` to query the module's source",
     Action.QUERY_ONLINE: "restart without `--offline` to query the source",
     Action.RAISE_TIMEOUT: "press ⟨ask again⟩ to retry, or restart with a longer `--timeout`",
     Action.RAISE_TIMEOUT_OR_INVESTIGATE: (
