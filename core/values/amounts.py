@@ -9,7 +9,7 @@ def format_count(number: int, one: str, many: str = "") -> str:
 
 
 def format_seconds(seconds: float) -> str:
-    return "1 second" if seconds == 1 else f"{format_seconds(seconds)}"
+    return "1 second" if seconds == 1 else f"{seconds:g} seconds"
 
 
 def summarize_names(names: Iterable[object], limit: int | None) -> str:
