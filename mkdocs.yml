@@ -36,6 +36,7 @@ nav:
       - Tutorial: tour.md
   - Everyday:
       - Review a change: review.md
+      - Provider requirements: requirements.md
       - Keys: keys.md
       - Mirrors: mirrors.md
       - Macs and Linux CI: platforms.md

@@ -11,6 +11,7 @@ from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.review.changes.model import find_removed_entries
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.configuration_rules import check_configuration
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
@@ -50,7 +51,11 @@ class ConfigurationChecker:
         required = self.read(path.parent, client)
         problems = tuple(check_configuration(lock_file, required, client, partial(format_path_from, path.parent)))
         if any(problem.code is ProblemCode.ENTRY_REMOVED for problem in context.problems):
-            removed = {str(entry.address) for entry in find_removed_entries(lock_file, context.sides)}
+            removed = {
+                str(address)
+                for entry in find_removed_entries(lock_file, context.sides)
+                for address in (entry.address, *iter_equivalent_addresses(entry.address))
+            }
             problems = tuple(problem for problem in problems if problem.subject not in removed)
         if not problems:
             return context

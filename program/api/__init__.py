@@ -124,6 +124,8 @@ def check(
     base: str | None = None,
     changed_only: bool = False,
     modules: bool = False,
+    config: bool = True,
+    allow_removal: Sequence[str] = (),
 ) -> CheckResult:
     """Verify lock files, like `lockwarden check`.
 
@@ -131,7 +133,9 @@ def check(
     configuration, policy, approvals or base, and ToolError if git or gpg is needed but missing.
     """
     names = _to_strings(paths)
-    parsed, runtime, notices = _prepare(names, options, base, changed_only=changed_only)
+    parsed, runtime, notices = _prepare(
+        names, options, base, changed_only=changed_only, config=config, allow_removal=allow_removal
+    )
     return convert_result(run_check(names, parsed, runtime, recursive=options.recursive, with_modules=modules), notices)
 
 
@@ -160,7 +164,13 @@ def add_hashes(
 
 
 def _prepare(
-    paths: tuple[str, ...], options: Options, base: str | None = None, *, changed_only: bool = False
+    paths: tuple[str, ...],
+    options: Options,
+    base: str | None = None,
+    *,
+    changed_only: bool = False,
+    config: bool = True,
+    allow_removal: Sequence[str] = (),
 ) -> tuple[AuditOptions, Runtime, tuple[str, ...]]:
     """Return the parsed options, the runtime, and the notices that the CLI would print on stderr."""
     if not paths:
@@ -172,6 +182,8 @@ def _prepare(
         client=_parse_client(options.client),
         with_origin=options.with_origin,
         offline=options.offline,
+        no_config=not config,
+        allow_removal=_to_strings(allow_removal),
         no_cache=not options.cache,
         fresh=options.fresh,
         jobs=options.jobs,

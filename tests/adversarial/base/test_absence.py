@@ -114,7 +114,8 @@ REQUIRED: dict[str, tuple[dict[str, str], int]] = {
     "template": ({"infra/main.tf": 'module "x" {\n  source = "${path.module}/x"\n}\n'}, 3),
     "broken": ({"infra/main.tf": "terraform {\n"}, 3),
     "json": ({"infra/main.tf": "", "infra/x.tf.json": '{"terraform": {"required_providers": {"two": "1.0.0"}}}'}, 0),
-    "terragrunt": ({"infra/main.tf": "", "infra/terragrunt.hcl": ""}, 3),
+    "terragrunt": ({"infra/main.tf": "", "infra/terragrunt.hcl": ""}, 0),
+    "terragrunt-remote": ({"infra/main.tf": "", "infra/terragrunt.hcl": 'terraform { source = "tfr:///a/b/c" }'}, 3),
 }
 """What is beside a lock file that went, and the exit code."""
 
@@ -284,11 +285,11 @@ def test_files_in_the_place_of_a_submodule_leave_open_what_it_had(tmp_path: Path
     checkout.write({INFRA: locked("one"), "infra/main.tf": requiring("one", "two")})
     checkout.commit()
     for named in (("--recursive",), ("infra",)):
-        told = checkout.check(*named)
+        told = checkout.check(*named, "--no-config")
         assert told.code == 3
         assert told.problems(INFRA) == ["lock-file-not-looked-at"]
         assert "submodule" in told.report["lock_files"][0]["base"]["sides"][0]["unreadable"]
-    assert json.loads(checkout.check("--recursive").out)["exit_code"] == 3
+    assert checkout.check("--recursive").problems(INFRA) == ["lock-file-not-looked-at", "provider-not-locked"]
 
 
 def test_a_folder_in_the_place_of_a_lock_file_is_told_as_one(checkout: Checkout) -> None:
