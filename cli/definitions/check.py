@@ -95,8 +95,8 @@ def check(
     if click.get_current_context().meta[NAMES_FOLLOW] and raw_options["base"] == "HEAD":
         from lockwarden.cli.shared.hook_base import select_hook_base
 
-        raw_options["base"] = select_hook_base(paths)
-        if raw_options["base"] is None:
+        raw_options["base"] = base = select_hook_base(paths)
+        if base is None:
             raw_options["changed_only"] = False  # Every entry of a first commit is new.
     return run_check_command(
         paths,

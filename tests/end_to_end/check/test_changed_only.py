@@ -133,3 +133,12 @@ def test_api_counts_skipped_entries(root: Path, lockwarden: Lockwarden, monkeypa
     monkeypatch.chdir(root)
     result = api.check(base="HEAD", changed_only=True)
     assert (result.passed, result.skipped_entries, result.hashes) == (True, 20, ())
+
+
+@pytest.mark.parametrize("output_format", ["text", "markdown", "json", "sarif", "junit"])
+def test_unchanged_entry_is_checked_against_the_configuration(
+    root: Path, releases: list[Release], lockwarden: Lockwarden, https_server: HttpsServer, output_format: str
+) -> None:
+    require_provider(root, releases[-1])
+    assert "main.tf" in lockwarden.run(*CHECK, f"--format={output_format}", folder=root, expected=1).out
+    assert count_downloads(https_server) == 0
