@@ -14,6 +14,8 @@ from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state import files as transitions
 
 _POLL_SECONDS: Final = 2.0
+_WRITE_AND_RELOAD_GROUPS: Final = frozenset({"write", "load-all"})
+"""While these workers run, a difference on disk may be the app's own write."""
 
 
 class FileWatcher:
@@ -52,6 +54,8 @@ class FileWatcher:
 
     def _report_changes(self, staleness: dict[Path, bool], lock_files: dict[Path, LockFile]) -> None:
         """Report newly changed files. A file reloaded or written during the check is left for the next poll."""
+        if any(worker.group in _WRITE_AND_RELOAD_GROUPS and not worker.is_finished for worker in self._host.workers):
+            return
         updates = {}
         for path, stale in staleness.items():
             session = self._app.files.sessions[path]

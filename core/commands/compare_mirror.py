@@ -12,13 +12,13 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.cache.local_packages import StoredPackage
 from lockwarden.core.cache.package_files import IncomingFile
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.compare.package_trees import inspect_package_path, inspect_package_tree
 from lockwarden.core.evidence.events import Report
-from lockwarden.core.evidence.source_answers import Audit, PackageFacts, SourceKind
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_unsettled_platforms
@@ -27,6 +27,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.provider_patterns import ProviderPattern
 
 
 class MirrorComparer:
@@ -52,9 +53,9 @@ class MirrorComparer:
             origins = await query_origin(plans, ())
             mirrors = await runner.audit(plans, specs=[_serve_all(mirror)], platforms=platforms, settings=settings)
             for plan, at_origin, on_mirror in zip(plans, origins, mirrors, strict=True):
-                audit = _merge(at_origin, on_mirror)
+                audit = _merge(at_origin, on_mirror, mirror)
                 if unsettled := find_unsettled_platforms(audit):
-                    audit = _merge((await query_origin([plan], unsettled))[0], on_mirror)
+                    audit = _merge((await query_origin([plan], unsettled))[0], on_mirror, mirror)
                 review = review.with_audit(audit)
         return review
 
@@ -101,12 +102,17 @@ def _plan_release(entry: LockedProvider) -> ReleasePlan:
 
 
 def _serve_all(mirror: SourceSpec) -> SourceSpec:
-    """Remove the `include` and `exclude` patterns of a configured mirror."""
-    return mirror if mirror.method is None else replace(mirror, method=replace(mirror.method, include=(), exclude=()))
+    """Extend a saved mirror to all providers. It remains a saved source, which limits the credentials it gets."""
+    return replace(mirror, saved_for=(ProviderPattern.parse("*/*/*"),)) if mirror.saved else mirror
 
 
-def _merge(at_origin: Audit, on_mirror: Audit) -> Audit:
-    return replace(at_origin, source_answers=(*at_origin.source_answers, *on_mirror.source_answers))
+def _merge(at_origin: Audit, on_mirror: Audit, mirror: SourceSpec) -> Audit:
+    excluded = SourceResult(
+        source=name_sources([mirror])[0],
+        outcome=Outcome.NOT_ASKED,
+        detail="the CLI configuration does not use this mirror for this provider",
+    )
+    return replace(at_origin, source_answers=(*at_origin.source_answers, *(on_mirror.source_answers or [excluded])))
 
 
 async def _read_download(store: PackageStore, package: PackageFacts) -> PackageTree:

@@ -148,13 +148,14 @@ class MirrorScreen(BaseScreen):
         if self._tracker is not None:
             self._tracker.record_event(event, self.lockwarden.setup.clock())
 
-    def _start(self, task: Callable[[], Awaitable[None]], activity: str = "") -> None:
+    def _start(self, task: Callable[[], Awaitable[None]], activity: str = "", *, group: str = "download") -> None:
         """Replace the running task. `activity` describes a download."""
         self._tracker = ProgressTracker(begun=self.lockwarden.setup.clock()) if activity else None
         if activity:
             self._show("#mirror-status", partial(render_message, WAITING, activity))
         self.refresh_bindings()
-        self.run_worker(task, exclusive=True, exit_on_error=False)
+        self.workers.cancel_node(self)
+        self.run_worker(task, group=group, exit_on_error=False)
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         if event.state not in {WorkerState.SUCCESS, WorkerState.ERROR} or self not in self.app.screen_stack:
@@ -183,6 +184,8 @@ class MirrorScreen(BaseScreen):
         mirror = self._mirror
         if mirror is None or mirror.location != location:
             mirror = self.lockwarden.setup.parse_source(location)
+        elif mirror.saved:
+            self.lockwarden.setup.parse_source(location)  # Rejects a location that the user could not enter either.
         if mirror.kind not in MIRROR_KINDS:
             raise InputError(f"{location} is not a mirror", hint=f"enter {_EXAMPLES}")
         self._review = await self._access.audit(self._review, mirror, self._platforms, self._record_event)
@@ -230,13 +233,16 @@ class MirrorScreen(BaseScreen):
     async def _diff(self, mirror: SourceSpec, package: MirrorPackage) -> None:
         diff = await self._access.diff(self._review, mirror, package, self._record_event)
         title = f"{render.format_release(package)} ({render.format_platforms(package)})"
+        if not diff.files:
+            self.show_message("no file differs in name, content or permissions")
+            return
         hosts = replace(diff, before=package.provider.address.hostname.display, after=mirror.location)
         notes = summarize_package_diff(hosts, before="- origin", after="+ mirror")
         self.app.push_screen(FileDiffScreen(build_package_diff(diff), title=title, notes=notes, writing=False))
 
     def action_approve(self) -> None:
         if self._mirror is not None:
-            self._start(partial(self._approve, self._mirror))
+            self._start(partial(self._approve, self._mirror), group="write")
 
     async def _approve(self, mirror: SourceSpec) -> None:
         message = await approve_mirror(

@@ -114,12 +114,21 @@ def _list_consequences(
     if save_source:
         yield "· Saves the mirror in the policy, so that `check` compares it with the origin"
     mismatching = {MirrorStatus.DIFFERENT, MirrorStatus.REPACKAGED, MirrorStatus.REJECTED}
-    if left := sum(p.status in mismatching and not p.approved and p not in selected for p in packages):
+    if left := sum(
+        package.status in mismatching and not package.approved and package not in selected for package in packages
+    ):
         yield f"▲ Leaves {format_count(left, 'mismatch', 'mismatches')} unapproved, which can fail `check` and `init`"
+    gaps = [
+        review.platforms.intersection(package.platforms)
+        for package in packages
+        if package.status is MirrorStatus.MISSING
+    ]
+    if platforms := sorted({str(platform) for gap in gaps for platform in gap}):
+        yield f"▲ The mirror lacks {format_count(sum(map(bool, gaps)), 'provider')} for {', '.join(platforms)}"
     if recorded and review.context.editable_approvals.serial:
-        yield "▲ Sign the approvals again with `lockwarden approve-sign`"
+        yield "▲ Sign the approvals again with the `approve-sign` command"
     if recorded or (save_source and review.context.has_base):
-        yield "▲ With `--base`, policy and approval changes apply only after they are merged"
+        yield "▲ Checks against a base ignore policy and approval changes until merged"
 
 
 def _save(edits: Sequence[_Edit]) -> None:

@@ -2,6 +2,8 @@
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
+from itertools import islice
+from typing import Final
 
 from msgspec import Struct
 from textual.content import Content
@@ -21,6 +23,8 @@ from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import OUTCOMES, SEVERITIES, TONES, WAITING, Indicator
 from lockwarden.tui.render.text import join_spaced, render_plain, shorten
 from lockwarden.tui.state.source_choice import SourceChoice
+
+_MAX_STATUS_LINES: Final = 3
 
 
 class SourceLine(Struct, frozen=True, kw_only=True):
@@ -52,7 +56,7 @@ def build_source_lines(
             failed = [address for address, severity in mismatching.items() if severity is Severity.ERROR]
             indicator = SEVERITIES[Severity.ERROR if failed else Severity.WARNING]
             names = ", ".join(map(format_provider_name, failed or mismatching))
-            status = f"{'package' if failed else 'accepted'} mismatch: {names}"
+            status = f"{'package' if failed else 'accepted'} mismatch: {names} ({status})"
         rows.append(
             SourceLine(
                 spec=spec,
@@ -115,8 +119,8 @@ def render_source_line(line: SourceLine, width: int, selected: str) -> Content:
         if available > 8 and line.ref.location != line.ref.id
         else Content("")
     )
-    status = next(render_message(line.indicator, line.status, max(10, width - 4)))
-    details = [status, *_render_configuration(line, max(10, width - 4), selected)]
+    status = islice(render_message(line.indicator, line.status, max(10, width - 4)), _MAX_STATUS_LINES)
+    details = [*status, *_render_configuration(line, max(10, width - 4), selected)]
     return Content("\n").join([join_spaced(name, kind, location), *(Content("  ") + content for content in details)])
 
 

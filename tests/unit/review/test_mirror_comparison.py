@@ -1,0 +1,111 @@
+"""Classifying and approving a mirror's packages."""
+
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+from builders.reading import parse
+from fakes.lock_files import HEADER, block, signed
+from fakes.releases import DIRECT, MIRROR, absent, audit, mirror, origin, release, silent
+from msgspec.structs import replace
+
+from lockwarden.core.approvals.read import read_approvals
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.policy.read import read_policy
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
+from lockwarden.core.review.mirrors.comparison import (
+    MirrorStatus,
+    compare_mirror,
+    find_mismatching_providers,
+    find_unsettled_platforms,
+)
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.severity import Severity
+
+LINUX, MAC = "linux_amd64", "darwin_arm64"
+ADDRESS = "registry.opentofu.org/acme/widget"
+WIDGET = release(ADDRESS, "1.0.0", platforms=(LINUX, MAC))
+CHECKSUMS, DOWNLOADED = origin(WIDGET), origin(WIDGET, downloaded=[LINUX])
+FAITHFUL, REBUILT = mirror(WIDGET, LINUX), mirror(WIDGET, LINUX, build="rebuilt")
+NOW = datetime(2026, 6, 1, tzinfo=UTC)
+
+
+def build_review(*results: SourceResult, context: ReviewContext = EMPTY_CONTEXT) -> Review:
+    lock_file = parse((HEADER + block(ADDRESS, "1.0.0", signed(WIDGET))).encode(), path=".terraform.lock.hcl")
+    settings = ClientSettings.from_environment({}, client=Client.TERRAFORM)
+    review = Review.start(lock_file, settings=settings, platforms=[Platform.parse(LINUX)], context=context)
+    return review.with_audit(audit(WIDGET, *results))
+
+
+def change_package(result: SourceResult, **fields: object) -> SourceResult:
+    return replace(result, packages=(replace(result.packages[0], **fields),))
+
+
+@pytest.mark.parametrize(
+    ("at_origin", "on_mirror", "expected"),
+    [
+        (CHECKSUMS, FAITHFUL, MirrorStatus.IDENTICAL),
+        (DOWNLOADED, change_package(FAITHFUL, zh=None), MirrorStatus.IDENTICAL),
+        (DOWNLOADED, change_package(REBUILT, h1_directory=WIDGET.h1(LINUX)), MirrorStatus.REPACKAGED),
+        (DOWNLOADED, REBUILT, MirrorStatus.DIFFERENT),
+        (DOWNLOADED, change_package(mirror(WIDGET, MAC), platform=Platform.parse(LINUX)), MirrorStatus.DIFFERENT),
+        (absent(DIRECT), FAITHFUL, MirrorStatus.MIRROR_ONLY),
+        (silent(DIRECT, "timed out"), FAITHFUL, MirrorStatus.UNCHECKED),
+        (origin(WIDGET, failed=[LINUX]), REBUILT, MirrorStatus.UNCHECKED),
+        (CHECKSUMS, silent(MIRROR, "timed out"), MirrorStatus.UNCHECKED),
+        (CHECKSUMS, change_package(FAITHFUL, h1_directory=None), MirrorStatus.UNCHECKED),
+        (CHECKSUMS, change_package(FAITHFUL, client_refusal="wrong checksum"), MirrorStatus.REJECTED),
+        (CHECKSUMS, change_package(FAITHFUL, outcome=Outcome.NOT_THERE), MirrorStatus.MISSING),
+        (CHECKSUMS, absent(MIRROR), MirrorStatus.MISSING),
+    ],
+)
+def test_status(at_origin: SourceResult, on_mirror: SourceResult, expected: MirrorStatus) -> None:
+    assert compare_mirror(build_review(at_origin, on_mirror))[0].status is expected
+
+
+@pytest.mark.parametrize(
+    "policy",
+    [
+        f'signing_key "{"AB" * 20}" {{\n providers = ["acme/*"]\n}}\n',
+        'require {\n providers = ["acme/*"]\n signatures = ["sshsig"]\n}\n',
+    ],
+)
+def test_policy_rejects_an_identical_package(policy: str) -> None:
+    context = ReviewContext(policy=read_policy(policy.encode(), path="policy", folder=Path("/")))
+    assert compare_mirror(build_review(CHECKSUMS, FAITHFUL, context=context))[0].status is MirrorStatus.REJECTED
+
+
+def test_only_mismatches_are_downloaded_from_the_origin() -> None:
+    assert not find_unsettled_platforms(audit(WIDGET, CHECKSUMS, FAITHFUL))
+    assert find_unsettled_platforms(audit(WIDGET, CHECKSUMS, REBUILT)) == {Platform.parse(LINUX)}
+
+
+def test_only_the_h1_is_locked() -> None:
+    review = build_review(DOWNLOADED, REBUILT)
+    different, missing = compare_mirror(review)
+    assert (different.locked, missing.platforms) == (False, (Platform.parse(MAC),))
+    assert lock_packages(review, [different]).changes[WIDGET.address].add == {WIDGET.h1(LINUX, build="rebuilt")}
+
+
+@pytest.mark.parametrize(
+    ("build", "days", "severity"),
+    [("rebuilt", 0, Severity.WARNING), ("rebuilt", 400, Severity.ERROR), ("again", 0, Severity.ERROR), ("", 0, None)],
+)
+def test_approval_covers_one_archive_until_it_expires(build: str, days: int, severity: Severity | None) -> None:
+    review = build_review(DOWNLOADED, REBUILT)
+    data = record_mismatches(review, compare_mirror(review)[:1], reason="patched", by="Ann", at=NOW, until=None)
+    context = ReviewContext(approvals=read_approvals(data, path="approvals"), today=NOW.date() + timedelta(days))
+    later = build_review(DOWNLOADED, mirror(WIDGET, LINUX, build=build), context=context)
+    assert find_mismatching_providers(later, MIRROR.location).get(WIDGET.address) is severity
+    assert compare_mirror(later)[0].approved is (severity is Severity.WARNING)
+
+
+def test_hash_listed_for_another_platform_is_open_and_has_a_hint() -> None:
+    _, listing = mirror(WIDGET, MAC).observations[0]
+    listed = replace(FAITHFUL, observations=(*FAITHFUL.observations, (WIDGET.h1(MAC), listing)))
+    [row] = [row for row in build_review(CHECKSUMS, listed).providers[0].rows if row.hash == WIDGET.h1(MAC)]
+    assert [reason.tone for reason in row.reasons] == [Tone.OPEN, Tone.NOTE, Tone.ADVICE]
