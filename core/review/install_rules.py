@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceKind
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceKind, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.lock_hints import correct_hint
 from lockwarden.core.review.rows import HashRow
@@ -35,6 +35,20 @@ def check_required_platforms(
             )
 
 
+def _is_conclusive(result: SourceResult, platform: Platform) -> bool:
+    """Return False if a request failed, or if the source's own problems already explain a failure."""
+    package = result.package(platform)
+    return (
+        result.outcome is Outcome.ANSWERED
+        and (package is None or package.outcome is not Outcome.NO_ANSWER)
+        and not any(problem.severity is Severity.ERROR for problem in result.problems)
+        and (
+            (package is not None and package.outcome is Outcome.ANSWERED)
+            or all(problem.code is not ProblemCode.PLATFORM_MISSING for problem in result.problems)
+        )
+    )
+
+
 def _find_failure(
     entry: LockedProvider, audit: Audit, settings: ClientSettings, platform: Platform
 ) -> Coverage | ChainVerdict | None:
@@ -49,9 +63,9 @@ def _find_failure(
         for cell in compute_coverage(entry, audit, settings=settings, platforms=[platform])
         if cell.source in sources
     ]
-    rejected = {cell.source: cell for cell in cells if cell.outcome is CoverageOutcome.REFUSED}
-    has_release = any(result.outcome is Outcome.ANSWERED for result in sources.values())
-    if has_release and all(cell.outcome is CoverageOutcome.NOT_THERE for cell in cells):
+    conclusive = [cell for cell in cells if _is_conclusive(sources[cell.source], platform)]
+    rejected = {cell.source: cell for cell in conclusive if cell.outcome is CoverageOutcome.REFUSED}
+    if cells and all(cell in conclusive and cell.outcome is CoverageOutcome.NOT_THERE for cell in cells):
         return cells[0]
     for verdict in evaluate_install_chain(entry, audit, settings=settings, platforms=[platform]):
         return verdict if verdict.installability is Installability.FAILS and verdict.source in rejected else None

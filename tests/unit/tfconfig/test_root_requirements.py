@@ -192,3 +192,9 @@ def test_outline_has_the_same_requirements(body: str) -> None:
 def test_outline_rejects_an_unclosed_block() -> None:
     with pytest.raises(UnreadableProblem):
         parse_native_body("locals {\n", outline=True)
+
+
+def test_sibling_module_is_read_without_a_repository(tmp_path: Path) -> None:
+    read(tmp_path, {"live/app/main.tf": 'module "a" { source = "../a" }', "live/a/main.tf": declare("1.0")})
+    required = read_requirements_from_disk(tmp_path / "live/app", within=Path("/"), client=Client.TERRAFORM)
+    assert summarize(required) == ["acme/cloud 1.0"]
