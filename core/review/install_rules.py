@@ -38,14 +38,12 @@ def check_required_platforms(
 def _is_conclusive(result: SourceResult, platform: Platform) -> bool:
     """Return False if a request failed, or if the source's own problems already explain a failure."""
     package = result.package(platform)
+    is_missing = package is None or package.outcome is Outcome.NOT_THERE
     return (
         result.outcome is Outcome.ANSWERED
         and (package is None or package.outcome is not Outcome.NO_ANSWER)
         and not any(problem.severity is Severity.ERROR for problem in result.problems)
-        and (
-            (package is not None and package.outcome is Outcome.ANSWERED)
-            or all(problem.code is not ProblemCode.PLATFORM_MISSING for problem in result.problems)
-        )
+        and not (is_missing and any(problem.code is ProblemCode.PLATFORM_MISSING for problem in result.problems))
     )
 
 
@@ -65,8 +63,11 @@ def _find_failure(
     ]
     conclusive = [cell for cell in cells if _is_conclusive(sources[cell.source], platform)]
     rejected = {cell.source: cell for cell in conclusive if cell.outcome is CoverageOutcome.REFUSED}
-    if cells and all(cell in conclusive and cell.outcome is CoverageOutcome.NOT_THERE for cell in cells):
-        return cells[0]
     for verdict in evaluate_install_chain(entry, audit, settings=settings, platforms=[platform]):
-        return verdict if verdict.installability is Installability.FAILS and verdict.source in rejected else None
-    return next(iter(rejected.values()), None)
+        if verdict.source in rejected:
+            return verdict
+    # Otherwise `init` could use any of the sources, so all of them must fail.
+    used = [cell for cell in cells if cell.installability is not Installability.UNUSED]
+    if all(cell in conclusive and cell.installability is Installability.FAILS for cell in used):
+        return next(iter(rejected.values() or used), None)
+    return None

@@ -69,6 +69,8 @@ def format_path_from(directory: Path, path: str) -> str:
 
 
 def infer_client(lock_file: LockFile) -> Client:
-    """Use the file's own header, not the base's, so that a migration to the other client is not an error."""
+    """Follow the file's own header if its entries have left the registry of the base's client."""
     hosts = {entry.address.hostname.ascii for entry in lock_file.providers} & DEFAULT_REGISTRIES
+    if hosts == {lock_file.client.default_registry}:
+        return lock_file.client
     return client_named_in(lock_file.data) or (Client.TERRAFORM if hosts == {TERRAFORM_REGISTRY} else lock_file.client)

@@ -76,7 +76,10 @@ def _summarize_file(file: FileResult) -> Item:
 def _summarize_provider(review: Review, provider: ProviderReview, names: ProviderNames) -> Item:
     hashes = format_count(len(provider.entry.hash_set), "hash", "hashes")
     columns = str(provider.entry.version), hashes, _describe_signers(review, provider)
-    return Item(names[provider.address], columns, _choose_mark(provider))
+    is_stale = any(
+        problem.severity is Severity.ERROR and problem.subject == str(provider.address) for problem in review.problems
+    )
+    return Item(names[provider.address], columns, Mark.FAILED if is_stale else _choose_mark(provider))
 
 
 def _choose_mark(provider: ProviderReview) -> Mark:

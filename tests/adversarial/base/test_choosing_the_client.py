@@ -66,7 +66,7 @@ def test_what_the_client_of_the_base_refuses_is_told_as_unreadable(tmp_path: Pat
     made = checkout(tmp_path / "repository", "tofu")
     made.write({LOCK: BY["terraform"] + ENTRY.replace(OLD, "opentofu.org/builtin/x")})
     made.commit()
-    assert made.check(base="").code == 3
+    assert made.check("--no-config", base="").code == 3
     refused = made.check()
     assert (refused.code, refused.problems(LOCK)) == (2, ["invalid-provider-source-address"])
 

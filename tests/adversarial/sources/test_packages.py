@@ -106,7 +106,9 @@ def test_no_h1_is_claimed_of_an_archive_that_cannot_be_trusted_and_its_zh_still_
 
 
 def test_what_would_be_dangerous_to_unpack_is_told_and_nothing_is_unpacked(scene: Scene, parties: Parties) -> None:
-    done = looked_at(scene, release_of(parties, ODD), scene.check_to_its_end, expected=0)
+    done = looked_at(scene, release_of(parties, ODD), scene.check_to_its_end, expected=1)
+    errors = [problem["code"] for problem in done.provider("widget")["problems"] if problem["severity"] == "error"]
+    assert errors == ["install-fails"] * 2  # The clients reject both path traversals.
     named = " ".join(problem["message"] for problem in done.provider("widget")["problems"])
     assert [kind for kind in ODD if platform_of(kind) not in named] == []
 

@@ -98,6 +98,7 @@ LINUX_ONLY = answer(MIRROR, packages=[archive("linux_amd64")], platforms=[LINUX]
         (audit(BOTH), RequiredPlatforms(all_published=True), True),
         (audit(BOTH), RequiredPlatforms(), False),
         (audit(LINUX_ONLY), NAMED, True),
+        (audit(DOWN, BOTH), NAMED, False),
         (audit(DOWN), NAMED, False),
         (replace(audit(LINUX_ONLY, BOTH), chain=(MIRROR.id, ORIGIN.id)), NAMED, True),
         (replace(audit(DOWN, BOTH), chain=(MIRROR.id, ORIGIN.id)), NAMED, False),
