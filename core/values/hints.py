@@ -17,6 +17,7 @@ class Action(Enum):
     ADD_ORIGIN = auto()
     ADD_SOURCE = auto()
     ALLOW_HTTP = auto()
+    ALLOW_REMOVAL = auto()
     ALLOW_TOKEN_HOST = auto()
     APPROVE_AND_SIGN = auto()
     CHECK_OTHER_CLIENT = auto()

@@ -19,6 +19,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ALLOW_HTTP: (
         "use HTTPS, or restart with `--insecure-http`; by default plain HTTP is allowed only for loopback addresses"
     ),
+    Action.ALLOW_REMOVAL: "restart with `--allow-removal {provider}`",
     Action.ALLOW_TOKEN_HOST: "to send the credentials to {host}, restart with `--token-host {host}`",
     Action.APPROVE_AND_SIGN: "approve the hashes, then sign the approvals with `lockwarden approve-sign`",
     Action.CHECK_OTHER_CLIENT: (

@@ -13,6 +13,7 @@ from lockwarden.core.review.changes.registry_moves import iter_equivalent_addres
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -126,6 +127,7 @@ def _report_still_required(addresses: Sequence[ProviderAddress], base: str, call
 
 def _report_possibly_required(addresses: Sequence[ProviderAddress], base: str, reasons: Sequence[str]) -> Problem:
     single = len(addresses) == 1
+    provider = addresses[0] if single else "PROVIDER"
     more = f" (and {len(reasons) - 1} more)" if len(reasons) > 1 else ""
     return Problem(
         code=ProblemCode.REQUIREMENT_OPEN,
@@ -134,7 +136,8 @@ def _report_possibly_required(addresses: Sequence[ProviderAddress], base: str, r
         f"still be required: {reasons[0]}{more}",
         hint="run `terraform providers` or `tofu providers`, and restore "
         + ("the entry if this provider is listed" if single else "the entries of the listed providers")
-        + f". Otherwise, rerun with `--allow-removal {addresses[0] if single else 'PROVIDER'}`",
+        + ". Otherwise, "
+        + Hint(f"rerun with `--allow-removal {provider}`", Action.ALLOW_REMOVAL, provider=provider),
     )
 
 

@@ -76,8 +76,9 @@ def test_a_tag_that_moves_is_a_finding_with_both_revisions_in_every_form_of_the_
     assert [(each["artifactLocation"]["uri"], each["region"]["startLine"]) for each in places] == [
         ("main.tf", 2),
         ("main.tf", 5),
+        (".terraform.lock.hcl", 1),
     ]
-    assert {each["ruleId"] for each in run["results"]} == {"module-moved"}
+    assert [each["ruleId"] for each in run["results"]] == ["module-moved", "module-moved", "requirements-incomplete"]
 
     (tree.folder / "main.tf").unlink()
     assert codes(checked(tree, expected=0)) == {}  # a digest and a commit cannot mean anything else
