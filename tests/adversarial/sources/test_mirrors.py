@@ -78,5 +78,5 @@ def test_folders_that_some_disks_cannot_tell_apart_are_told(scene: Scene, locked
     folder = scene.folder.parent / "mirror"
     write_packed(folder, [mirrored(release), mirrored(hostile)])
     scene.lock(entry(release))
-    done = scene.check("--source", folder, *BOTH, expected=3)
-    assert {"twin-folders", "several-copies"} <= done.codes("widget")
+    done = scene.check("--source", folder, *BOTH, expected=1)
+    assert {"install-fails", "twin-folders", "several-copies"} <= done.codes("widget")
