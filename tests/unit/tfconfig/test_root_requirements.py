@@ -110,6 +110,8 @@ def test_unmerged_include_is_ignored(tmp_path: Path) -> None:
         'terraform { source = "tfr:///acme/app/cloud?version=1.0.0" }',
         'terraform { source = get_env("SOURCE") }',
         "terraform { source = dependency.a.b }",
+        "terraform { source = local.a.locals.b }",
+        "terraform { source = local.a.locals.b }\nlocals { a = read_terragrunt_config(local.path) }",
         "terraform { source = local.a }\nlocals { a = local.a }",
         'include { path = "../root.hcl.json" }',
         'include { path = "\\u0000" }',
