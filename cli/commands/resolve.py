@@ -10,14 +10,16 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.cli.shared.audits import run_audits
 from lockwarden.cli.shared.output import print_diagnostic, print_file_problems, print_skipped_paths, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
+from lockwarden.cli.shared.progress import show_progress
+from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
 from lockwarden.core.audit.options import AuditOptions, RawOptions
-from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_context_loader
+from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_checking_loader, create_context_loader
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.conflicts.auditing import audit_sides
 from lockwarden.core.conflicts.loading import find_conflict, load_conflict_sides, resolve_lock_file, save_resolved
 from lockwarden.core.conflicts.merge import MergeChoices, parse_merge_choices
 from lockwarden.core.conflicts.resolution import ResolvedFile, validate_merge_choices
@@ -137,7 +139,8 @@ def _audit_sides(files: Iterable[_File], options: AuditOptions, runtime: Runtime
         side for file in files if file.conflict is not None for side in load_conflict_sides(file.conflict, finder)
     ]
     check_hash_limit(loaded)
-    return run_audits(loaded, options, runtime)
+    with show_progress() as report:
+        return run_interruptible(audit_sides(loaded, options, runtime, report))
 
 
 def _list_side_names(conflict: ConflictedLockFile) -> list[str]:
@@ -151,7 +154,9 @@ def _resolve(
     for problem in reviews[0].context.problems:
         print_diagnostic(problem.message, hint=problem.hint, prefix=f"{file.path}: {problem.severity}: ")
     try:
-        file.resolution = resolve_lock_file(file.conflict, reviews, choices, options, runtime.second_reader)
+        file.resolution = resolve_lock_file(
+            file.conflict, reviews, choices, options, create_checking_loader(options, runtime)
+        )
     except (LockFileEditError, LockFileError) as error:
         _record_error(file, error)
 

@@ -84,7 +84,7 @@ def lock(
     multiple=True,
     metavar="WHICH",
     help="Version to keep: higher, lower, ours or theirs. For one provider, use ADDRESS=WHICH or "
-    "ADDRESS=VERSION. Repeatable. Default: higher.",
+    "ADDRESS=VERSION. Repeatable. Default: follow the configuration and the merge base, then take the higher.",
 )
 @click.option("--write", is_flag=True, help="Write the resolved file instead of only showing the diff.")
 @policy_option

@@ -41,7 +41,7 @@ class ConflictFilesOnDisk:
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
         """Audit every side and return the reviews in side order."""
-        from lockwarden.core.audit.batch import audit_files
+        from lockwarden.core.conflicts.auditing import audit_sides
         from lockwarden.core.conflicts.loading import load_conflict_sides
         from lockwarden.core.workspace.lock_files import check_hash_limit
 
@@ -49,13 +49,13 @@ class ConflictFilesOnDisk:
         check_hash_limit(loaded)
         edited = sources != self._runtime.resolve_sources(self._options)
         options = replace(self._options, sources=sources if edited else self._options.sources, platforms=platforms)
-        result = await audit_files(loaded, options, self._runtime, ignore_event)
+        result = await audit_sides(loaded, options, self._runtime, ignore_event)
         return tuple(file.review for file in result.files if file.review is not None)
 
     def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:
         from lockwarden.core.conflicts.loading import resolve_lock_file
 
-        return resolve_lock_file(conflict, reviews, choices, self._options, self._runtime.second_reader)
+        return resolve_lock_file(conflict, reviews, choices, self._options, self._finder)
 
     def save(self, resolved_file: ResolvedFile) -> None:
         """Write the resolved file, unless it changed on disk since it was read."""

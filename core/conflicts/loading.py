@@ -1,17 +1,16 @@
 """Load conflicted lock files from disk or the Git index, and save their resolutions."""
 
-import os
 from collections.abc import Mapping, Sequence
-from functools import cache
 from pathlib import Path
+
+from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import build_review, collect_audits
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.conflicts.merge import MergeChoices
-from lockwarden.core.conflicts.resolution import ConstraintLookup, ResolvedFile, resolve_conflict
-from lockwarden.core.git.listing import OURS, THEIRS
-from lockwarden.core.git.paths import find_git_root
+from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict
+from lockwarden.core.git.listing import BASE, OURS, THEIRS
 from lockwarden.core.git.repository import find_repository
 from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
 from lockwarden.core.lockfile.conflict_sides import (
@@ -25,8 +24,7 @@ from lockwarden.core.lockfile.conflict_sides import (
 from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.review import Review
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import GitError, LockFileError, LockFileInvalidError, ToolError
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -54,24 +52,34 @@ def find_conflict(
         stages = _read_index_stages(file, environ)
         if stages is None:
             raise error if isinstance(error, LockFileInvalidError) else build_markers_error(error, str(file)) from error
-        return parse_index_stages(data, *stages, path=str(file), second_reader=second_reader, client=client)
-    if (
-        conflict is None
-        or conflict.kind is not ConflictKind.MARKERS
-        or (stages := _read_index_stages(file, environ)) is None
-    ):
+        conflict = parse_index_stages(
+            data, stages[OURS], stages[THEIRS], path=str(file), second_reader=second_reader, client=client
+        )
+    else:
+        if (
+            conflict is None
+            or conflict.kind is not ConflictKind.MARKERS
+            or (stages := _read_index_stages(file, environ)) is None
+        ):
+            return conflict
+        conflict = apply_index_stages(conflict, stages[OURS], stages[THEIRS], second_reader=second_reader)
+    try:
+        base = parse_lock_file(
+            stages.get(BASE, b""), path=str(file), second_reader=second_reader, client=conflict.client
+        )
+    except LockFileError:
         return conflict
-    return apply_index_stages(conflict, *stages, second_reader=second_reader)
+    return replace(conflict, base=base)
 
 
-def _read_index_stages(file: Path, environ: Mapping[str, str]) -> tuple[bytes, bytes] | None:
-    """Return ours and theirs from the Git index, or None if either is unavailable."""
+def _read_index_stages(file: Path, environ: Mapping[str, str]) -> Mapping[int, bytes] | None:
+    """Return the file's stages in the Git index, or None if ours or theirs is unavailable."""
     try:
         repository = find_repository(file, environ)
         stages = {} if repository is None else repository.read_unmerged_stages(file)
     except (GitError, ToolError):
         return None
-    return (stages[OURS], stages[THEIRS]) if OURS in stages and THEIRS in stages else None
+    return stages if OURS in stages and THEIRS in stages else None
 
 
 def load_conflict_sides(conflict: ConflictedLockFile, finder: ContextFinder) -> tuple[LoadedLockFile, ...]:
@@ -79,7 +87,9 @@ def load_conflict_sides(conflict: ConflictedLockFile, finder: ContextFinder) -> 
     return tuple(
         LoadedLockFile(path=f"{conflict.path} ({side.name})", lock_file=side.lock_file, problems=(), context=context)
         for side in conflict.sides
-        for context in (finder.load_merge_context(side.lock_file, unfinished=conflict.is_unfinished),)
+        for context in (
+            replace(finder, configurations=None).load_merge_context(side.lock_file, unfinished=conflict.is_unfinished),
+        )
     )
 
 
@@ -88,37 +98,28 @@ def resolve_lock_file(
     reviews: Sequence[Review],
     choices: MergeChoices,
     options: AuditOptions,
-    second_reader: SecondReader,
+    finder: ContextFinder,
 ) -> ResolvedFile:
     """Resolve an audited conflict using the user's version choices.
 
     Raises InputError if no side locks a chosen version, and LockFileEditError if the result cannot be rendered.
     """
-    result = resolve_conflict(conflict, reviews, choices, get_constraints=_make_constraint_lookup(conflict))
+    second_reader, checker = finder.second_reader, finder.configurations
+    required = checker.read(Path(conflict.path).parent, conflict.client) if checker else NOTHING_REQUIRED
+    result = resolve_conflict(conflict, reviews, choices, required=required)
     if result.unresolved:
         return ResolvedFile(resolution=result, after=None, review=None)
     data = result.render_lock_file(second_reader)
     after = parse_lock_file(data, path=conflict.path, second_reader=second_reader, client=conflict.client)
-    context = reviews[0].context
+    context = (
+        checker.add_problems(finder.apply_client_rules(after), reviews[0].context) if checker else reviews[0].context
+    )
     choice = add_policy_platforms(options.platforms, [context])
     return ResolvedFile(
         resolution=result,
         after=data,
         review=build_review(after, collect_audits(*reviews), reviews[0].settings, choice, context),
     )
-
-
-def _make_constraint_lookup(conflict: ConflictedLockFile) -> ConstraintLookup:
-    """Return a lookup of the configuration's version constraints. The first lookup reads from disk."""
-    directory = Path(os.path.realpath(Path(conflict.path).parent))
-
-    @cache
-    def load_requirements() -> ConfigurationRequirements:
-        return read_requirements_from_disk(
-            directory, within=find_git_root(directory / "any") or directory, client=conflict.client
-        )
-
-    return lambda address: load_requirements().get_constraints(address)
 
 
 def save_resolved(resolved_file: ResolvedFile) -> None:

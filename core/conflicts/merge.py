@@ -6,7 +6,7 @@ reported. A provider with no confirmed hash gets no entry, because an entry with
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum
 from types import MappingProxyType
 from typing import Final
@@ -18,6 +18,8 @@ from msgspec.structs import replace
 from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.repair_rules import find_h1_platforms, find_replaced_platforms
+from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -45,11 +47,12 @@ _TAKE_HINT: Final = (
 
 
 class MergeChoices(Struct, frozen=True, kw_only=True):
-    default: VersionChoice = VersionPreference.HIGHER
+    default: VersionChoice | None = None
+    """None to follow the configuration and the merge base."""
     by_provider: Mapping[str, VersionChoice] = msgspec.field(default_factory=lambda: MappingProxyType({}))
     """Keyed by provider address or address suffix, as typed."""
 
-    def get_choice(self, address: ProviderAddress) -> tuple[VersionChoice, bool]:
+    def get_choice(self, address: ProviderAddress) -> tuple[VersionChoice | None, bool]:
         """Return the choice for a provider, and whether the user named that provider explicitly."""
         full = str(address)
         explicit = next((choice for name, choice in self.by_provider.items() if f"/{full}".endswith(f"/{name}")), None)
@@ -61,7 +64,7 @@ class MergeChoices(Struct, frozen=True, kw_only=True):
 
 def parse_merge_choices(arguments: Iterable[str]) -> MergeChoices:
     """Parse `--take` arguments. Raises InputError."""
-    default: VersionChoice = VersionPreference.HIGHER
+    default: VersionChoice | None = None
     by_provider: dict[str, VersionChoice] = {}
     for argument in arguments:
         name, equals, value = argument.rpartition("=")
@@ -114,10 +117,11 @@ class ResolvedProvider(Struct, frozen=True, kw_only=True):
     reason: str
     """Why this version was selected."""
     entry: LockedProvider | None
-    """The entry to write, or None if no hash is confirmed."""
+    """The entry to write, or None if no hash is confirmed or the release may have been replaced."""
     retained: tuple[HashRow, ...]
     omitted: tuple[OmittedHash, ...]
     notes: tuple[str, ...] = ()
+    may_be_replaced: bool = False
 
     @property
     def address(self) -> ProviderAddress:
@@ -141,7 +145,13 @@ def has_conflict(candidates: Sequence[Candidate], sides: Sequence[str]) -> bool:
     return any(normalise_entry(candidate.entry) != normalise_entry(candidates[0].entry) for candidate in candidates)
 
 
-def select_version(candidates: Iterable[Candidate], choices: MergeChoices) -> tuple[Version, str]:
+def select_version(
+    candidates: Iterable[Candidate],
+    choices: MergeChoices,
+    *,
+    allows: Callable[[Version], bool] = lambda _: True,
+    base: Version | None = None,
+) -> tuple[Version, str]:
     """Return the selected version and the reason for it.
 
     A default choice of side is ignored for providers that the side does not lock. Raises InputError if a per-provider
@@ -162,6 +172,12 @@ def select_version(candidates: Iterable[Candidate], choices: MergeChoices) -> tu
         return versions[0], "the only version" if len(by_side) > 1 else f"only in {next(iter(by_side))}"
     if choice is VersionPreference.LOWER:
         return versions[0], "the lower version, as selected"
+    if choice is not VersionPreference.HIGHER:
+        versions = list(filter(allows, versions)) or versions
+        if len(versions) == 1:
+            return versions[0], "the only version that the configuration allows"
+        if versions[-1] == base:
+            return versions[-2], "the version that changed since the merge base"
     return versions[-1], "the higher version"
 
 
@@ -206,11 +222,13 @@ def resolve_provider(
         for row in locked
         if row.verdict is not Verdict.CONFIRMED or row.withheld
     )
+    may_be_replaced = entry.protects and _may_be_replaced(candidates, version)
     return ResolvedProvider(
         candidates=candidates,
         version=version,
         reason=reason,
-        entry=entry if entry.protects else None,
+        entry=entry if entry.protects and not may_be_replaced else None,
+        may_be_replaced=may_be_replaced,
         retained=retained,
         omitted=omitted,
         notes=(
@@ -218,6 +236,34 @@ def resolve_provider(
             *_check_lost_platforms(candidates, retained),
         ),
     )
+
+
+def _may_be_replaced(candidates: Sequence[Candidate], version: Version) -> bool:
+    """Return whether omitting a side's rejected hashes could hide that the release was replaced."""
+    others = (candidate.review for candidate in candidates if candidate.entry.version != version)
+    foreign = {row.hash for review in others for row in review.rows if row.observations}
+    return any(
+        find_replaced_platforms(candidate.review, candidate.entry.hash_set - foreign)
+        for candidate in candidates
+        if candidate.entry.version == version
+    )
+
+
+def restore_platforms(candidates: Iterable[Candidate], merged: ProviderReview, review: Review) -> ProviderReview:
+    """Add the selected version's `h1` for the platforms that only another version was locked for."""
+    lost = frozenset[Platform]().union(*(find_h1_platforms(side.review) for side in candidates)) - find_h1_platforms(
+        merged
+    )
+    if not lost or not merged.counts.get(Verdict.CONFIRMED):
+        return merged
+    selected = next(side.review for side in candidates if side.entry.version == merged.entry.version)
+    suggested = replace(review, platforms=lost).evaluate_entry(selected, selected.entry).suggested
+    added = (
+        LockedHash(hash=row.hash, line=merged.entry.line)
+        for row, _ in suggested
+        if row.hash.scheme == H1 and row.computed and row.platforms & lost
+    )
+    return review.evaluate_entry(merged, replace(merged.entry, hashes=(*merged.entry.hashes, *added)))
 
 
 def _restrict_addition(row: HashRow, candidates: Sequence[Candidate], version: Version) -> HashRow:

@@ -1,7 +1,8 @@
 """Resolve every provider in a conflicted lock file."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
+from functools import partial
 
 from msgspec import Struct
 
@@ -12,14 +13,18 @@ from lockwarden.core.conflicts.merge import (
     has_conflict,
     merge_entries,
     resolve_provider,
+    restore_platforms,
     select_version,
 )
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
+from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.lockfile.resolved_text import render_resolved_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
+from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.review.review import Review
+from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 
@@ -33,6 +38,8 @@ class Resolution(Struct, frozen=True, kw_only=True):
     """The conflicting providers, sorted by address."""
     unchanged: tuple[LockedProvider, ...]
     """Providers that are identical on all sides."""
+    removed: tuple[ProviderAddress, ...] = ()
+    """Providers that one side removed since the merge base."""
 
     @property
     def unresolved(self) -> tuple[ResolvedProvider, ...]:
@@ -55,7 +62,9 @@ class Resolution(Struct, frozen=True, kw_only=True):
         """
         codes = [
             select_exit_code(
-                failed=provider.has_withheld_hashes or (provider.entry is None and not provider.is_incomplete),
+                failed=provider.may_be_replaced
+                or provider.has_withheld_hashes
+                or (provider.entry is None and not provider.is_incomplete),
                 incomplete=provider.is_incomplete,
             )
             for provider in self.providers
@@ -63,20 +72,12 @@ class Resolution(Struct, frozen=True, kw_only=True):
         return combine_exit_codes(codes if after is None else (*codes, after.exit_code))
 
 
-ConstraintLookup = Callable[[ProviderAddress], str | None]
-"""Returns a provider's configured version constraints in lock file syntax, or None if unknown."""
-
-
-def _get_no_constraints(_: ProviderAddress) -> None:
-    return None
-
-
 def resolve_conflict(
     conflict: ConflictedLockFile,
     reviews: Sequence[Review],
     choices: MergeChoices,
     *,
-    get_constraints: ConstraintLookup = _get_no_constraints,
+    required: ConfigurationRequirements = NOTHING_REQUIRED,
 ) -> Resolution:
     """Resolve a conflict from the reviews of its sides. Raises InputError as `select_version` does."""
     by_address: defaultdict[ProviderAddress, list[tuple[int, Candidate]]] = defaultdict(list)
@@ -84,18 +85,24 @@ def resolve_conflict(
         for provider in review.providers:
             by_address[provider.address].append((number, Candidate(side=side.name, review=provider)))
     complete_sides = tuple(conflict_side.name for conflict_side in conflict.sides if conflict_side.layer == 1)
-    providers, unchanged = [], []
+    providers, unchanged, removed = [], [], []
     for address in sorted(by_address, key=lambda address: address.sort_key):
         entries = by_address[address]
         candidates = tuple(candidate for _, candidate in entries)
         if not has_conflict(candidates, complete_sides):
             unchanged.append(candidates[0].entry)
             continue
-        version, reason = select_version(candidates, choices)
-        constraints = get_constraints(address)
+        base = conflict.base.provider(address) if conflict.base else None
+        if base and choices.get_choice(address)[0] is None and _was_removed(base, candidates, required):
+            removed.append(address)
+            continue
+        allows = partial(may_allow, required, conflict.client, address)
+        version, reason = select_version(candidates, choices, allows=allows, base=base.version if base else None)
+        constraints = required.get_constraints(address)
         merged = merge_entries(candidates, version, choices, required=constraints)
         number, selected = next(pair for pair in entries if pair[1].entry.version == version)
         evaluated = reviews[number].evaluate_entry(selected.review, merged)
+        evaluated = restore_platforms(candidates, evaluated, reviews[number])
         providers.append(resolve_provider(candidates, evaluated, reason=reason, required=constraints))
     return Resolution(
         conflict=conflict,
@@ -103,7 +110,14 @@ def resolve_conflict(
         choices=choices,
         providers=tuple(providers),
         unchanged=tuple(unchanged),
+        removed=tuple(removed),
     )
+
+
+def _was_removed(base: LockedProvider, candidates: Sequence[Candidate], required: ConfigurationRequirements) -> bool:
+    """Return whether one side removed the entry, and neither the configuration nor the other side needs it."""
+    is_unused = required.is_complete or normalise_entry(base) == normalise_entry(candidates[0].entry)
+    return len(candidates) == 1 and is_unused and not required.requires(base.address)
 
 
 def validate_merge_choices(choices: MergeChoices, conflicts: Iterable[ConflictedLockFile]) -> None:

@@ -14,6 +14,7 @@ from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.severity import Severity
 
 _MAX_LISTED_HUNKS: Final = 12
 
@@ -31,13 +32,14 @@ def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
         else "no providers in conflict"
     )
     yield f"  {summary}, {len(result.unchanged)} identical"
+    yield from (f"  {address}: removed on one side since the merge base" for address in result.removed)
     for provider in result.providers:
         yield ""
         yield from render_resolved_provider(provider)
     yield ""
     if resolved_file.after is None:
         names = ", ".join(str(resolved_provider.address) for resolved_provider in result.unresolved)
-        refused = any(provider.has_withheld_hashes for provider in result.unresolved)
+        refused = any(provider.has_withheld_hashes or provider.may_be_replaced for provider in result.unresolved)
         yield f"Cannot write the lock file: no {'acceptable' if refused else 'confirmed'} hash for {names}"
         return
     yield "Diff"
@@ -46,6 +48,10 @@ def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
     if resolved_file.review is not None:
         yield ""
         yield f"After resolving: {format_headline(FileResult(path=resolved_file.path, review=resolved_file.review))}"
+        for problem in resolved_file.review.problems:
+            if problem.severity is Severity.ERROR:
+                yield f"  error[{problem.code}]: {problem.message}"
+                yield f"    help: {problem.hint}"
 
 
 def describe_conflict(conflict: ConflictedLockFile) -> str:
@@ -80,6 +86,8 @@ def format_row_verdicts(rows: Iterable[HashRow]) -> str:
 
 
 def format_selected_version(provider: ResolvedProvider) -> str:
+    if provider.may_be_replaced:
+        return f"✗ {provider.version} may have been replaced. Review the rejected hashes and resolve it in an editor"
     if provider.entry is None and provider.has_withheld_hashes:
         return f"✗ {provider.version}, {provider.reason}: no hash can be accepted automatically"
     if provider.entry is None:

@@ -4,6 +4,7 @@ from typing import Final
 
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget
 from lockwarden.core.fix.releases import Releases
+from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.constraints import VersionConstraints
@@ -24,8 +25,7 @@ async def select_version(
     constraints = requirements.get_constraints(address) if known else None
     if constraints is None:
         unused = not known and requirements.has_configuration and requirements.is_complete
-        terms = (term for required in known if (parsed := required.parse_constraints()) for term in parsed.terms)
-        if entry and (unused or not upgrade) and all(term.allows(entry.version) for term in terms):
+        if entry and (unused or not upgrade) and may_allow(requirements, target.client, address, entry.version):
             return entry.version, entry.constraints
         raise build_incomplete_error(requirements)
     allowed = VersionConstraints.parse(constraints)

@@ -73,7 +73,7 @@ def _split_records(stdout: bytes) -> Iterable[bytes]:
 
 
 def read_unmerged_stages(git: Git, paths: Collection[bytes]) -> Mapping[int, bytes]:
-    """Return "ours" and "theirs" by stage number for the first unmerged path. Raises GitError.
+    """Return the base, "ours" and "theirs" by stage number for the first unmerged path. Raises GitError.
 
     Symlink and submodule stages are omitted. The result is empty if no path is unmerged.
     """
@@ -87,5 +87,4 @@ def read_unmerged_stages(git: Git, paths: Collection[bytes]) -> Mapping[int, byt
     return {
         number: read_object(git, id_, "blob", limit=git.limits.file_bytes, operation="read a side of the merge")
         for number, id_ in stages.items()
-        if number != BASE
     }

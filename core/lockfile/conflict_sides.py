@@ -67,6 +67,8 @@ class ConflictedLockFile(Struct, frozen=True, kw_only=True):
     """The text from which the resolved file takes everything that is not in conflict."""
     client: Client
     """The tool that maintains the file."""
+    base: LockFile | None = None
+    """The file at the merge base, if Git has a valid one."""
 
     @property
     def is_unfinished(self) -> bool:

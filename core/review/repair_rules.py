@@ -6,10 +6,15 @@ from typing import Final
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import Client
+from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.versions import Version
 
 FIXED_BY_HASHES: Final = frozenset(
     {
@@ -75,3 +80,11 @@ def can_remove_bad_hashes(provider: ProviderReview) -> bool:
         or find_unfixable_error(provider, FIXED_BY_HASHES)
         or find_replaced_platforms(provider, provider.entry.hash_set)
     )
+
+
+def may_allow(required: ConfigurationRequirements, client: Client, address: ProviderAddress, version: Version) -> bool:
+    """Return False if the requirements exclude the version, even if only some of them could be read."""
+    known = required.group_by_provider(client).get(address, ())
+    terms = tuple(term for requirement in known if (parsed := requirement.parse_constraints()) for term in parsed.terms)
+    is_complete = known and required.is_complete  # An unread module could select a pre-release.
+    return VersionConstraints(terms).allows(version) if is_complete else all(term.allows(version) for term in terms)
