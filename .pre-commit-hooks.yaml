@@ -18,3 +18,13 @@
   files: (^|/)((?i:\.terraform\.lock\.hcl)|\.lockwarden/modules\.hcl|terragrunt\.hcl|[^/]+\.(tf|tofu)(\.json)?|[^/]+\.(tf|tofu)test\.(hcl|json))$
   require_serial: true
   minimum_pre_commit_version: 3.2.0
+# A change to a child module can affect any root, so this hook takes no file names.
+- id: lockwarden-fix
+  name: lockwarden fix
+  description: Update lock files to match the configuration and remove bad hashes.
+  entry: python -I -m lockwarden.cli fix --recursive
+  language: python
+  files: \.(hcl|(tf|tofu)(\.json)?)$
+  pass_filenames: false
+  require_serial: true
+  minimum_pre_commit_version: 3.2.0

@@ -15,7 +15,7 @@ from lockwarden.cli.shared.theme_choice import remember_theme
 from lockwarden.core.audit.batch import audit_previous_versions, plan_releases
 from lockwarden.core.audit.configured_sources import get_repository_template
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.process_runtime import check_source, create_checking_loader, create_context_loader
+from lockwarden.core.audit.process_runtime import check_source, create_checking_loader
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
@@ -94,7 +94,7 @@ class ReviewRun:
                 options if runtime.evidence is None else msgspec.structs.replace(options, offline=True), runtime
             ),
             fixes=FixesOnDisk(options, runtime) if runtime.evidence is None else None,
-            conflicts=ConflictFilesOnDisk(options, runtime, create_context_loader(options, runtime)),
+            conflicts=ConflictFilesOnDisk(options, runtime, finder),
             programs=LocalPrograms(runtime.untrusted, editor=self.settings.editor),
             differs=FileChangeDetector().differs,
             find_rereleases=self._find_rereleases,

@@ -15,10 +15,14 @@ from lockwarden.api.results import (
     AddedHash,
     CheckedHash,
     CheckResult,
+    FileChange,
     Finding,
+    FixResult,
     LockResult,
     MissingPlatform,
     PackageHashes,
+    RemovedHash,
+    convert_fix_result,
     convert_lock_result,
     convert_result,
 )
@@ -30,6 +34,7 @@ from lockwarden.core.cache.package_files import OpenFile
 from lockwarden.core.cache.unpacked_packages import inspect_directory
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.commands.check import run_check
+from lockwarden.core.commands.fix import fix_lock_files
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -48,7 +53,9 @@ __all__ = [
     "CheckResult",
     "CheckedHash",
     "Client",
+    "FileChange",
     "Finding",
+    "FixResult",
     "InputError",
     "LockFile",
     "LockResult",
@@ -56,11 +63,13 @@ __all__ = [
     "MissingPlatform",
     "Options",
     "PackageHashes",
+    "RemovedHash",
     "Severity",
     "ToolError",
     "Verdict",
     "add_hashes",
     "check",
+    "fix",
     "hash_package",
     "read_lock_file",
 ]
@@ -70,7 +79,7 @@ _SECOND_READER = SecondReader()  # shared, because its parser is slow to build
 
 
 class Options(Struct, frozen=True, kw_only=True):
-    """Options for `check` and `add_hashes`. Values and defaults are those of the command-line flags."""
+    """Options for `check`, `fix` and `add_hashes`. Values and defaults are those of the command-line flags."""
 
     sources: Sequence[str] = ()
     with_origin: bool = False
@@ -161,6 +170,25 @@ def add_hashes(
         )
     )
     return convert_lock_result(update, (*notices, *(skipped.message for skipped in loaded.skipped)))
+
+
+def fix(
+    paths: _StrPath | Iterable[_StrPath] = ".",
+    options: Options = _DEFAULTS,
+    *,
+    upgrade: str | Iterable[str] = (),
+    dry_run: bool = False,
+) -> FixResult:
+    """Repair, create or upgrade lock files, like `lockwarden fix`.
+
+    Entries that need a review are reported in the result. Raises as `check` does, or InputError for a bad `upgrade`.
+    """
+    names = _to_strings(paths)
+    parsed, runtime, notices = _prepare(names, options)
+    work = fix_lock_files(
+        names, parsed, runtime, recursive=options.recursive, upgrade=_to_strings(upgrade), dry_run=dry_run
+    )
+    return convert_fix_result(asyncio.run(work), notices)
 
 
 def _prepare(

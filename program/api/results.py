@@ -6,6 +6,7 @@ from msgspec.structs import asdict, replace
 from lockwarden.core.archives.oddities import Oddity
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.evidence.source_answers import SourceRef
+from lockwarden.core.fix import model as fixing
 from lockwarden.core.reports.model.findings import LocatedFinding, collect_run_findings
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding, collect_module_findings
 from lockwarden.core.reports.model.result import RunResult
@@ -95,6 +96,46 @@ class LockResult(CheckResult, frozen=True, kw_only=True):
 
     added: tuple[AddedHash, ...]
     missing: tuple[MissingPlatform, ...]
+
+
+class FileChange(Struct, frozen=True, kw_only=True):
+    """A lock file that was written, or that a dry run would write."""
+
+    path: str
+    before: bytes | None
+    """None for a new file."""
+    after: bytes
+
+
+class RemovedHash(Struct, frozen=True, kw_only=True):
+    """A bad hash that was removed, or that a dry run would remove."""
+
+    path: str
+    provider: ProviderAddress
+    hash: Hash
+    reason: str
+
+
+class FixResult(CheckResult, frozen=True, kw_only=True):
+    """The outcome of `fix`. The inherited fields describe the files after the fix."""
+
+    changed: tuple[FileChange, ...]
+    removed: tuple[RemovedHash, ...]
+
+
+def convert_fix_result(result: fixing.FixResult, notices: tuple[str, ...]) -> FixResult:
+    """Build the public result of a fix."""
+    fixes = [(file.result.path, fix) for file in result.files for fix in file.fixes]
+    notes = (f"{path}: {fix.after.address}: {note}" for path, fix in fixes for note in fix.notes)
+    changed = tuple(
+        FileChange(path=file.result.path, before=file.before, after=file.after) for file in result.files if file.after
+    )
+    removed = tuple(
+        RemovedHash(path=path, provider=fix.after.address, hash=hash_, reason=reason)
+        for path, fix in fixes
+        for hash_, reason in fix.removed.items()
+    )
+    return FixResult(**asdict(convert_result(result.run, (*notices, *notes))), changed=changed, removed=removed)
 
 
 def convert_lock_result(update: locking.LockResult, notices: tuple[str, ...]) -> LockResult:

@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
+from subprocess import CalledProcessError
 
 import pytest
 from builders.versioned_releases import (
@@ -268,3 +269,22 @@ def test_upgrade_of_100_roots_fetches_each_file_once(project: Project) -> None:
     requests = Counter(request.path for request in project.server.journal.to("registry.terraform.io", "/releases/"))
     assert set(requests.values()) == {1}
     assert sum(path.endswith(".zip") for path in requests) == 4
+
+
+@pytest.mark.parametrize(("constraint", "name", "code"), [("", "old", 0), ("1.1.0", "new", 0), ("2.0.0", "old", 1)])
+def test_resolve_merges_a_downgrade_with_a_new_platform(
+    project: Project, constraint: str, name: str, code: int
+) -> None:
+    project.require(constraint)
+    project.lock_file.write_text(project.render("new", platforms=[LINUX]))
+    project.commit()
+    git(project.directory, "checkout", "-b", "downgrade")
+    project.lock_file.write_text(project.render("old", platforms=[LINUX]))
+    project.commit()
+    git(project.directory, "checkout", "-")
+    project.lock_file.write_text(project.render("new"))
+    project.commit()
+    with pytest.raises(CalledProcessError):
+        git(project.directory, "merge", "downgrade")
+    project.run("resolve", "--write", "--platform", "auto", expected=code)
+    assert project.lock_file.read_text() == project.render(name, constraints=constraint)

@@ -14,6 +14,7 @@ from lockwarden.core.conflicts.merge import MergeChoices, VersionPreference, par
 from lockwarden.core.conflicts.resolution import resolve_conflict, validate_merge_choices
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.versions import Version
@@ -32,6 +33,45 @@ def conflict(ours: str, theirs: str, around: str = "") -> str:
     return HEADER + between(ours, theirs) + around
 
 
+def require(constraint: str, *gaps: str) -> ConfigurationRequirements:
+    requirement = ProviderRequirement(addresses=frozenset({ADDRESS}), constraints=frozenset({constraint}))
+    return ConfigurationRequirements(requirements=frozenset({requirement}), has_configuration=True, gaps=gaps)
+
+
+def test_possibly_replaced_release_is_not_resolved() -> None:
+    resolution = resolution_of(conflict(entry_text(*AMD, STRANGE, OLD), entry_text(*ARM, STRANGE)), NOW)
+    assert [provider.may_be_replaced for provider in resolution.unresolved] == [True]
+    assert resolution.compute_exit_code(None) is ExitCode.FINDINGS
+
+
+@pytest.mark.parametrize(
+    ("required", "base_side", "take", "expected"),
+    [
+        (require("~> 1.2.0"), 0, [], VERSION),
+        (require("~> 1.2.0", "a module is missing"), 0, [], VERSION),
+        (require(""), 0, [], LATER),
+        (require(""), 1, [], VERSION),
+        (require(""), 1, ["higher"], LATER),
+    ],
+)
+def test_version_follows_configuration_then_merge_base(
+    required: ConfigurationRequirements, base_side: int, take: list[str], expected: Version
+) -> None:
+    conflicted = conflict_of(conflict(entry_text(*AMD), entry_text(*AMD, version=str(LATER))))
+    conflicted = replace(conflicted, base=conflicted.sides[base_side].lock_file)
+    reviews = reviews_of(conflicted, [NOW, NEXT])
+    resolution = resolve_conflict(conflicted, reviews, parse_merge_choices(take), required=required)
+    assert [entry.version for entry in resolution.entries] == [expected]
+
+
+def test_removed_provider_returns_only_if_required() -> None:
+    conflicted = conflict_of(conflict(entry_text(*AMD), ""))
+    conflicted = replace(conflicted, base=conflicted.sides[0].lock_file)
+    reviews = reviews_of(conflicted, [NOW])
+    assert resolve_conflict(conflicted, reviews, MergeChoices()).entries == ()
+    assert len(resolve_conflict(conflicted, reviews, MergeChoices(), required=require("")).entries) == 1
+
+
 class TestOneVersion:
     def test_the_entry_has_what_is_confirmed_of_both(self) -> None:
         made = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
@@ -43,7 +83,7 @@ class TestOneVersion:
         assert made.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD, *ARM)
 
     def test_what_nobody_vouches_for_is_left_out_and_told_with_who_had_it(self) -> None:
-        made = resolution_of(conflict(entry_text(*AMD, STRANGE, OLD), entry_text(*ARM, STRANGE)), NOW)
+        made = resolution_of(conflict(entry_text(*AMD, *ARM, STRANGE, OLD), entry_text(*AMD, *ARM, STRANGE)), NOW)
         (provider,) = made.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, *ARM}
@@ -99,9 +139,7 @@ class TestOneVersion:
         conflicted = conflict_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*ARM, constraints="~> 1.2"))
         )
-        made = resolve_conflict(
-            conflicted, reviews_of(conflicted, [NOW]), MergeChoices(), get_constraints=lambda _: asked
-        )
+        made = resolve_conflict(conflicted, reviews_of(conflicted, [NOW]), MergeChoices(), required=require(asked))
         (provider,) = made.providers
         assert provider.entry is not None
         assert (provider.entry.constraints, provider.notes) == (asked, notes)
@@ -217,10 +255,10 @@ class TestChoices:
     @table(
         ("words", "all_", "of"),
         [
-            ([], VersionPreference.HIGHER, {}),
+            ([], None, {}),
             (["lower"], VersionPreference.LOWER, {}),
             (["ours", "theirs"], "theirs", {}),
-            (["acme/widget=1.0.0"], VersionPreference.HIGHER, {"acme/widget": Version.parse("1.0.0")}),
+            (["acme/widget=1.0.0"], None, {"acme/widget": Version.parse("1.0.0")}),
             (["widget=higher", "lower"], VersionPreference.LOWER, {"widget": VersionPreference.HIGHER}),
         ],
     )
@@ -237,7 +275,7 @@ class TestChoices:
     def test_one_provider_can_be_chosen_of(self) -> None:
         choices = MergeChoices().with_choice(ADDRESS, "ours")
         assert choices.get_choice(ADDRESS) == ("ours", True)
-        assert choices.get_choice(GADGET) == (VersionPreference.HIGHER, False)
+        assert choices.get_choice(GADGET) == (None, False)
 
     def test_choice_for_unlocked_provider_is_rejected(self) -> None:
         made = resolution_of(conflict(entry_text(*AMD), entry_text(*ARM)), NOW)
