@@ -40,7 +40,7 @@ def run_check_command(
     paths: tuple[str, ...],
     raw_options: RawOptions,
     *,
-    form: str,
+    output_format: str,
     verbose: bool,
     quiet: bool = False,
     reports: tuple[str, ...] = (),
@@ -57,7 +57,7 @@ def run_check_command(
     options = load_options(raw_options, paths, recursive=recursive)
     report_files = tuple(parse_report_option(report, REPORTS) for report in reports)
     if explain is not None:
-        _check_explainable(explain, form, with_modules=with_modules)
+        _check_explainable(explain, output_format, with_modules=with_modules)
     if journals and not verbose and explain is None:
         raise InputError("`--journal` requires `--verbose` or `--explain`", hint="add `-v`")
     journal = load_journal_files(journals)
@@ -72,21 +72,21 @@ def run_check_command(
         on_loaded=_print_load_problems,
         run_step=run_with_progress,
     )
-    formats = {form, *(file.form for file in report_files)}
+    formats = {output_format, *(file.output_format for file in report_files)}
     show_rereleases = explain is not None or (verbose and not formats.isdisjoint({"text", "json"}))
     rereleases = _find_rereleases(result, options, runtime, journal) if show_rereleases else ()
     if explain is None:
         output = render_report(
-            result, form, verbose=verbose, quiet=quiet, rereleases=rereleases, omit_load_problems=True
+            result, output_format, verbose=verbose, quiet=quiet, rereleases=rereleases, omit_load_problems=True
         )
     else:
-        output = _render_explanation(result, explain, form, rereleases)
-    if form == "text":
+        output = _render_explanation(result, explain, output_format, rereleases)
+    if output_format == "text":
         print_styled(output)
     else:
         write_stdout(output)
     for file in report_files:
-        file.write(render_report(result, file.form, verbose=verbose, rereleases=rereleases if verbose else ()))
+        file.write(render_report(result, file.output_format, verbose=verbose, rereleases=rereleases if verbose else ()))
     return int(result.exit_code)
 
 
@@ -97,7 +97,7 @@ def _print_load_problems(loaded: LoadedFiles) -> None:
 
 def render_report(
     result: RunResult,
-    form: str,
+    output_format: str,
     *,
     verbose: bool,
     quiet: bool = False,
@@ -105,7 +105,7 @@ def render_report(
     omit_load_problems: bool = False,
 ) -> str:
     """Render the report, importing only the requested renderer."""
-    match form:
+    match output_format:
         case "json":
             from lockwarden.core.reports.json.report import render_json_report
 
@@ -164,7 +164,7 @@ def _find_rereleases(
     return run_interruptible(find_rereleases(result.reviews, options, runtime, journal))
 
 
-def _render_explanation(result: RunResult, text: str, form: str, rereleases: Sequence[Rerelease] = ()) -> str:
+def _render_explanation(result: RunResult, text: str, output_format: str, rereleases: Sequence[Rerelease] = ()) -> str:
     """Render `--explain` for a provider (text or JSON) or a module (text).
 
     Raises InputError if the name is unknown or ambiguous.
@@ -188,7 +188,7 @@ def _render_explanation(result: RunResult, text: str, form: str, rereleases: Seq
             ]
             history = ["", *format_rereleases(matching)] if matching else []
             lines_by_path[file.path] = [*explained(file.review, address), *history, policy_line]
-    if form == "json":
+    if output_format == "json":
         return render_explanation_json(lines_by_path, address, result.exit_code, version=__version__)
     lines: list[str] = []
     for path, file_lines in lines_by_path.items():
@@ -200,11 +200,11 @@ def _get_release(review: Review, address: ProviderAddress) -> tuple[ProviderAddr
     return address, review.get_provider(address).entry.version
 
 
-def _check_explainable(text: str, form: str, *, with_modules: bool) -> None:
+def _check_explainable(text: str, output_format: str, *, with_modules: bool) -> None:
     """Raise InputError for an invalid `--explain` argument, before any network request."""
     if not text.startswith(MODULE_PREFIX):
         ProviderAddress.parse(text)
-    elif not with_modules or form == "json":
+    elif not with_modules or output_format == "json":
         raise InputError(
             f"explaining the module “{text}” requires `--modules` and text output",
             hint="use `--modules --format text`, or omit `--explain` to get every module call in the JSON report",

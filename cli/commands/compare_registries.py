@@ -26,7 +26,12 @@ from lockwarden.core.workspace.lock_files import (
 
 
 def run_compare_registries(
-    paths: tuple[str, ...], raw_options: RawOptions, *, hosts: Sequence[str], form: str, recursive: bool = False
+    paths: tuple[str, ...],
+    raw_options: RawOptions,
+    *,
+    hosts: Sequence[str],
+    output_format: str,
+    recursive: bool = False,
 ) -> int:
     """Print the comparison and return the exit code. Raises InputError for an invalid host."""
     options = load_options(raw_options, paths, recursive=recursive)
@@ -47,14 +52,14 @@ def run_compare_registries(
         compared = run_interruptible(compare_files(readable, registries, options, runtime, report))
     load_code = select_exit_code(unusable=any(entry.lock_file is None for entry in loaded))
     code = combine_exit_codes((load_code, *(file.exit_code for file in compared)))
-    write_stdout(_render_report(loaded, compared, code, form))
+    write_stdout(_render_report(loaded, compared, code, output_format))
     return int(code)
 
 
 def _render_report(
-    loaded: Sequence[LoadedLockFile], compared: Sequence[ComparedFile], code: ExitCode, form: str
+    loaded: Sequence[LoadedLockFile], compared: Sequence[ComparedFile], code: ExitCode, output_format: str
 ) -> str:
-    if form == "json":
+    if output_format == "json":
         from lockwarden.core.compare.json_report import ComparedFileJson, render_registries_json
 
         unreadable = [
@@ -66,4 +71,4 @@ def _render_report(
             (*map(ComparedFileJson.from_file, compared), *unreadable), code, version=__version__
         )
     report = build_comparison_report(compared, code)
-    return render_markdown(report) if form == "markdown" else render_text(report)
+    return render_markdown(report) if output_format == "markdown" else render_text(report)

@@ -36,7 +36,12 @@ from lockwarden.core.workspace.lock_files import load_lock_files
 
 
 def run_keys(
-    paths: tuple[str, ...], raw_options: RawOptions, *, form: str, armor: str | None = None, recursive: bool = False
+    paths: tuple[str, ...],
+    raw_options: RawOptions,
+    *,
+    output_format: str,
+    armor: str | None = None,
+    recursive: bool = False,
 ) -> int:
     """Verify the signature of every locked release, print the keys and return the exit code.
 
@@ -57,7 +62,7 @@ def run_keys(
     code = combine_exit_codes((select_exit_code(unusable=unusable), get_signatures_exit_code(audits)))
     if fingerprint is not None:
         write_stdout(_export_key(uses, fingerprint))
-    elif form == "json":
+    elif output_format == "json":
         write_stdout(render_keys_json(result, uses, code, find_unknown_issuers(audits)))
     else:
         print_styled(join_escaped(_format_keys(result, audits, uses)))

@@ -41,7 +41,7 @@ def run_organisation(
     arguments: Sequence[str],
     raw_options: RawOptions,
     *,
-    form: str,
+    output_format: str,
     reports: tuple[str, ...] = (),
     clones: str | None = None,
     standards_at: str | None = None,
@@ -80,19 +80,21 @@ def run_organisation(
     )
     for state in states:
         for problem in state.problems:
-            if problem.severity is Severity.ERROR and form != "text":  # The text report shows these itself.
+            if problem.severity is Severity.ERROR and output_format != "text":  # The text report shows these itself.
                 print_diagnostic(problem.message, hint=problem.hint, prefix=f"{state.ref.name}: error: ")
     run = run_audits(list_loaded_files(states), options, runtime)
     result = assemble_result(states, run, policy_files=policy.files, standards_at=trusted)
     tables = OrganisationTables(result=result)
-    write_stdout(render_organisation_report(tables, form, generated_at=now))
+    write_stdout(render_organisation_report(tables, output_format, generated_at=now))
     for file in report_files:
-        file.write(render_organisation_report(tables, file.form, generated_at=now))
+        file.write(render_organisation_report(tables, file.output_format, generated_at=now))
     return int(result.exit_code)
 
 
-def render_organisation_report(tables: OrganisationTables, form: str, *, generated_at: datetime | None = None) -> str:
-    match form:
+def render_organisation_report(
+    tables: OrganisationTables, output_format: str, *, generated_at: datetime | None = None
+) -> str:
+    match output_format:
         case "json":
             from lockwarden.core.organisation.reports.json_report import render_organisation_json
 

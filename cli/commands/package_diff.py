@@ -34,12 +34,12 @@ class _Pair(Struct, frozen=True):
         return PackageRelation.from_hashes(before.zh, after.zh, before.facts.h1_directory, after.facts.h1_directory)
 
 
-def diff_packages(before: str, after: str, *, form: str) -> int:
+def diff_packages(before: str, after: str, *, output_format: str) -> int:
     """Print the diff. Return 0 if the archives are identical, otherwise 1. Raises InputError."""
     pair = run_interruptible(_inspect_pair(before, after))
     diff = diff_package_trees(pair.before.tree, pair.after.tree)
     code = select_exit_code(failed=pair.relation is not PackageRelation.SAME_BYTES)
-    write_stdout(_render_json(pair, diff, code) if form == "json" else join_escaped(_format_diff(pair, diff)))
+    write_stdout(_render_json(pair, diff, code) if output_format == "json" else join_escaped(_format_diff(pair, diff)))
     return int(code)
 
 

@@ -61,7 +61,7 @@ def run_resolve(
     *,
     take: Sequence[str],
     write: bool,
-    form: str,
+    output_format: str,
     recursive: bool = False,
 ) -> int:
     """Print or write the resolved files and return the exit code of `check` for them.
@@ -86,7 +86,7 @@ def run_resolve(
     lines = _format_files(files, write=write)
     write_stdout(
         _render_json(files, result, code)
-        if form == "json"
+        if output_format == "json"
         else join_within_limit(map(escape_log_line, lines), MAX_SIZE)
     )
     return int(code)

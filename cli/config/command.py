@@ -36,7 +36,7 @@ from lockwarden.core.workspace.lock_files import LoadedLockFile, load_lock_file
 def run_config(
     addresses: tuple[str, ...],
     *,
-    form: str,
+    output_format: str,
     ask: bool,
     insecure_http: tuple[str, ...],
     token_host: tuple[str, ...],
@@ -66,7 +66,7 @@ def run_config(
         registries=registries,
         exit_code=_compute_exit_code(configured, loaded, providers, registries),
     )
-    if form == "json":
+    if output_format == "json":
         write_stdout(render_config_json(report))
     else:
         print_styled(join_escaped(format_config_report(report)))

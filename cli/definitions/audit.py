@@ -20,7 +20,7 @@ from lockwarden.cli.shared.options import (
 
 
 @click.command(cls=Command)
-@click.argument("places", metavar="LIST|DIR|PATTERN...", nargs=-1, required=True, type=click.Path())
+@click.argument("locations", metavar="LIST|DIR|PATTERN...", nargs=-1, required=True, type=click.Path())
 @click.option(
     "--clones",
     metavar="DIR",
@@ -37,8 +37,8 @@ from lockwarden.cli.shared.options import (
 @cluster_options
 @organisation_report_options
 def organisation(
-    places: tuple[str, ...],
-    form: str,
+    locations: tuple[str, ...],
+    output_format: str,
     reports: tuple[str, ...],
     clones: str | None,
     standards_at: str | None,
@@ -57,9 +57,9 @@ def organisation(
     from lockwarden.core.audit.options import build_raw_options
 
     return run_organisation(
-        places,
+        locations,
         build_raw_options(raw_options),
-        form=form,
+        output_format=output_format,
         reports=reports,
         clones=clones,
         standards_at=standards_at,
@@ -96,12 +96,14 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
 @source_options
 @format_option
 @click.option("--armor", metavar="FINGERPRINT", help="Export this key in ASCII armor, as published by its registry.")
-def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, **raw_options: object) -> int:
+def keys(paths: tuple[str, ...], output_format: str, armor: str | None, recursive: bool, **raw_options: object) -> int:
     """Show the signing keys and which hashes they cover."""
     from lockwarden.cli.commands.keys import run_keys
     from lockwarden.core.audit.options import build_raw_options
 
-    return run_keys(paths, build_raw_options(raw_options), form=form, armor=armor, recursive=recursive)
+    return run_keys(
+        paths, build_raw_options(raw_options), output_format=output_format, armor=armor, recursive=recursive
+    )
 
 
 @click.command("compare-registries", cls=Command)
@@ -118,7 +120,7 @@ def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, 
 @registry_options
 @compared_format_option
 def compare_registries(
-    paths: tuple[str, ...], hosts: tuple[str, ...], form: str, recursive: bool, **raw_options: object
+    paths: tuple[str, ...], hosts: tuple[str, ...], output_format: str, recursive: bool, **raw_options: object
 ) -> int:
     """Compare locked versions between two registries.
 
@@ -128,4 +130,6 @@ def compare_registries(
     from lockwarden.cli.commands.compare_registries import run_compare_registries
     from lockwarden.core.audit.options import build_raw_options
 
-    return run_compare_registries(paths, build_raw_options(raw_options), hosts=hosts, form=form, recursive=recursive)
+    return run_compare_registries(
+        paths, build_raw_options(raw_options), hosts=hosts, output_format=output_format, recursive=recursive
+    )

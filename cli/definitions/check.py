@@ -70,7 +70,7 @@ class _Check(Command):
 )
 def check(
     paths: tuple[str, ...],
-    form: str,
+    output_format: str,
     reports: tuple[str, ...],
     quiet: bool,
     verbose: bool,
@@ -101,7 +101,7 @@ def check(
     return run_check_command(
         paths,
         build_raw_options(raw_options),
-        form=form,
+        output_format=output_format,
         reports=reports,
         verbose=verbose,
         quiet=quiet,

@@ -21,7 +21,7 @@ from lockwarden.cli.shared.options import format_option, host_options
 @format_option
 def config(
     addresses: tuple[str, ...],
-    form: str,
+    output_format: str,
     ask: bool,
     insecure_http: tuple[str, ...],
     token_host: tuple[str, ...],
@@ -35,7 +35,14 @@ def config(
     """
     from lockwarden.cli.config.command import run_config
 
-    return run_config(addresses, form=form, ask=ask, insecure_http=insecure_http, token_host=token_host, client=client)
+    return run_config(
+        addresses,
+        output_format=output_format,
+        ask=ask,
+        insecure_http=insecure_http,
+        token_host=token_host,
+        client=client,
+    )
 
 
 @click.command(cls=Command)

@@ -22,7 +22,7 @@ from lockwarden.cli.shared.options import format_option, host_options
 @format_option
 def modules(
     paths: tuple[str, ...],
-    form: str,
+    output_format: str,
     recursive: bool,
     resolve: bool,
     lock: bool,
@@ -47,7 +47,7 @@ def modules(
         return pin_modules(
             paths,
             build_raw_options(raw_options),
-            form=form,
+            output_format=output_format,
             has_other_actions=others,
             pin=pin,
             write=write,
@@ -56,7 +56,7 @@ def modules(
     return run_modules(
         paths,
         build_raw_options(raw_options),
-        form=form,
+        output_format=output_format,
         resolve=resolve,
         lock=lock,
         compare=compare,
@@ -67,10 +67,10 @@ def modules(
 
 @click.command(cls=Command)
 @click.argument("source", metavar="SOURCE")
-@click.argument("folder", metavar="DIR", type=click.Path())
+@click.argument("directory", metavar="DIR", type=click.Path())
 @click.option("--no-cache", is_flag=True, help="Do not read or write the package cache.")
 @host_options
-def get(source: str, folder: str, **raw_options: object) -> int:
+def get(source: str, directory: str, **raw_options: object) -> int:
     """Download a module package from an OCI registry.
 
     Verifies the package's digests and unpacks it into DIR, which must be empty or not exist. No files are unpacked
@@ -80,4 +80,4 @@ def get(source: str, folder: str, **raw_options: object) -> int:
     from lockwarden.cli.modules.get import run_get
     from lockwarden.core.audit.options import build_raw_options
 
-    return run_get(source, folder, build_raw_options(raw_options))
+    return run_get(source, directory, build_raw_options(raw_options))

@@ -22,7 +22,7 @@ def hash_(packages: tuple[str, ...]) -> int:
 @click.argument("before", metavar="FILE|zh:HASH")
 @click.argument("after", metavar="FILE|zh:HASH")
 @format_option
-def package_diff(before: str, after: str, form: str) -> int:
+def package_diff(before: str, after: str, output_format: str) -> int:
     """Compare two packages, file by file.
 
     Each argument is a zip archive or the zh hash of a cached package. Nothing is downloaded or extracted. Exits with 0
@@ -30,7 +30,7 @@ def package_diff(before: str, after: str, form: str) -> int:
     """
     from lockwarden.cli.commands.package_diff import diff_packages
 
-    return diff_packages(before, after, form=form)
+    return diff_packages(before, after, output_format=output_format)
 
 
 @click.command(cls=Command)

@@ -127,9 +127,9 @@ def registry() -> None:
 
 
 @registry.command("backfill")
-@click.argument("folder", metavar="METADATA_DIR", type=click.Path())
+@click.argument("directory", metavar="METADATA_DIR", type=click.Path())
 @backfill_options
-def registry_backfill(folder: str, **raw_options: object) -> int:
+def registry_backfill(directory: str, **raw_options: object) -> int:
     """Add missing h1 hashes and sizes to registry metadata.
 
     Downloads each package, verifies it against the recorded checksum and computes its h1. Results go to a journal and
@@ -139,14 +139,14 @@ def registry_backfill(folder: str, **raw_options: object) -> int:
 
     from lockwarden.cli.registry.backfill import BackfillOptions, run_backfill_command
 
-    return run_backfill_command(folder, convert(raw_options, BackfillOptions))
+    return run_backfill_command(directory, convert(raw_options, BackfillOptions))
 
 
 @registry.command("audit")
-@click.argument("place", metavar="METADATA_DIR|URL", type=click.Path())
+@click.argument("location", metavar="METADATA_DIR|URL", type=click.Path())
 @metadata_audit_options
 @report_options
-def registry_audit(place: str, **raw_options: object) -> int:
+def registry_audit(location: str, **raw_options: object) -> int:
     """Check registry metadata for errors.
 
     Validates format, hashes, versions, keys and consistency between files. URL points to one metadata file or an
@@ -156,4 +156,4 @@ def registry_audit(place: str, **raw_options: object) -> int:
 
     from lockwarden.cli.registry.audit import MetadataAuditOptions, run_registry_audit
 
-    return run_registry_audit(place, convert(raw_options, MetadataAuditOptions))
+    return run_registry_audit(location, convert(raw_options, MetadataAuditOptions))

@@ -59,11 +59,11 @@ def review_(
 
 
 @click.command(context_settings={"ignore_unknown_options": True}, cls=Command)
-@click.argument("words", nargs=-1, type=click.UNPROCESSED, metavar="[REVIEW OPTIONS] [PATH]...")
+@click.argument("arguments", nargs=-1, type=click.UNPROCESSED, metavar="[REVIEW OPTIONS] [PATH]...")
 @click.option("--port", type=click.IntRange(0, 65535), default=0, help="Port to listen on. Default: any free port.")
 @click.option("--write", is_flag=True, help="Allow saving changes.")
-@click.option("--demo", "of_demo", is_flag=True, help="Serve the demo.")
-def serve(words: tuple[str, ...], port: int, write: bool, of_demo: bool) -> int:
+@click.option("--demo", "use_demo", is_flag=True, help="Serve the demo.")
+def serve(arguments: tuple[str, ...], port: int, write: bool, use_demo: bool) -> int:
     """Open the TUI in a local browser.
 
     Listens on 127.0.0.1 only and prints a single-use link. Read-only unless you pass `--write`. Requires the `serve`
@@ -71,12 +71,12 @@ def serve(words: tuple[str, ...], port: int, write: bool, of_demo: bool) -> int:
     """
     from lockwarden.cli.interactive.serve import DEMO, run_serve
 
-    if of_demo and (words or write):
+    if use_demo and (arguments or write):
         raise click.UsageError("`--demo` can only be combined with `--port`")
-    if of_demo:
+    if use_demo:
         return run_serve(DEMO, port=port, write=True)
-    review_.make_context("lockwarden", list(words))  # Report usage errors here, not in the browser.
-    return run_serve(words, port=port, write=write)
+    review_.make_context("lockwarden", list(arguments))  # Report usage errors here, not in the browser.
+    return run_serve(arguments, port=port, write=write)
 
 
 @click.command(cls=Command)

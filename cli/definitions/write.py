@@ -91,7 +91,12 @@ def lock(
 @audit_options
 @format_option
 def resolve(
-    paths: tuple[str, ...], take: tuple[str, ...], write: bool, form: str, recursive: bool, **raw_options: object
+    paths: tuple[str, ...],
+    take: tuple[str, ...],
+    write: bool,
+    output_format: str,
+    recursive: bool,
+    **raw_options: object,
 ) -> int:
     """Resolve merge conflicts in lock files.
 
@@ -101,7 +106,9 @@ def resolve(
     from lockwarden.cli.commands.resolve import run_resolve
     from lockwarden.core.audit.options import build_raw_options
 
-    return run_resolve(paths, build_raw_options(raw_options), take=take, write=write, form=form, recursive=recursive)
+    return run_resolve(
+        paths, build_raw_options(raw_options), take=take, write=write, output_format=output_format, recursive=recursive
+    )
 
 
 @click.command(cls=Command)

@@ -55,7 +55,12 @@ def run_review(
         from lockwarden.cli.commands.check import run_check_command
 
         code = run_check_command(
-            tuple(paths), raw_options, form="text", verbose=bool(journals), recursive=recursive, journals=journals
+            tuple(paths),
+            raw_options,
+            output_format="text",
+            verbose=bool(journals),
+            recursive=recursive,
+            journals=journals,
         )
         print_diagnostic(
             "no terminal detected, so a report was printed instead", hint="use `lockwarden check` in scripts", prefix=""

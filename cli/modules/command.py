@@ -46,7 +46,7 @@ def run_modules(
     paths: tuple[str, ...],
     raw_options: RawOptions,
     *,
-    form: str,
+    output_format: str,
     resolve: bool,
     lock: bool,
     compare: bool = False,
@@ -81,7 +81,7 @@ def run_modules(
     print_module_errors(listings)
     code = combine_exit_codes([compute_module_exit_code(listings), select_exit_code(incomplete=bool(skipped))])
     lines = [*format_module_listings(listings), *render_module_diffs(diffs)]
-    if form == "json":
+    if output_format == "json":
         write_stdout(render_modules_json(listings, code, diffs=diffs, on_omitted=warn_truncated))
     else:
         print_styled(join_escaped(lines))

@@ -25,7 +25,7 @@ def pin_modules(
     arguments: tuple[str, ...],
     raw_options: RawOptions,
     *,
-    form: str,
+    output_format: str,
     has_other_actions: bool,
     pin: bool,
     write: bool,
@@ -36,7 +36,7 @@ def pin_modules(
     The code is nonzero if a requested or mutable call could not be pinned. Raises InputError for invalid options or an
     unreadable module lock.
     """
-    if not pin or has_other_actions or form == "json":
+    if not pin or has_other_actions or output_format == "json":
         raise InputError(
             "`--write` requires `--pin`, and `--pin` cannot be combined with `--lock`, `--compare`, "
             "`--diff` or JSON output",

@@ -27,7 +27,7 @@ from lockwarden.core.values.errors import ToolError
 class MetadataAuditOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """Unvalidated command-line options."""
 
-    form: str = "text"
+    output_format: str = "text"
     reports: tuple[str, ...] = ()
     sample: int | None = None
     seed: str | None = None
@@ -40,9 +40,9 @@ def run_registry_audit(location: str, options: MetadataAuditOptions) -> int:
     report_files = tuple(parse_report_option(report, REPORTS) for report in options.reports)
     settings = WorkSettings(run_id="audit", hosts=build_host_limits(options.host_requests, options.host_starts))
     result = run_interruptible(_audit_metadata(location, options, settings))
-    write_stdout(render_report(result, options.form, verbose=False))
+    write_stdout(render_report(result, options.output_format, verbose=False))
     for file in report_files:
-        file.write(render_report(result, file.form, verbose=False))
+        file.write(render_report(result, file.output_format, verbose=False))
     return int(result.exit_code)
 
 

@@ -194,7 +194,7 @@ def registry_options(command: _Command) -> _Command:
 def compared_format_option(command: _Command) -> _Command:
     option = click.option(
         "--format",
-        "form",
+        "output_format",
         type=click.Choice((*FORMATS, "markdown")),
         default=FORMATS[0],
         show_default=True,
@@ -211,7 +211,12 @@ def _add_options(command: _Command, options: Sequence[Callable[[_Command], _Comm
 
 def format_option(command: _Command) -> _Command:
     option = click.option(
-        "--format", "form", type=click.Choice(FORMATS), default=FORMATS[0], show_default=True, help="Output format."
+        "--format",
+        "output_format",
+        type=click.Choice(FORMATS),
+        default=FORMATS[0],
+        show_default=True,
+        help="Output format.",
     )
     return option(command)
 
@@ -227,7 +232,12 @@ def organisation_report_options(command: _Command) -> _Command:
 def _build_report_options(formats: Sequence[str], example: str) -> tuple[Callable[[_Command], _Command], ...]:
     return (
         click.option(
-            "--format", "form", type=click.Choice(formats), default=formats[0], show_default=True, help="Output format."
+            "--format",
+            "output_format",
+            type=click.Choice(formats),
+            default=formats[0],
+            show_default=True,
+            help="Output format.",
         ),
         click.option(
             "--report",

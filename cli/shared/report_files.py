@@ -14,28 +14,30 @@ from lockwarden.core.values.errors import InputError
 class ReportFile(Struct, frozen=True):
     """A report to write in addition to the one on stdout."""
 
-    form: str
+    output_format: str
     path: Path
 
     def write(self, report: str) -> None:
         """Write the report. Raises SaveError."""
-        write_output_file(self.path, report.encode("utf-8", "backslashreplace"), description=f"the {self.form} report")
+        write_output_file(
+            self.path, report.encode("utf-8", "backslashreplace"), description=f"the {self.output_format} report"
+        )
 
 
 def parse_report_option(text: str, formats: Collection[str]) -> ReportFile:
     """Parse `FORMAT:FILE`. Raises InputError."""
-    form, colon, name = text.partition(":")
-    if not colon or not name or "\0" in name or form not in formats:
+    output_format, colon, name = text.partition(":")
+    if not colon or not name or "\0" in name or output_format not in formats:
         raise InputError(
             f"--report: expected FORMAT:FILE, got “{text}”",
             hint=f"the formats are {_join_names(formats)}. For example, use `--report {_build_example(formats)}`",
         )
-    return ReportFile(form, Path(name))
+    return ReportFile(output_format, Path(name))
 
 
 def _build_example(formats: Collection[str]) -> str:
-    form = "sarif" if "sarif" in formats else "html"
-    return f"{form}:report.{form}"
+    output_format = "sarif" if "sarif" in formats else "html"
+    return f"{output_format}:report.{output_format}"
 
 
 def _join_names(names: Iterable[str]) -> str:
