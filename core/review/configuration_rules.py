@@ -11,6 +11,7 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Pro
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import CLIENT_NAMES, Client
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints
+from lockwarden.core.values.hints import suggest_fix
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -43,7 +44,7 @@ def check_configuration(
         elif violation := _find_violation(entry, requirements, is_complete=is_complete):
             (cause, reason), code = violation, ProblemCode.VERSION_NOT_ALLOWED
             message = f"{address} is locked at {entry.version}, but {reason}"
-            hint = "run `lockwarden fix` to lock a matching version, or change the constraint"
+            hint = suggest_fix("lock a matching version, or change the constraint")
             reported.add(address)
         else:
             continue
@@ -74,7 +75,7 @@ def _describe_missing_entry(
     # An empty file does not show which client, and so which default registry, is in use.
     name = f"{address.namespace}/{address.type}" if cause.has_implicit_host and not lock_file.providers else address
     message = f"{name} is required but has no entry in the lock file"
-    hint = "run `lockwarden fix` to add the entry"
+    hint = suggest_fix("add the entry")
     if cause.has_implicit_host and any(map(lock_file.entry, iter_equivalent_addresses(address))):
         message += f". {CLIENT_NAMES[client]} does not use the entry for {client.other.default_registry}"
     elif cause.is_implied and (
@@ -110,7 +111,7 @@ def _check_entry(entry: LockedProvider, *, is_unused: bool) -> Iterator[Problem]
         message = (
             f"{entry.address} is locked at {entry.version}, outside the entry's own constraints `{entry.constraints}`"
         )
-        hint = "run `lockwarden fix` to update `constraints`"
+        hint = suggest_fix("update `constraints`")
     else:
         return
     yield Problem(

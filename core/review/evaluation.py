@@ -25,6 +25,7 @@ from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_e
 from lockwarden.core.review.install_rules import check_required_platforms
 from lockwarden.core.review.mirror_checks import check_mirror_only, check_pinned_signers
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.repair_rules import add_fix_hints
 from lockwarden.core.review.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.rows import annotate_rows, build_hash_rows, build_pending_rows, index_hash_lines
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
@@ -56,6 +57,7 @@ def review_provider(
             for policy_context in context.per_policy
         )
     )
+    review = add_fix_hints(review)
     if context.proposed is None:
         return review
     proposed = review_provider(entry, audit, settings=settings, platforms=platforms, context=context.proposed)

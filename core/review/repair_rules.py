@@ -3,14 +3,18 @@
 from collections.abc import Set as AbstractSet
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.hints import suggest_fix
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -73,13 +77,18 @@ def find_h1_platforms(provider: ProviderReview) -> frozenset[Platform]:
     return frozenset(platform for row in accepted if row.hash.scheme == H1 for platform in row.platforms)
 
 
-def can_remove_bad_hashes(provider: ProviderReview) -> bool:
-    """Return whether the review shows the blocking hashes to be surplus. `fix` also consults the history."""
-    return not (
-        provider.key_changed
-        or find_unfixable_error(provider, FIXED_BY_HASHES)
+def add_fix_hints(provider: ProviderReview) -> ProviderReview:
+    """Recommend `fix` for blocking hashes that appear to be surplus. `fix` itself also consults the history."""
+    if (
+        not any(row.is_blocking for row in provider.rows)
+        or not provider.counts.get(Verdict.CONFIRMED)
+        or find_unfixable_error(provider, FIXED_BY_HASHES - {ProblemCode.HASHES_OF_ANOTHER_VERSION})
         or find_replaced_platforms(provider, provider.entry.hash_set)
-    )
+    ):
+        return provider
+    hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=suggest_fix("remove it"))
+    rows = (replace(row, reasons=(*row.reasons, hint)) if row.is_blocking else row for row in provider.rows)
+    return replace(provider, rows=tuple(rows))
 
 
 def may_allow(required: ConfigurationRequirements, client: Client, address: ProviderAddress, version: Version) -> bool:

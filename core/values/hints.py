@@ -23,6 +23,7 @@ class Action(Enum):
     CHECK_OTHER_CLIENT = auto()
     CHECK_PLATFORM = auto()
     DIFF_MODULE = auto()
+    FIX = auto()
     FREE_CACHE_SPACE = auto()
     GO_ONLINE = auto()
     COMPARE_MIRROR = auto()
@@ -44,7 +45,6 @@ class Action(Enum):
     RAISE_TIMEOUT = auto()
     RAISE_TIMEOUT_OR_INVESTIGATE = auto()
     REDUCE_JOBS = auto()
-    REGENERATE_HASHES = auto()
     REINSTALL_MODULE = auto()
     RELOCK_MODULE = auto()
     REPAIR_MODULE_LOCK = auto()
@@ -94,6 +94,11 @@ def _concatenate(*parts: str) -> Hint:
     hint = Hint("".join(parts))
     hint.parts = parts
     return hint
+
+
+def suggest_fix(purpose: str) -> Hint:
+    """Recommend `fix`. `purpose` completes "run … to"."""
+    return Hint(f"run `lockwarden fix` to {purpose}", Action.FIX, purpose=purpose)
 
 
 def join_hints(hints: Iterable[str]) -> str:

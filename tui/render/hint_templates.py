@@ -31,6 +31,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "find out why the source moved and press ⟨module diff⟩ to see the changes. Accepting them requires "
         "a maintainer who can override this check"
     ),
+    Action.FIX: "press ⟨fix⟩ to {purpose}",
     Action.FREE_CACHE_SPACE: ("free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`"),
     Action.GO_ONLINE: "restart without `--offline`",
     Action.COMPARE_MIRROR: "press ⟨sources⟩, then ⟨compare mirror⟩ to compare and approve the mirror's packages",
@@ -60,10 +61,6 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "or find out why the source is slow"
     ),
     Action.REDUCE_JOBS: ("the server is rate limiting requests; try again later, or restart with a lower `--jobs`"),
-    Action.REGENERATE_HASHES: (
-        "press ⟨decide⟩ on each of these hashes to drop it, then ⟨accept⟩ to accept the suggested hashes "
-        "and ⟨write⟩ to write them"
-    ),
     Action.REINSTALL_MODULE: "reinstall the module, press ⟨accept module⟩ to accept it and review the diff",
     Action.RELOCK_MODULE: "press ⟨accept module⟩ to accept the module in its current state",
     Action.REPAIR_MODULE_LOCK: "remove the block, then press ⟨accept module⟩ to accept the module call",

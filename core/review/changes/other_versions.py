@@ -20,16 +20,13 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, Hash
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values.hints import suggest_fix
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
 ONE_IS_RIGHT: Final = "only one version can be correct"
-# Neither `lock` nor `init` removes hashes, so the wrong ones must be deleted first.
-_REGENERATE_HINT: Final = Hint(
-    "delete this provider's `hashes` list and run `lockwarden lock` to regenerate it", Action.REGENERATE_HASHES
-)
+_REGENERATE_HINT: Final = suggest_fix("replace the hashes")
 _REGENERATE_OR_REVERT_HINT: Final = _REGENERATE_HINT + ", or revert to the version that the hashes belong to"
 _AMBIGUOUS_HINT: Final = "check both lock files against the origin registry. In the incorrect one, " + _REGENERATE_HINT
 

@@ -288,3 +288,10 @@ def test_resolve_merges_a_downgrade_with_a_new_platform(
         git(project.directory, "merge", "downgrade")
     project.run("resolve", "--write", "--platform", "auto", expected=code)
     assert project.lock_file.read_text() == project.render(name, constraints=constraint)
+
+
+@pytest.mark.parametrize(("name", "is_fixable"), [("old", True), ("darwin replaced", False)])
+def test_check_recommends_fix_only_for_surplus_hashes(project: Project, name: str, is_fixable: bool) -> None:
+    project.publish(name)
+    project.lock_file.write_text(project.render("old", PLANTED_ZH))
+    assert ("`lockwarden fix`" in project.run("check", expected=1).out) is is_fixable
