@@ -81,11 +81,7 @@ def _load_target(
     client = finder.client or infer_client(lock_file)
     requirements = checker.read(path.parent, client) if path.name == LOCK_FILE_NAME else NOTHING_REQUIRED
     if is_missing and not requirements.has_configuration:
-        raise LockFileError(
-            f"{path.parent} has no lock file and no configuration",
-            path=str(path),
-            hint="specify the directory of a root module, or use `--recursive`",
-        )
+        read_lock_file_bytes(path)  # There is nothing to create it from, so raise the usual error for a missing file.
     # A base revision supplies only the policy and approvals.
     context = replace(finder.load_context(lock_file, base=base), sides=(), proposed=None)
     return FixTarget(lock_file=lock_file, original=original, context=context, client=client, requirements=requirements)

@@ -81,6 +81,7 @@ def add_fix_hints(provider: ProviderReview) -> ProviderReview:
     """Recommend `fix` for blocking hashes that appear to be surplus. `fix` itself also consults the history."""
     if (
         not any(row.is_blocking for row in provider.rows)
+        or any(reason.kind is ReasonKind.APPROVAL_PROPOSED for row in provider.rows for reason in row.reasons)
         or not provider.counts.get(Verdict.CONFIRMED)
         or find_unfixable_error(provider, FIXED_BY_HASHES - {ProblemCode.HASHES_OF_ANOTHER_VERSION})
         or find_replaced_platforms(provider, provider.entry.hash_set)

@@ -3,10 +3,12 @@
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from subprocess import CalledProcessError
 
 import pytest
+from builders.reading import SECOND_READER
 from builders.versioned_releases import (
     DARWIN,
     LINUX,
@@ -20,14 +22,26 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
+from fakes.driving import Driver, drive
 from fakes.git_commands import git
 from servers.https import HttpsServer, of_world
 from servers.installed import Ended, Lockwarden
 
+from lockwarden.cli.interactive.read_only import make_read_only
+from lockwarden.cli.interactive.review_setup import ReviewRun
+from lockwarden.core.audit.options import RawOptions, parse_audit_options
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.values.platforms import Platform
+from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
 from lockwarden.demo.releases import Release, build_registry_sites
+from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Response, World
+from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.state.ports import Appearance
 
 ADDRESS = "registry.terraform.io/acme/widget"
 LOCKED = (LINUX, DARWIN)
@@ -295,3 +309,42 @@ def test_check_recommends_fix_only_for_surplus_hashes(project: Project, name: st
     project.publish(name)
     project.lock_file.write_text(project.render("old", PLANTED_ZH))
     assert ("`lockwarden fix`" in project.run("check", expected=1).out) is is_fixable
+
+
+def test_approved_hash_is_kept(project: Project) -> None:
+    now = datetime.now(UTC)
+    (project.directory / ".lockwarden").mkdir()
+    (project.directory / ".lockwarden/approvals.hcl").write_text(
+        f'approval "{ADDRESS}" {{\nversion = "1.0.0"\nhashes = ["{PLANTED_H1}"]\nverdict = "unexplained"\nby = "Ada"\n'
+        f'at = "{now:%Y-%m-%dT00:00:00Z}"\nreason = "Internal build"\nuntil = "{now + timedelta(days=7):%Y-%m-%d}"\n}}\n'
+    )
+    project.lock_file.write_text(project.render("old", PLANTED_ZH, PLANTED_H1))
+    project.assert_fixed(project.render("old", PLANTED_H1))
+
+
+@pytest.mark.parametrize("read_only", [False, True])
+def test_tui_previews_and_writes_the_fix(project: Project, read_only: bool) -> None:
+    project.require("1.1.0")
+    transport = WorldTransport(project.publish("old", "new"))
+    setup = ReviewRun(
+        paths=(project.lock_file,),
+        options=parse_audit_options(RawOptions(), directory=project.directory, current=Platform.parse(LINUX)),
+        runtime=Runtime(
+            environ=project.lockwarden.environment, now=lambda: datetime.now(UTC), cache_dir=None, transport=transport
+        ),
+        load=lambda path: read_for_client(path, SECOND_READER),
+        look=Appearance(),
+        settings=UserSettings(),
+    ).build_setup()
+
+    async def scenario(driver: Driver) -> None:
+        await driver.press("f")
+        await driver.reach(FileDiffScreen)
+        assert project.lock_file.read_text() == project.render("old")
+        await driver.press("right", "enter")
+        await driver.settle()
+        assert driver.app.files.exit_code == (1 if read_only else 0)
+
+    drive(LockwardenApp(make_read_only(setup) if read_only else setup), scenario)
+    expected = project.render("old") if read_only else project.render("new", constraints="1.1.0")
+    assert project.lock_file.read_text() == expected

@@ -96,7 +96,7 @@ def test_stale_hashes_suggest_regenerating() -> None:
         assert rows[hash_].reasons[0].kind is ReasonKind.OTHER_VERSION
         assert "1.2.2, as locked at main" in texts[0]
         (hint,) = [reason.text for reason in rows[hash_].reasons if reason.kind is ReasonKind.HINT]
-        assert "lockwarden lock" in hint
+        assert "lockwarden fix" in hint
 
 
 def test_single_shared_zh_is_only_a_note() -> None:
