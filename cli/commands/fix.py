@@ -40,8 +40,7 @@ def run_fix(
 
 
 def _format_file(file: FixedFile) -> Iterator[str]:
-    yield f"--- {'/dev/null' if file.before is None else file.result.path}"
-    yield f"+++ {file.result.path}"
+    yield f"{file.result.path}{' (new file)' if file.before is None else ''}"
     for line in compute_diff(file.before or b"", file.after or b""):
         yield line.text if line.sign is Sign.HUNK else f"{line.sign}{line.text}"
     yield ""

@@ -20,6 +20,7 @@ from lockwarden.core.evidence.events import Report, ignore_event
 from lockwarden.core.evidence.source_answers import Problem, SourceRef
 from lockwarden.core.fix.editing import write_entries
 from lockwarden.core.fix.entries import EntryPlan, complete_entry, needs_all_platforms, plan_entry
+from lockwarden.core.fix.hints import remove_fix_hints
 from lockwarden.core.fix.model import EntryFix, FixedFile, FixRefusedError, FixResult, FixTarget
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.tampering import TamperingGuard
@@ -130,7 +131,9 @@ async def _finish_file(job: _Job, releases: Releases, finder: ContextFinder, *, 
     lock_file, context, original = job.target.lock_file, job.target.context, job.target.original
     try:
         if job.fixes:
-            edited = write_entries(lock_file, [fix.after for fix in job.fixes], finder.second_reader)
+            superseded = {fix.replaces for fix in job.fixes if fix.replaces}
+            job.fixes = [fix for fix in job.fixes if fix.after.address not in superseded]
+            edited = write_entries(lock_file, [fix.after for fix in job.fixes], superseded, finder.second_reader)
             lock_file = finder.apply_client_rules(edited)
             await releases.audit((entry, job.platforms) for entry in lock_file.moved)
         if finder.configurations is not None:
@@ -141,7 +144,7 @@ async def _finish_file(job: _Job, releases: Releases, finder: ContextFinder, *, 
         )
         changed = job.fixes or original not in {None, lock_file.data}
         file = FixedFile(
-            result=FileResult(path=lock_file.path, review=review),
+            result=FileResult(path=lock_file.path, review=remove_fix_hints(review) if job.problems else review),
             before=original,
             after=lock_file.data if changed else None,
             fixes=tuple(job.fixes),

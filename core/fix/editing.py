@@ -1,6 +1,6 @@
 """Rewrite lock file entries, preserving comments and layout."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 
 from lockwarden.core.lockfile.edit import HashChange, append_provider_blocks, apply_hash_changes, normalise_entries
@@ -10,8 +10,10 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.positions import decode, encode
 from lockwarden.core.lockfile.read import detect_lock_file_client, parse_lock_file
 from lockwarden.core.lockfile.render import render_lock_file
+from lockwarden.core.lockfile.resolved_text import plan_block_removal
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.syntax import BlockNode, TextNode
+from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidVersionError, LockFileEditError
 
@@ -28,14 +30,18 @@ def normalise_constraints(data: bytes) -> bytes:
     return encode(layout.apply(changes))
 
 
-def write_entries(lock_file: LockFile, entries: Sequence[LockedProvider], reader: SecondReader) -> LockFile:
-    """Return the file with `entries` added or replaced. Raises LockFileEditError or LockFileInvalidError."""
-    expected = {entry.address: entry for entry in (*lock_file.providers, *entries)}.values()
+def write_entries(
+    lock_file: LockFile, entries: Sequence[LockedProvider], removed: Collection[ProviderAddress], reader: SecondReader
+) -> LockFile:
+    """Return the file with `entries` added or replaced, and without `removed`. Raises LockwardenError."""
+    expected = {
+        entry.address: entry for entry in (*lock_file.providers, *entries) if entry.address not in removed
+    }.values()
     canonical = render_lock_file(lock_file.providers, client=detect_lock_file_client(decode(lock_file.data)))
     if not lock_file.data.strip() or lock_file.data == canonical:
         data = render_lock_file(expected, client=lock_file.client)
     else:
-        data = _edit_in_place(lock_file, entries, reader)
+        data = _edit_in_place(lock_file, entries, set(map(str, removed)), reader)
     after = parse_lock_file(data, path=lock_file.path, second_reader=reader, client=lock_file.client)
     if normalise_entries(after.providers) != normalise_entries(expected):
         raise LockFileEditError(
@@ -45,7 +51,9 @@ def write_entries(lock_file: LockFile, entries: Sequence[LockedProvider], reader
     return after
 
 
-def _edit_in_place(lock_file: LockFile, entries: Iterable[LockedProvider], reader: SecondReader) -> bytes:
+def _edit_in_place(
+    lock_file: LockFile, entries: Iterable[LockedProvider], removed: Collection[str], reader: SecondReader
+) -> bytes:
     pending = {str(entry.address): entry for entry in entries}
     hash_changes = {
         old.address: HashChange(add=new.hash_set - old.hash_set, drop=old.hash_set - new.hash_set)
@@ -57,7 +65,11 @@ def _edit_in_place(lock_file: LockFile, entries: Iterable[LockedProvider], reade
     for block in layout.tree.body.blocks:
         if block.type == "provider" and (entry := pending.pop(block.labels[0].value, None)):
             changes += _plan_arguments(layout, block, entry)
-    text = layout.apply(changes)
+        elif block.type == "provider" and block.labels[0].value in removed:
+            changes.append(plan_block_removal(layout, block))
+    text = layout.apply(changes).replace(
+        f'"{lock_file.client.other.command} init".', f'"{lock_file.client.command} init".', 1
+    )
     return encode(append_provider_blocks(text, pending.values(), client=lock_file.client) if pending else text)
 
 

@@ -15,6 +15,7 @@ from lockwarden.core.fix.tampering import REVIEW_HINT, TamperingGuard
 from lockwarden.core.fix.versions import select_version
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import (
     FIXED_BY_HASHES,
@@ -25,6 +26,7 @@ from lockwarden.core.review.repair_rules import (
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.platforms import Platform, current_platform
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -124,7 +126,19 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
     if before and not added and not plan.removed and before.constraints == after.constraints:
         return None
     notes = tuple(_describe_lost_platforms(previous, covered)) if previous and is_new else ()
-    return EntryFix(before=before, after=after, removed=plan.removed, notes=notes)
+    replaces = None if before else _find_superseded_entry(draft.address, target, releases)
+    return EntryFix(before=before, after=after, removed=plan.removed, notes=notes, replaces=replaces)
+
+
+def _find_superseded_entry(address: ProviderAddress, target: FixTarget, releases: Releases) -> ProviderAddress | None:
+    """Return the entry that `tofu init` would drop when it adds `address`, unless that entry needs attention."""
+    required = target.requirements.group_by_provider(target.client)
+    if target.client is Client.OPENTOFU and target.requirements.is_complete:
+        for old in map(target.lock_file.provider, iter_equivalent_addresses(address)):
+            if old and old.address not in required:
+                rows = releases.review(old, target.context).rows
+                return old.address if all(row.verdict is Verdict.CONFIRMED for row in rows if row.locked) else None
+    return None
 
 
 def _describe_lost_platforms(previous: ProviderReview, covered: frozenset[Platform]) -> Iterator[str]:

@@ -44,6 +44,8 @@ class EntryFix(Struct, frozen=True, kw_only=True):
     removed: Mapping[Hash, str]
     """The reason for each removal, except for the valid hashes of a version that is no longer locked."""
     notes: tuple[str, ...] = ()
+    replaces: ProviderAddress | None = None
+    """The Terraform registry entry that is removed in favour of this one."""
 
 
 class FixedFile(Struct, frozen=True, kw_only=True):

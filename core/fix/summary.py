@@ -19,6 +19,8 @@ def _list_changes(fix: EntryFix) -> Iterator[str]:
     before, after = fix.before, fix.after
     if before is None:
         yield f"added at {after.version}"
+        if fix.replaces:
+            yield f"replacing {fix.replaces}"
     elif before.version != after.version:
         yield f"{'upgraded' if before.version < after.version else 'downgraded'} {before.version} → {after.version}"
     else:

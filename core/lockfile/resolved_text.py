@@ -60,7 +60,7 @@ def _update_blocks(
             continue
         entry = None if label in seen else by_label.get(label)
         seen.add(label)
-        changes.append(_remove_block(layout, block) if entry is None else _replace_block(layout, block, entry))
+        changes.append(plan_block_removal(layout, block) if entry is None else _replace_block(layout, block, entry))
     return layout.apply(changes)
 
 
@@ -78,7 +78,7 @@ def _replace_block(layout: Layout, block: BlockNode, entry: LockedProvider) -> R
     return Replacement(block.start, block.close + 1, rendered.strip("\n").replace("\n", newline))
 
 
-def _remove_block(layout: Layout, block: BlockNode) -> Replacement:
+def plan_block_removal(layout: Layout, block: BlockNode) -> Replacement:
     """Remove a block, its line ending and one preceding blank line."""
     line = layout.next_line(block.close + 1)
     if line is None or not layout.starts_line(block.start):

@@ -185,7 +185,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.HASHES_OF_ANOTHER_VERSION: ProblemDescription(
         "hashes from another version",
         "The locked hashes do not belong to the locked version.",
-        "Delete the `hashes` list and run `lockwarden lock`, or revert `version`.",
+        "Run `lockwarden fix`, or revert `version`.",
         severity=Severity.ERROR,
     ),
     # Source comparisons

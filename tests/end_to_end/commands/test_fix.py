@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from subprocess import CalledProcessError
@@ -183,7 +183,9 @@ def test_replacement_is_found_after_its_hashes_were_added(project: Project, witn
         project.run("fix")
     project.publish("darwin replaced", "new")
     project.lock_file.write_text(project.render("old", *list_hashes(project.releases["darwin replaced"], LOCKED)))
-    assert "fix-refused" in project.assert_unchanged()
+    output = project.assert_unchanged()
+    assert "fix-refused" in output
+    assert "`lockwarden fix`" not in output
 
 
 def test_new_signer_must_be_pinned(project: Project) -> None:
@@ -348,3 +350,13 @@ def test_tui_previews_and_writes_the_fix(project: Project, read_only: bool) -> N
     drive(LockwardenApp(make_read_only(setup) if read_only else setup), scenario)
     expected = project.render("old") if read_only else project.render("new", constraints="1.1.0")
     assert project.lock_file.read_text() == expected
+
+
+@pytest.mark.parametrize("comment", ["", "# Reviewed\n"])
+def test_migration_to_opentofu_replaces_the_entry(project: Project, comment: str) -> None:
+    release = replace(project.releases["new"], address="registry.opentofu.org/acme/widget")
+    project.releases = {**project.releases, "opentofu": release}
+    project.publish("old", "opentofu")
+    project.lock_file.write_text(project.render("old") + comment)
+    expected = render_header("tofu") + comment + render_entry(release, list_hashes(release, [LINUX]))
+    project.assert_fixed(expected, "--client", "opentofu")

@@ -1,0 +1,31 @@
+"""Keep the report of `fix` from recommending `fix` for what it has just declined to repair."""
+
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.values.hints import Action, Hint
+
+
+def remove_fix_hints(review: Review) -> Review:
+    providers = tuple(
+        replace(provider, rows=tuple(map(_clean_row, provider.rows)), problems=_clean_problems(provider.problems))
+        for provider in review.providers
+    )
+    context = replace(review.context, problems=_clean_problems(review.context.problems))
+    return replace(review, providers=providers, context=context)
+
+
+def _clean_row(row: HashRow) -> HashRow:
+    return replace(row, reasons=tuple(reason for reason in row.reasons if not _suggests_fix(reason.text)))
+
+
+def _clean_problems(problems: Iterable[Problem]) -> tuple[Problem, ...]:
+    return tuple(replace(problem, hint="") if _suggests_fix(problem.hint) else problem for problem in problems)
+
+
+def _suggests_fix(text: str) -> bool:
+    return isinstance(text, Hint) and (text.action is Action.FIX or any(map(_suggests_fix, text.parts)))
