@@ -75,7 +75,7 @@ def _describe_missing_entry(
     # An empty file does not show which client, and so which default registry, is in use.
     name = f"{address.namespace}/{address.type}" if cause.has_implicit_host and not lock_file.providers else address
     message = f"{name} is required but has no entry in the lock file"
-    hint = suggest_fix("add the entry")
+    hint: str = suggest_fix("add the entry")
     if cause.has_implicit_host and any(map(lock_file.entry, iter_equivalent_addresses(address))):
         message += f". {CLIENT_NAMES[client]} does not use the entry for {client.other.default_registry}"
     elif cause.is_implied and (

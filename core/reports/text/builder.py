@@ -21,6 +21,7 @@ from lockwarden.core.reports.text.drift import (
 from lockwarden.core.reports.text.overview import build_overview
 from lockwarden.core.review.drift import DriftKind
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.repair_rules import find_replaced_platforms
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.severity import Severity
@@ -78,6 +79,7 @@ def _summarize_new_hashes(result: RunResult, names: ProviderNames, *, verbose: b
         f"{names[provider.address]} {provider.entry.version}"
         for review in result.reviews
         for provider in review.providers
+        if not find_replaced_platforms(provider, provider.entry.hash_set)  # `lock` would accept the replacement.
         for row in provider.rows
         if row.verdict is Verdict.NEW
     ]

@@ -166,7 +166,9 @@ def test_hashes_of_another_version_are_replaced(project: Project, h1_only: bool)
 @pytest.mark.parametrize("name", ["all replaced", "darwin replaced", "windows replaced"])
 def test_replaced_release_is_left_alone(project: Project, name: str, arguments: tuple[str, ...]) -> None:
     project.publish(name, "new")
-    assert "fix-refused" in project.assert_unchanged(*arguments)
+    output = project.assert_unchanged(*arguments)
+    assert "fix-refused" in output
+    assert "New hashes" not in output
 
 
 def test_replaced_release_is_left_alone_without_zh(project: Project) -> None:

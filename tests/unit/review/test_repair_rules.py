@@ -1,0 +1,29 @@
+"""A bad hash is surplus only if every published package is locked."""
+
+import pytest
+from builders.audits import DARWIN, LINUX, audit, h1, origin_with, zh
+from builders.conflicts import between, conflict_of, reviews_of
+from builders.reviews import HEADER, entry_text
+
+from lockwarden.core.review.repair_rules import find_replaced_platforms
+from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.hints import Action
+from lockwarden.core.values.platforms import Platform
+
+
+@pytest.mark.parametrize(
+    ("hashes", "replaced"),
+    [
+        ((zh("darwin_arm64"), zh("bad"), h1("bad")), set()),
+        ((h1("darwin_arm64"), h1("bad")), set()),
+        ((h1("darwin_arm64"), zh("bad")), {DARWIN}),
+        ((h1("bad"),), {DARWIN}),
+        ((Hash("h1:malformed"),), set()),
+    ],
+)
+def test_fix_is_suggested_unless_a_package_may_be_replaced(hashes: tuple[Hash, ...], replaced: set[Platform]) -> None:
+    conflict = conflict_of(HEADER + between(entry_text(zh("linux_amd64"), *hashes), ""))
+    (provider,) = reviews_of(conflict, [audit(origin_with(LINUX, DARWIN))])[0].providers
+    assert find_replaced_platforms(provider, provider.entry.hash_set) == replaced
+    actions = {getattr(reason.text, "action", None) for row in provider.rows for reason in row.reasons}
+    assert (Action.FIX in actions) == (not replaced)
