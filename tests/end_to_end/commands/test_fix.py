@@ -36,7 +36,7 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
-from lockwarden.demo.releases import Release, build_registry_sites
+from lockwarden.demo.releases import HashesShape, Release, build_registry_sites
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Response, World
 from lockwarden.tui.app import LockwardenApp
@@ -320,7 +320,7 @@ def test_approved_hash_is_kept(project: Project) -> None:
     (project.directory / ".lockwarden").mkdir()
     (project.directory / ".lockwarden/approvals.hcl").write_text(
         f'approval "{ADDRESS}" {{\nversion = "1.0.0"\nhashes = ["{PLANTED_H1}"]\nverdict = "unexplained"\nby = "Ada"\n'
-        f'at = "{now:%Y-%m-%dT00:00:00Z}"\nreason = "Internal build"\nuntil = "{now + timedelta(days=7):%Y-%m-%d}"\n}}\n'
+        f'at = "{now:%Y-%m-%dT00:00:00Z}"\nreason = "Patched"\nuntil = "{now + timedelta(days=7):%Y-%m-%d}"\n}}\n'
     )
     project.lock_file.write_text(project.render("old", PLANTED_ZH, PLANTED_H1))
     project.assert_fixed(project.render("old", PLANTED_H1))
@@ -362,3 +362,14 @@ def test_migration_to_opentofu_replaces_the_entry(project: Project, comment: str
     project.lock_file.write_text(project.render("old") + comment)
     expected = render_header("tofu") + comment + render_entry(release, list_hashes(release, [LINUX]))
     project.assert_fixed(expected, "--client", "opentofu")
+
+
+def test_reported_h1_hashes_are_verified_and_locked_like_opentofu_1_12(project: Project) -> None:
+    release = replace(
+        project.releases["new"], address="registry.opentofu.org/acme/widget", extra_hashes=HashesShape.PACKAGES
+    )
+    project.releases = {"opentofu": release}
+    project.publish("opentofu")
+    project.lock_file.write_text(render_header("tofu"))
+    project.assert_fixed(render_header("tofu") + render_entry(release, list_hashes(release, PLATFORMS)))
+    assert sum(request.path.endswith(".zip") for request in project.server.journal.requests) == len(PLATFORMS)
