@@ -37,7 +37,6 @@ class SigningKey:
     """The fingerprint of the signing subkey, or of the primary key if it signs."""
     user_id: str
     armor: str
-    """The ASCII-armored public key."""
 
     @property
     def key_id(self) -> str:

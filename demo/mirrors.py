@@ -54,7 +54,6 @@ def build_mirror_site(base: str, mirrored: Iterable[MirroredRelease]) -> tuple[s
 
 
 def write_packed(root: Path, mirrored: Iterable[MirroredRelease]) -> None:
-    """Write a filesystem mirror in the packed layout."""
     for release in mirrored:
         directory = root / release.address
         directory.mkdir(parents=True, exist_ok=True)
@@ -63,7 +62,6 @@ def write_packed(root: Path, mirrored: Iterable[MirroredRelease]) -> None:
 
 
 def write_unpacked(root: Path, mirrored: Iterable[MirroredRelease]) -> None:
-    """Write a filesystem mirror in the unpacked layout."""
     for release in mirrored:
         for platform, package in release.packages.items():
             directory = root / release.address / release.version / platform

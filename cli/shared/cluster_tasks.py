@@ -49,7 +49,6 @@ def pause_host_task(host: str, seconds: float) -> None:
 
 
 def end_run(settings: bytes) -> None:
-    """Close the resources of a run."""
     close_pipeline(settings)
     close_audit(settings)
 

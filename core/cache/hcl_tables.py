@@ -30,7 +30,6 @@ class ParserTableCache(Struct, frozen=True, kw_only=True):
     """Loads and saves the parser tables."""
 
     directory: Path
-    """The user's cache directory."""
     key_file: Path
     """The key that authenticates cached tables."""
 

@@ -146,7 +146,6 @@ class OpenFile:
 
     @property
     def private(self) -> bool:
-        """Whether the file passes `is_private`."""
         return is_private(os.fstat(self.file))
 
     @property

@@ -12,7 +12,6 @@ _CLIENTS: Final = {Client.OPENTOFU.default_registry: "OpenTofu", Client.TERRAFOR
 
 
 def describe_method(method: Method) -> str:
-    """Describe a method's kind and location."""
     match method:
         case Direct():
             return "origin registries (direct)"

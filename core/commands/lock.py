@@ -53,7 +53,6 @@ class LockUpdate(Struct, frozen=True, kw_only=True):
     review: Review
     """The review of the original file, with the additions as its decisions."""
     content: bytes
-    """The updated file."""
 
 
 class LockedFile(Struct, frozen=True, kw_only=True):

@@ -95,7 +95,6 @@ class Coverage(Struct, frozen=True, kw_only=True):
 
     @property
     def label(self) -> str:
-        """The outcome as display text."""
         return "install only" if self._fails_after_install else self.outcome.label
 
     @property

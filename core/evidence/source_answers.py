@@ -50,7 +50,6 @@ class SourceRef(Struct, frozen=True, kw_only=True):
 
     @property
     def is_origin(self) -> bool:
-        """Whether the source is the provider's origin registry."""
         return self.kind is SourceKind.DIRECT
 
 

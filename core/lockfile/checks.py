@@ -37,7 +37,6 @@ class CheckedBlocks(Struct, frozen=True):
     """The locked providers in file order. Incomplete if any errors were reported."""
 
     first: tuple[LockedProvider, ...]
-    """The first block of each provider."""
     repeated: tuple[LockedProvider, ...]
     """Duplicate blocks, which Terraform and OpenTofu reject."""
 

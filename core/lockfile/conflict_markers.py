@@ -56,7 +56,6 @@ class SplitText(Struct, frozen=True, kw_only=True):
     theirs: SideText
     hunks: tuple[Hunk, ...]
     markers: frozenset[int]
-    """The lines of all markers."""
 
 
 def split_conflict(text: str) -> SplitText | None:

@@ -26,7 +26,6 @@ class Lines(Struct, frozen=True):
         return bisect_left(self.feeds, offset) + 1
 
     def get_line_start(self, offset: int) -> int:
-        """Return the start of the line that contains `offset`."""
         index = bisect_left(self.feeds, offset)
         return self.feeds[index - 1] + 1 if index else 0
 

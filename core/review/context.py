@@ -238,7 +238,6 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
         return replace(self, in_run=in_run, proposed=proposed)
 
     def with_audits_from(self, other: ReviewContext) -> ReviewContext:
-        """Return a copy with the base audits of `other`."""
         return self.with_audits(audit for side in other.sides for audit in side.audits)
 
     def _collect_base_hashes(self, address: ProviderAddress) -> frozenset[Hash]:

@@ -66,7 +66,6 @@ class HashRow(Struct, frozen=True, kw_only=True):
 
     @property
     def violates_policy(self) -> bool:
-        """Whether the policy forbids locking the hash."""
         return self.restriction is not None and self.restriction.kind is RestrictionKind.POLICY
 
     @property

@@ -40,9 +40,7 @@ class NamedRepository(Protocol):
         ...
 
     @property
-    def path(self) -> str:
-        """The repository path."""
-        ...
+    def path(self) -> str: ...
 
 
 class RepositoryNames(Protocol):

@@ -67,7 +67,6 @@ def read_platform(text: str) -> Platform:
 
 
 def current_platform() -> Platform:
-    """Detect this machine's platform."""
     os_name = _platform.system().lower()
     arch = _platform.machine().lower()
     return Platform(_OS_NAMES.get(os_name, os_name), _ARCH_NAMES.get(arch, arch))

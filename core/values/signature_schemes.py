@@ -65,7 +65,6 @@ class LogState(LabelledEnum):
 
     VERIFIED = "verified", "verified"
     NONE = "none", "none"
-    """The signature has no log entry."""
     NOT_CHECKED = "not checked", "not checked"
     """The signature has a log entry that was not verified."""
 

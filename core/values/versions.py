@@ -75,7 +75,6 @@ class Version(Struct, frozen=True):
 
     @property
     def suffix(self) -> str:
-        """The `-PRERELEASE+METADATA` suffix."""
         pre = f"-{self.prerelease}" if self.prerelease else ""
         return f"{pre}+{self.metadata}" if self.metadata else pre
 

@@ -226,7 +226,6 @@ class FilesScreen(BaseScreen):
             self.lockwarden.show(select_file(self.files, path))
 
     def action_changes_only(self) -> None:
-        """Toggle between changed files and all files."""
         self.lockwarden.show(toggle_changes_only(self.files))
 
     def action_filter(self) -> None:

@@ -50,7 +50,6 @@ class DecisionActions:
             self._accept(review, state, (provider,), f"{format_provider_name(provider.address)}: ")
 
     def accept_all(self, review: Review, state: ReviewState) -> None:
-        """Accept the suggestions for all providers."""
         self._accept(review, state, review.providers, "")
 
     def _accept(self, review: Review, state: ReviewState, providers: Sequence[ProviderReview], prefix: str) -> None:

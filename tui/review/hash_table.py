@@ -194,7 +194,6 @@ def _build_flag_cell(value: bool) -> _Cell:
 
 
 def is_same_package(previous: HashRow | None, row: HashRow) -> bool:
-    """Return True if two adjacent rows are hashes of the same package."""
     return (
         previous is not None and bool(row.package) and previous.package == row.package and previous.label == row.label
     )

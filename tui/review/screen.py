@@ -223,7 +223,6 @@ class ReviewScreen(BaseScreen):
         self._decision_actions.accept(self.review, self.state)
 
     def action_accept_all(self) -> None:
-        """Accept the suggestions for all providers."""
         self._decision_actions.accept_all(self.review, self.state)
 
     def action_undo(self) -> None:

@@ -81,14 +81,12 @@ class FileDiffScreen(Screen[bool]):
             self.query_one("#cancel", Button).focus()
 
     def render_header(self, width: int) -> Iterator[Content]:
-        """Render the lines above the diff."""
         for number, note in enumerate(self._notes):
             yield from wrap_hanging(
                 Content(""), render_plain(render_hint_text(note), "bold" if number == 0 else ""), width
             )
 
     def render_footer(self, width: int) -> Iterator[Content]:  # noqa: ARG002 - used by subclasses
-        """Render the lines below the diff."""
         return iter(())
 
     def _render_rows(self, width: int) -> Iterator[Content]:

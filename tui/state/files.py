@@ -115,7 +115,6 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
 
     @property
     def unwritten(self) -> tuple[Path, ...]:
-        """The files with unsaved decisions."""
         return tuple(path for path, session in self.sessions.items() if session.unwritten)
 
     @property
@@ -314,5 +313,4 @@ def share_locked_versions(files: Files) -> Files:
 
 
 def iter_reviews(files: Files) -> Iterable[Review]:
-    """Iterate over the reviews of the loaded files."""
     return (session.review for session in files.sessions.values() if session.review is not None)

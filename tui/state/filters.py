@@ -72,7 +72,6 @@ class Filter(Struct, frozen=True, kw_only=True):
 
     @property
     def active(self) -> bool:
-        """Whether the filter has any conditions."""
         return bool(self.terms or self.problems or self.waiting or self.excluded or self.by_hash)
 
     @property

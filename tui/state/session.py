@@ -106,7 +106,6 @@ def with_placeholder(session: Session, placeholder: Placeholder) -> Session:
 
 
 def with_choice(session: Session, sources: tuple[SourceSpec, ...] | None, platforms: PlatformChoice | None) -> Session:
-    """Replace the sources and platforms, if given."""
     return replace(session, sources=sources or session.sources, platforms=platforms or session.platforms)
 
 

@@ -100,7 +100,6 @@ class KeyFooter(Widget, can_focus=False):
         )
 
     def on_click(self, event: events.Click) -> None:
-        """Simulate the clicked key."""
         event.stop()
         if key := event.style.meta.get(_KEY):
             self.app.simulate_key(key)

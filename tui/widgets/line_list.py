@@ -89,7 +89,6 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         """The number of lines per entry."""
 
     has_header: ClassVar[bool] = False
-    """Whether the list has a fixed header line."""
 
     def render_header(self, width: int) -> Content:  # noqa: ARG002
         return Content("")
@@ -236,7 +235,6 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         self._move_cursor_to(self._selectable if step > 0 else 0)
 
     def action_open(self) -> None:
-        """Open the selected entry."""
         if self._cursor is not None:
             self.post_selection(self._cursor, opened=True)
 

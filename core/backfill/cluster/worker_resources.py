@@ -87,7 +87,6 @@ class ResourcePool(Generic[_Open]):
             resource.call_soon(callback)
 
     def close(self, settings: bytes) -> None:
-        """Close the resource for `settings`, if there is one."""
         with self._lock:
             resource = self._resources.pop(settings, None)
         if resource is not None:

@@ -86,7 +86,6 @@ class GitRemotes:
 
 
 def build_remote_options() -> list[str]:
-    """Return the Git options for network operations."""
     return [part for setting in _SETTINGS for part in ("-c", setting)]
 
 

@@ -62,7 +62,6 @@ def _check_unused_entries(changes: Iterable[LockChange]) -> Iterator[tuple[int, 
 
 
 def map_module_paths(review: ModuleReview, map_path: Callable[[str], str]) -> ModuleReview:
-    """Return the review with `map_path` applied to its paths."""
     return replace(
         review,
         listings=tuple(

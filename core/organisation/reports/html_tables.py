@@ -37,7 +37,6 @@ class Cell(Struct, frozen=True, kw_only=True):
     sort: str | None = None
     number: bool = False
     head: bool = False
-    """Whether this is the row's header cell."""
 
 
 class Row(Struct, frozen=True, kw_only=True):

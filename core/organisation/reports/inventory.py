@@ -51,7 +51,6 @@ class ProviderUse(Struct, frozen=True, kw_only=True):
 
     @property
     def has_single_user(self) -> bool:
-        """Whether only one repository uses it."""
         return len(self.repositories) == 1
 
     @property
@@ -83,7 +82,6 @@ class Inventory(Struct, frozen=True, kw_only=True):
 
     @property
     def single_user_providers(self) -> tuple[ProviderUse, ...]:
-        """The providers that only one repository uses."""
         return tuple(provider for provider in self.providers if provider.has_single_user)
 
 

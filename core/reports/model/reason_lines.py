@@ -19,7 +19,6 @@ MARKS: Final = {Tone.FOR: "✓", Tone.AGAINST: "✗", Tone.OPEN: "?", Tone.NOTE:
 
 
 def format_hash_row(row: HashRow) -> str:
-    """Format a hash with its verdict, line and platform."""
     return f"{GLYPHS[row.verdict]} {row.verdict} {row.hash} ({_format_location(row)})"
 
 

@@ -58,7 +58,6 @@ class FileResult(Struct, frozen=True, kw_only=True):
 
     @property
     def exit_code(self) -> ExitCode:
-        """The exit code for this file alone."""
         if self.checked:
             return select_exit_code(
                 failed=any(problem.severity is Severity.ERROR for problem in self.problems),

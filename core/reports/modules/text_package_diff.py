@@ -68,7 +68,6 @@ def _format_sizes(file: FileDiff) -> str:
 
 
 def _format_executable(file: FileDiff) -> str:
-    """Label the provider executable with its format."""
     formats = dict.fromkeys(
         package_file.program
         for package_file in (file.before, file.after)

@@ -73,7 +73,6 @@ class LastWrite(Struct, frozen=True, kw_only=True):
     """The written content, as read back from disk."""
     decisions: Decisions
     entries: tuple[LockedProvider, ...] = ()
-    """The entries before the write."""
 
     @classmethod
     def from_review(cls, before: Review, after: LockFile) -> LastWrite:

@@ -113,7 +113,6 @@ class BaselineCache(Struct, frozen=True):
         self._submodules.clear()
 
     def resolve(self, repository: Repository, base: str) -> Baseline:
-        """A cached `Baseline.resolve`."""
         key = (repository.root, base)
         if key not in self._baselines:
             try:
@@ -126,7 +125,6 @@ class BaselineCache(Struct, frozen=True):
         return result
 
     def resolve_submodule(self, inner: Repository, outer: Baseline) -> Baseline | None:
-        """A cached `Baseline.resolve_submodule`."""
         key = (inner.root, outer.repository.root, outer.base)
         if key not in self._submodules:
             self._submodules[key] = Baseline.resolve_submodule(inner, outer)
