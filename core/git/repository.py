@@ -87,10 +87,6 @@ class Repository(Struct, frozen=True, kw_only=True):
     """An absolute path without symlinks."""
     git: Git
 
-    def get_relative_path(self, path: Path) -> str:
-        """Return a file's repository path without following a final symlink. Raises GitError if it is outside."""
-        return os.fsdecode(get_repository_paths(path, self.root)[0])
-
     def resolve(self, name: str) -> Revision:
         """Like `resolve_commit`, but include display metadata."""
         return revisions.resolve_revision(self.git, name)

@@ -188,15 +188,6 @@ class Review(Struct, frozen=True, kw_only=True):
         return bool(sides) and (any(provider.changes for provider in self.providers) or bool(self.removed))
 
     @property
-    def top_error(self) -> tuple[ProviderReview, Problem] | None:
-        """The most important error and its provider. A changed signing key comes first."""
-        for provider in sorted(self.providers, key=lambda review: (review.sort_key, review.address.sort_key)):
-            for problem in provider.problems:
-                if problem.severity is Severity.ERROR:
-                    return provider, problem
-        return None
-
-    @property
     def counts(self) -> Mapping[Verdict, int]:
         """Number of hashes per verdict, excluding pending audits."""
         return Counter(row.verdict for provider in self.providers if not provider.is_pending for row in provider.rows)

@@ -14,6 +14,7 @@ from builders.policy_strategies import (
     policies,
     signed_worlds,
 )
+from builders.review_errors import find_top_error
 from builders.reviews import entry_text, lock_file
 from builders.strategies import PLATFORMS, audits, hashes, observations_by
 from builders.thorough import with_fewer_examples
@@ -308,5 +309,6 @@ def test_one_usable_hash_for_another_that_is_not_known_to_be_right_is_always_an_
     if any(hash_.scheme in went for hash_ in came):
         done = review(audit, NO_POLICY, kept, before=other)
         assert done.exit_code is ExitCode.FINDINGS
-        assert done.top_error is not None
-        assert done.top_error[1].code == "change-hashes-swapped"
+        top_error = find_top_error(done)
+        assert top_error is not None
+        assert top_error[1].code == "change-hashes-swapped"

@@ -12,8 +12,13 @@ import pytest
 from contract.git.repositories import LOCK, Home, Work, lock_text
 
 from lockwarden.core.git.executable import Git
-from lockwarden.core.git.repository import find_repository
+from lockwarden.core.git.paths import get_repository_paths
+from lockwarden.core.git.repository import Repository, find_repository
 from lockwarden.core.values.errors import GitError, ToolError
+
+
+def get_relative_path(repository: Repository, path: Path) -> str:
+    return get_repository_paths(path, repository.root)[0].decode()
 
 
 def test_a_lock_file_in_a_subfolder_lies_in_the_repository_above(work: Work) -> None:
@@ -23,7 +28,7 @@ def test_a_lock_file_in_a_subfolder_lies_in_the_repository_above(work: Work) -> 
         repository = find_repository(given, work.environ)
         assert repository is not None
         assert repository.root == work.folder
-    assert work.repository().get_relative_path(path) == f"live/eu/{LOCK}"
+    assert get_relative_path(work.repository(), path) == f"live/eu/{LOCK}"
 
 
 def test_a_folder_outside_every_repository_has_none(home: Home) -> None:
@@ -128,22 +133,22 @@ def test_a_link_into_a_repository_leads_there_and_a_link_in_one_stays(home: Home
     outside = home.folder / LOCK
     outside.symlink_to(target)
     repository = work.repository(outside)
-    assert (repository.root, repository.get_relative_path(outside)) == (work.folder, f"shared/{LOCK}")
+    assert (repository.root, get_relative_path(repository, outside)) == (work.folder, f"shared/{LOCK}")
     inside = work.folder / LOCK
     inside.symlink_to(home.folder / "elsewhere")
-    assert work.repository(inside).get_relative_path(inside) == LOCK
+    assert get_relative_path(work.repository(inside), inside) == LOCK
 
 
 def test_links_in_a_circle_are_no_trouble(work: Work) -> None:
     (work.folder / "a").symlink_to("b")
     (work.folder / "b").symlink_to("a")
-    assert work.repository(work.folder / "a").get_relative_path(work.folder / "a") == "a"
+    assert get_relative_path(work.repository(work.folder / "a"), work.folder / "a") == "a"
 
 
 def test_what_is_no_path_or_outside_is_said(home: Home, work: Work) -> None:
     for path in (home.folder / LOCK, work.folder, Path("x\0y")):
         with pytest.raises(GitError) as caught:
-            work.repository().get_relative_path(path)
+            get_relative_path(work.repository(), path)
         assert caught.value.code == "outside"
         assert "\0" not in caught.value.message
 

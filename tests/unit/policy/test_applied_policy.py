@@ -30,6 +30,7 @@ from builders.policies import (
     signed_by,
     two_documents,
 )
+from builders.review_errors import find_top_error
 from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
@@ -135,7 +136,7 @@ class TestAnotherKey:
         assert provider.problems[0].code == "key-changed"
         assert provider.key_changed
         assert provider.sort_key[0] == 0
-        assert done.top_error == (provider, provider.problems[0])
+        assert find_top_error(done) == (provider, provider.problems[0])
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_key_change_names_fingerprints_owner_and_rule(self) -> None:

@@ -18,6 +18,7 @@ from builders.audits import (
     zh_list,
 )
 from builders.policies import STRANGER, TODAY, approval, base, key, mirror, policy, requirement, signed_by
+from builders.review_errors import find_top_error
 from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
 
@@ -99,15 +100,16 @@ class TestLoudest:
     def test_it_is_of_the_provider_that_weighs_most_not_of_the_first(self) -> None:
         before = lock_file(entry_text(address=OTHER), entry_text(*OWN))
         done = self.two(ReviewContext(policy=policy(requirement(namespaces=[])), sides=(base(before),)))
-        assert done.top_error is not None
-        assert (done.top_error[0].address.type, done.top_error[1].code) == ("widget", "change-hashes-swapped")
+        top_error = find_top_error(done)
+        assert top_error is not None
+        assert (top_error[0].address.type, top_error[1].code) == ("widget", "change-hashes-swapped")
 
     def test_a_finding_that_is_no_problem_is_told_by_its_row(self) -> None:
-        assert review((*OWN, zh("planted")), GOOD).top_error is None
+        assert find_top_error(review((*OWN, zh("planted")), GOOD)) is None
 
     def test_warnings_are_not_loud(self) -> None:
         standards = ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
-        assert review(OWN, GOOD, standards=standards).top_error is None
+        assert find_top_error(review(OWN, GOOD, standards=standards)) is None
 
 
 class TestExitCode:

@@ -18,6 +18,7 @@ from builders.audits import (
     zh,
 )
 from builders.policies import base, requirement
+from builders.review_errors import find_top_error
 from builders.reviews import entry, entry_text, lock_file, review
 from builders.tables import table
 from msgspec.structs import replace
@@ -117,8 +118,9 @@ class TestSwapped:
     def test_it_is_the_first_thing_that_a_reader_sees(self) -> None:
         done = against(entry_text(LINUX_H1, LINUX_ZH), entry_text(PLANTED_H1, LINUX_ZH))
         assert done.exit_code is ExitCode.FINDINGS
-        assert done.top_error is not None
-        assert done.top_error[1].code == "change-hashes-swapped"
+        top_error = find_top_error(done)
+        assert top_error is not None
+        assert top_error[1].code == "change-hashes-swapped"
         assert done.providers[0].sort_key == (1, 0)
 
     def test_each_scheme_is_told_of_its_own(self) -> None:
