@@ -7,6 +7,7 @@ content and differences between parsers.
 import hashlib
 import io
 import re
+import tarfile
 from collections.abc import Iterable, Mapping
 from typing import Final
 
@@ -49,19 +50,9 @@ def encode_bundle(record: BundleRecord, documents: Mapping[str, bytes]) -> bytes
 
 
 def _encode_member(name: str, content: bytes) -> bytes:
-    header = b"".join(
-        (
-            name.encode("ascii").ljust(100, b"\0"),
-            b"0000644\0" + b"0000000\0" * 2,
-            f"{len(content):011o}\0".encode(),
-            b"0" * 11 + b"\0",
-            b" " * 8,
-            b"0".ljust(101, b"\0"),
-            b"ustar\0" + b"00",
-        )
-    ).ljust(_TAR_BLOCK_SIZE, b"\0")
-    checksum = f"{sum(header):06o}\0 ".encode()
-    return header[:148] + checksum + header[156:] + content + bytes(-len(content) % _TAR_BLOCK_SIZE)
+    header = tarfile.TarInfo(name)
+    header.size = len(content)
+    return header.tobuf(tarfile.USTAR_FORMAT) + content + bytes(-len(content) % _TAR_BLOCK_SIZE)
 
 
 def read_bundle(data: bytes, name: str) -> Bundle:
