@@ -12,8 +12,13 @@ from lockwarden.core.evidence.observations import ReportedByTrustedMirror
 from lockwarden.core.evidence.source_answers import PackageFacts, Problem, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
+from lockwarden.core.review.checks.requirements import (
+    ApprovalLookup,
+    check_allowed_address,
+    is_signed_with,
+    meets_signed_rule,
+)
 from lockwarden.core.review.lock_hints import correct_hint
-from lockwarden.core.review.requirements import ApprovalLookup, check_allowed_address, is_signed_with, meets_signed_rule
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence

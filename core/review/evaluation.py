@@ -20,13 +20,13 @@ from lockwarden.core.review.changes.other_versions import (
 )
 from lockwarden.core.review.changes.registry_moves import check_implicit_migration
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
+from lockwarden.core.review.checks.install_rules import check_required_platforms
+from lockwarden.core.review.checks.mirror_checks import check_mirror_only, check_pinned_signers
+from lockwarden.core.review.checks.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
-from lockwarden.core.review.install_rules import check_required_platforms
-from lockwarden.core.review.mirror_checks import check_mirror_only, check_pinned_signers
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import add_fix_hints
-from lockwarden.core.review.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.rows import annotate_rows, build_hash_rows, build_pending_rows, index_hash_lines
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.values.clients import ClientSettings

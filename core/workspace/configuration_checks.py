@@ -12,7 +12,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.review.changes.model import find_removed_entries
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
-from lockwarden.core.review.configuration_rules import check_configuration
+from lockwarden.core.review.checks.configuration_rules import check_configuration
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.reading import ModuleCache

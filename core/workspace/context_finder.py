@@ -19,8 +19,8 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
 from lockwarden.core.review.changes.other_versions import VersionHashes
+from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
 from lockwarden.core.review.context import EMPTY_VERSION_INDEX, RequiredPlatforms, ReviewContext
-from lockwarden.core.review.lock_file_names import check_lock_file_name
 from lockwarden.core.system.project_files import save_project_file, walk_up
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client

@@ -22,7 +22,7 @@ from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.removal_rules import ABSENCE_CODES
-from lockwarden.core.review.configuration_rules import CONFIGURATION_CODES
+from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.problem_codes import ProblemCode

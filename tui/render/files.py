@@ -10,7 +10,7 @@ from textual.style import Style
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.text.drift import DRIFT_LABELS, format_both_registries_paths, format_both_registries_title
-from lockwarden.core.review.drift import Drift, DriftVariant
+from lockwarden.core.review.checks.drift import Drift, DriftVariant
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hashes import Hash

@@ -5,7 +5,7 @@ from types import MappingProxyType
 
 from msgspec.structs import replace
 
-from lockwarden.core.review.drift import (
+from lockwarden.core.review.checks.drift import (
     BothRegistries,
     Drift,
     find_drift,

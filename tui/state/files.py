@@ -16,9 +16,9 @@ from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.other_versions import index_locked_versions
+from lockwarden.core.review.checks.drift import BothRegistries, Drift
 from lockwarden.core.review.context import EMPTY_VERSION_INDEX, ReviewContext, VersionIndex
 from lockwarden.core.review.decisions import Decisions
-from lockwarden.core.review.drift import BothRegistries, Drift
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
 from lockwarden.core.review.editing.writing import LastWrite
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes

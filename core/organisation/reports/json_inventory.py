@@ -7,7 +7,7 @@ from msgspec import Struct
 from lockwarden.core.organisation.reports.inventory import InventoryKey, ProviderUse, ReleaseUse
 from lockwarden.core.organisation.reports.rows import DriftRow
 from lockwarden.core.reports.model.json_values import HexDigits, Time, encode_time
-from lockwarden.core.review.drift import DriftKind
+from lockwarden.core.review.checks.drift import DriftKind
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.values.signing_keys import KeyState
 

@@ -7,7 +7,7 @@ from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow
 from lockwarden.core.reports.model.policy_lines import describe_policy_files
 from lockwarden.core.reports.text.drift import DRIFT_LABELS
-from lockwarden.core.review.drift import DriftVariant
+from lockwarden.core.review.checks.drift import DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust
 from lockwarden.core.values.amounts import format_count

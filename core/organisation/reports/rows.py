@@ -11,7 +11,7 @@ from lockwarden.core.organisation.reports.inventory import ProviderUse
 from lockwarden.core.organisation.reports.result import OrganisationResult, RepositoryResult
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding, group_by_cause, merge_findings
 from lockwarden.core.reports.model.policy_lines import describe_context
-from lockwarden.core.review.drift import Drift, DriftVariant
+from lockwarden.core.review.checks.drift import Drift, DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.signers.signing import Signing, get_signing_status

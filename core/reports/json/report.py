@@ -25,7 +25,7 @@ from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, T
 from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, BudgetAllocator, SizeBudget, fit_json
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult, SkippedPaths
 from lockwarden.core.reports.modules.json_check import ModuleCheckJson
-from lockwarden.core.review.drift import BothRegistries, Drift, DriftKind, DriftVariant
+from lockwarden.core.review.checks.drift import BothRegistries, Drift, DriftKind, DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.review import Review

@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import SourceRef
-from lockwarden.core.review.drift import (
+from lockwarden.core.review.checks.drift import (
     BothRegistries,
     Drift,
     find_drift,

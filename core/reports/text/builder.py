@@ -19,7 +19,7 @@ from lockwarden.core.reports.text.drift import (
     format_drift_variant,
 )
 from lockwarden.core.reports.text.overview import build_overview
-from lockwarden.core.review.drift import DriftKind
+from lockwarden.core.review.checks.drift import DriftKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.repair_rules import find_replaced_platforms
 from lockwarden.core.review.verdicts.rules import Verdict

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.review.drift import BothRegistries, Drift, DriftKind, DriftVariant
+from lockwarden.core.review.checks.drift import BothRegistries, Drift, DriftKind, DriftVariant
 
 _MAX_PATHS: Final = 3
 """Paths listed per variant. The JSON report lists all."""

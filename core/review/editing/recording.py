@@ -5,11 +5,15 @@ from datetime import date, datetime
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.review.checks.requirements import (
+    find_hashes_without_signature,
+    find_unsigned_hashes,
+    get_no_approval,
+)
 from lockwarden.core.review.context import build_evidence
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.requirements import find_hashes_without_signature, find_unsigned_hashes, get_no_approval
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict

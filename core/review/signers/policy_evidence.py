@@ -10,7 +10,7 @@ from msgspec import Struct
 from lockwarden.core.evidence.observations import ComputedLocally, SignedBy
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.requirements import find_unsigned_hashes
+from lockwarden.core.review.checks.requirements import find_unsigned_hashes
 from lockwarden.core.review.signers.key_use import explain_missing_key
 from lockwarden.core.review.verdicts.disowned import is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence

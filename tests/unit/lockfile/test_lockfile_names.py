@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from lockwarden.core.lockfile.names import is_lock_file_name
-from lockwarden.core.review.lock_file_names import check_lock_file_name
+from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
 
 
 @pytest.mark.parametrize(

@@ -39,8 +39,8 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import OtherKey, Policy, Rule, TrustedKey
 from lockwarden.core.policy.read import read_policy
+from lockwarden.core.review.checks.requirements import is_signed_with
 from lockwarden.core.review.context import ReviewContext, build_evidence
-from lockwarden.core.review.requirements import is_signed_with
 from lockwarden.core.review.signers.other_signatures import collect_other_signings, collect_run_signings
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind

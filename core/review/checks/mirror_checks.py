@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceKind
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule
-from lockwarden.core.review.requirements import is_signed_with
+from lockwarden.core.review.checks.requirements import is_signed_with
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.removal_rules import check_removed_entries
-from lockwarden.core.review.configuration_rules import check_configuration
+from lockwarden.core.review.checks.configuration_rules import check_configuration
 from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement

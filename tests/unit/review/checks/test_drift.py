@@ -6,7 +6,7 @@ from builders.reading import parse
 from builders.reviews import HEADER, entry_text
 
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.drift import (
+from lockwarden.core.review.checks.drift import (
     Drift,
     DriftKind,
     find_drift,

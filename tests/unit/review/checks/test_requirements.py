@@ -29,9 +29,9 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import NO_APPROVALS, Approvals
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
 from lockwarden.core.policy.model import PolicyRequirement, TrustedMirror
+from lockwarden.core.review.checks.requirements import check_allowed_address
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.requirements import check_allowed_address
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash

@@ -1,0 +1,1 @@
+"""Checks beyond hash verdicts: policy requirements, installability, configuration and drift."""
