@@ -20,7 +20,7 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent, BytesArrived, RequestEnded, RequestSent
 from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import find_expected_error, run_in_worker, wait_for_worker

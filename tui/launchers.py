@@ -10,10 +10,9 @@ from textual.app import App, SuspendNotSupported
 
 from lockwarden.core.reports.export import export_review
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render.checked_sources import list_sources
 from lockwarden.tui.render.file_status import describe_read_failure
 from lockwarden.tui.screens.confirm import build_error_dialog

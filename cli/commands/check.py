@@ -22,7 +22,7 @@ from lockwarden.core.commands.check import run_check
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.lock_files import LoadedFiles
 
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from lockwarden.core.registry_metadata.journal_lines import JournalLine
     from lockwarden.core.review.rereleases.model import Rerelease
     from lockwarden.core.review.review import Review
-    from lockwarden.core.values.versions import Version
+    from lockwarden.core.values import Version
 
 MODULE_PREFIX: Final = "module."
 """Prefix of an `--explain` argument that names a module call."""

@@ -5,8 +5,8 @@ import textwrap
 
 from lockwarden.cli.shared.output import write_stdout
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.problem_codes import ProblemCode
 
 
 def run_explain(name: str | None) -> int:

@@ -25,8 +25,8 @@ from lockwarden.core.review.editing.write_warnings import describe_signed_additi
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.recorded_sources import find_extra_hashes
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import Hash
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.workspace.lock_files import load_lock_files
 
 

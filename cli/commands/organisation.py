@@ -25,9 +25,9 @@ from lockwarden.core.organisation.repositories import find_repositories
 from lockwarden.core.organisation.run import assemble_result, list_loaded_files, prepare_states, read_repositories
 from lockwarden.core.reports.markdown.report import render_markdown
 from lockwarden.core.reports.text.report import render_text
+from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.files.policy_files import (
     FoundPolicy,
     build_missing_policy_error,

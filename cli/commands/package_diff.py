@@ -18,8 +18,9 @@ from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.review.package_diff import diff_packages as diff_package_trees
 from lockwarden.core.review.rereleases.model import PackageRelation
 from lockwarden.core.system.environment import get_cache_dir, get_state_dir, get_utc_now
+from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import ArchiveError, InputError, InvalidHashError
-from lockwarden.core.values.hashes import ZH, Hash
+from lockwarden.core.values.hashes import ZH
 
 _HINT = "pass a provider zip archive or the `zh:` hash of a cached package"
 

@@ -30,10 +30,9 @@ from lockwarden.core.reports.model.result import FileProblem, RunResult
 from lockwarden.core.reports.text.report import MAX_SIZE
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import LockFileEditError, LockFileError, LockwardenError
 from lockwarden.core.values.printable import escape_log_line
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file
 from lockwarden.core.workspace.lock_files import check_hash_limit, convert_lock_file_error, search_lock_files

@@ -26,10 +26,8 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.system.environment import get_environ
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProviderAddress, Severity
 from lockwarden.core.values.errors import NotThereError, SourceError
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.lock_files import LoadedLockFile, load_lock_file
 
 

@@ -9,7 +9,7 @@ from msgspec import Struct
 from lockwarden.core.cli_config.describe import DescribedLine, MethodMatch
 from lockwarden.core.cli_config.parser.settings import Setting
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 
 _MAX_REPOSITORIES: Final = 50
 

@@ -21,8 +21,8 @@ from lockwarden.core.reports.model.findings import collect_provider_findings, so
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.review import Review
 from lockwarden.core.system.environment import get_environ, get_utc_now
+from lockwarden.core.values import Severity
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.lock_files import load_lock_file
 from lockwarden.demo.builder import DemoWorld, build_demo
 from lockwarden.demo.history import commit_previous_versions

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from msgspec.structs import replace
 
+from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.hints import Action, Hint
 from lockwarden.tui.state.ports import ConflictReader, ContextReader, FixReader, ModuleReader
 
 if TYPE_CHECKING:

@@ -14,7 +14,7 @@ from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.module_audit.get import DownloadedModule, get_module, parse_download_source
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, get_error_exit_code
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ArchiveError, SourceError
 
 

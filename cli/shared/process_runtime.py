@@ -6,8 +6,8 @@ from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import build_guarded_runtime, prepare_cache
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.values import Severity
 from lockwarden.core.values.diagnostics import Diagnostic
-from lockwarden.core.values.severity import Severity
 
 
 def build_command_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> Runtime:

@@ -8,11 +8,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
-from lockwarden.core.values.versions import Version
 
 DEFAULT_VALIDITY: Final = timedelta(days=365)
 """Lifetime of an approval that has no `until` date."""

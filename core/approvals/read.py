@@ -29,12 +29,10 @@ from typing import Final, TypeVar
 from lockwarden.core.approvals.model import MAX_BYTES, Approval, Approvals
 from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, LocatedString, read_blocks
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import ApprovalsError, InputError
 from lockwarden.core.values.fingerprints import read_fingerprint
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import read_platform
-from lockwarden.core.values.versions import Version
 
 APPROVAL: Final = "approval"
 DOCUMENT: Final = "document"

@@ -6,9 +6,7 @@ from typing import Final
 from lockwarden.core.approvals.model import APPROVALS_FILE, Approvals, DocumentVerdict
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.signature_schemes import EvidenceState
 
 SIGN_COMMAND: Final[str] = Hint("`lockwarden approve-sign`", Action.SIGN_APPROVALS)

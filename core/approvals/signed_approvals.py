@@ -22,7 +22,7 @@ from lockwarden.core.signing.ssh.minisign import (
 )
 from lockwarden.core.signing.ssh.ssh_signature import BEGIN, NAMESPACE, SshSignature, read_ssh_signature
 from lockwarden.core.signing.ssh.verification import has_user_presence, is_good_minisign, is_good_ssh
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 

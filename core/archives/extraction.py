@@ -11,7 +11,8 @@ from typing import Final
 from lockwarden.core.archives.directory import ArchiveMember
 from lockwarden.core.archives.names import clean_name, has_path_traversal
 from lockwarden.core.archives.oddities import AnomalyLog, OddityCode, format_member_name
-from lockwarden.core.values.hashes import Hash, compute_h1
+from lockwarden.core.values import Hash
+from lockwarden.core.values.hashes import compute_h1
 
 _MAX_COMPONENT_LENGTH: Final = 255
 _MAX_PATH_LENGTH: Final = 4095

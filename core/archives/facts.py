@@ -3,7 +3,7 @@
 from msgspec import Struct
 
 from lockwarden.core.archives.oddities import Oddity
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash
 
 
 class ArchiveFacts(Struct, frozen=True, kw_only=True):

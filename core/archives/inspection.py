@@ -17,9 +17,10 @@ from lockwarden.core.archives.names import check_executables, root_executables
 from lockwarden.core.archives.oddities import AnomalyLog, Oddity, OddityCode
 from lockwarden.core.archives.opening import open_archive
 from lockwarden.core.system.safe_open import open_to_read
+from lockwarden.core.values import Hash
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import Hash, compute_h1
+from lockwarden.core.values.hashes import compute_h1
 
 __all__ = ["ArchiveFacts", "ArchiveLimits", "Oddity", "OddityCode", "inspect_archive", "inspect_open_archive"]
 

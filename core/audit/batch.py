@@ -22,12 +22,7 @@ from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.unchanged_entries import find_skippable_providers
 from lockwarden.core.review.verdicts.recorded_evidence import TRUST_BUNDLE_HINT
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values import ClientSettings, Hash, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 LockedRelease = tuple[ProviderAddress, Version]

@@ -25,7 +25,7 @@ from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfi
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.reports.model.result import UsedConfiguration
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore

@@ -7,7 +7,7 @@ from lockwarden.core.cli_config.parser.reading import read_bytes
 from lockwarden.core.hcl.syntax import SyntaxProblem
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.read import client_named_in
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError, LockFileError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client

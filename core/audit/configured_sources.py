@@ -21,13 +21,10 @@ from lockwarden.core.cli_config.parser.settings import (
     ProviderInstallation,
 )
 from lockwarden.core.evidence.source_answers import DIRECT, Problem, SourceKind
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import CLIENT_NAMES, Client
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.origins import BY_DEFAULT
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.urls import redact_url
 
 if TYPE_CHECKING:

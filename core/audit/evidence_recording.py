@@ -16,8 +16,7 @@ from lockwarden.core.bundles.redaction import strip_url_secrets
 from lockwarden.core.cli_config.parser.settings import NetworkMirror
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.sources.local.reading import DirectoryReader
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.oci_templates import expand_repository
 from lockwarden.core.workspace.lock_files import LoadedLockFile

@@ -21,7 +21,7 @@ from lockwarden.core.evidence.source_answers import Audit, SourceRef
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.verdicts.recorded_evidence import mark_as_recorded
 from lockwarden.core.sources.local.reading import DirectoryReader
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.oci_references import OciRepository
 

@@ -29,7 +29,7 @@ from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.sources.token_hosts import TokenTrackingSource
-from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values import Client, ClientSettings
 from lockwarden.core.values.urls import get_url_host
 
 if TYPE_CHECKING:

@@ -12,10 +12,9 @@ from lockwarden.core.audit.scheduler import DEFAULT_JOBS, PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.reports.model.result import UsedSettings
 from lockwarden.core.system.budget import AuditLimits
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import DEFAULT_REGISTRIES, Client
+from lockwarden.core.values import Client, Platform, ProviderAddress
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import InputError, InvalidAddressError, InvalidPlatformError
-from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.urls import normalise_host
 
 if TYPE_CHECKING:

@@ -9,7 +9,7 @@ import asyncio
 import contextlib
 from dataclasses import dataclass, field
 
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Platform
 
 
 @dataclass

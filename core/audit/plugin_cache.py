@@ -9,11 +9,9 @@ from msgspec.structs import replace
 from lockwarden.core.cache.unpacked_packages import inspect_directory
 from lockwarden.core.coverage.case import CACHE_KINDS
 from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 
 def check_plugin_cache(audit: Audit, locked: Collection[Hash], cache: Path) -> Audit:

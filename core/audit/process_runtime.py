@@ -27,9 +27,8 @@ from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPat
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.context import RequiredPlatforms
 from lockwarden.core.system.environment import get_cache_dir, get_environ, get_proxies, get_state_dir, get_utc_now
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 if TYPE_CHECKING:

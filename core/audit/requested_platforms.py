@@ -11,9 +11,9 @@ from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult, format_source
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.hints import join_hints
-from lockwarden.core.values.platforms import Platform, by_popularity
+from lockwarden.core.values.platforms import by_popularity
 
 _UNCHECKED_OUTCOMES: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 _RETRY_HINT: Final = "fix the problem reported for this platform, then run `lockwarden lock` again"

@@ -31,11 +31,8 @@ from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
 from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.system.budget import AuditLimits
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import NoAnswerError, NotThereError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.versions import Version
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.evidence_recording import RecordedPlan

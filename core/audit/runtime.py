@@ -24,7 +24,7 @@ from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.result import UsedConfiguration
-from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values import Client, ClientSettings
 from lockwarden.core.values.diagnostics import Diagnostic
 
 if TYPE_CHECKING:

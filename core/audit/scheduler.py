@@ -23,14 +23,10 @@ from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.sources.interface import OpenRelease, Source
 from lockwarden.core.system.budget import AuditLimits, TotalUsage, start_budget
 from lockwarden.core.system.release_timeouts import ReleaseTimeouts, track_download
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.amounts import format_seconds
-from lockwarden.core.values.hashes import H1, Hash
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.platforms import by_popularity
 
 if TYPE_CHECKING:
     from lockwarden.core.signing.cosign.attestations import AttestationBundle

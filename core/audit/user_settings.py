@@ -19,10 +19,10 @@ from msgspec import Struct
 from lockwarden.core.audit.options import parse_platform_choice
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
+from lockwarden.core.values import Platform
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import InputError, SettingsError
 from lockwarden.core.values.late_patterns import LazyPattern
-from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.terminals import ColourMode, GlyphSet
 from lockwarden.core.values.text_encoding import decode_text

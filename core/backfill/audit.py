@@ -22,10 +22,9 @@ from lockwarden.core.registry_metadata.sampling import CONFIDENCE, Sampler, Samp
 from lockwarden.core.registry_metadata.spans import locate_metadata_spans
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.signatures.verify import SignatureVerifier
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import MetadataError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 _BLACKLIST: Final = "versions_blacklist.json"
 _MISMATCH_STATES: Final = frozenset({State.CONFLICT, State.CHANGED, State.CORRUPT})

@@ -21,10 +21,10 @@ from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
 from lockwarden.core.registry_metadata.model import EMPTY_H1
 from lockwarden.core.registry_metadata.plan import PlannedPackage
 from lockwarden.core.sources.package_task import PackageTask, fetch_package_evidence
+from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import SourceError
-from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.urls import get_url_host
 
 _MISSING_STATUSES: Final = frozenset({404, 410})

@@ -10,10 +10,9 @@ from lockwarden.core.registry_metadata.findings import MetadataFinding
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.system.walking import walk_directory
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import NoAnswerError, ToolError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeyState
 
 _MAX_KEY_BYTES = 1024 * 1024

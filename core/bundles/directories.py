@@ -18,12 +18,9 @@ from lockwarden.core.cache.package_metadata import ArchiveErrorRecord, Inspected
 from lockwarden.core.cache.unpacked_packages import DirectoryMetadata
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, format_relative_path
 from lockwarden.core.sources.local.reading import DirectoryReader
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, NoAnswerError, SourceError, Stage
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.versions import Version
 
 _T = TypeVar("_T")
 _HINT: Final = "recreate the bundle with `lockwarden bundle`, using the same options as this run"

@@ -13,10 +13,9 @@ from lockwarden.core.cache.package_metadata import ArchiveErrorRecord
 from lockwarden.core.cache.package_metadata import PackageRecord as PackageMetadataRecord
 from lockwarden.core.cache.unpacked_packages import DirectoryMetadata
 from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Hash, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
-from lockwarden.core.values.hashes import H1, Hash
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.hashes import H1
 
 SCHEMA: Final = "lockwarden.evidence/1"
 ErrorKind = Literal["not there", "no answer", "bad answer"]

@@ -41,9 +41,8 @@ from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.package_metadata import PackageRecord as PackageMetadataRecord
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.interceptor import DocumentRequest
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProblemCode
 from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 
 _RECORDED_HEADERS: Final = ("content-length", "docker-content-digest", "link")
 """The headers that response parsers need, besides the content type."""

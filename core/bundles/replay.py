@@ -17,14 +17,10 @@ from lockwarden.core.bundles.redaction import normalize_request_url
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.http.documents import HttpDocument, parse_media_type
 from lockwarden.core.http.interceptor import DocumentRequest
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import OciRepository
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import find_url_violation, get_url_host, parse_http_url, redact_url
-from lockwarden.core.values.versions import Version
 
 _OK: Final = 200
 _HINT: Final = "recreate the bundle with `lockwarden bundle`, using the same options as this run"

@@ -8,7 +8,7 @@ from lockwarden.core.cache.package_files import IncomingFile
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import UserKey
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash
 
 
 class FreshPackageStore(PackageStore):

@@ -5,9 +5,8 @@ from typing import Generic, Self, TypeVar
 
 from lockwarden.core.cache.package_files import READ_SIZE, IncomingFile
 from lockwarden.core.system.blocking import run_in_thread
+from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
 
 _T = TypeVar("_T")
 

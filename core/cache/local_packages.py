@@ -15,10 +15,10 @@ from msgspec import Struct
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
 from lockwarden.core.cache.package_files import CopiedFile, OpenFile, get_package_path
 from lockwarden.core.cache.package_metadata import InspectedPackage
+from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.archive_faults import ArchiveFault, package_code
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, NoAnswerError, Stage
-from lockwarden.core.values.hashes import Hash, zh_of_digest
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.hashes import zh_of_digest
 
 _T = TypeVar("_T")
 _GIB: Final = 1024 * 1024 * 1024

@@ -22,9 +22,10 @@ from lockwarden.core.archives.oddities import Oddity, OddityCode
 from lockwarden.core.cache.package_files import list_cache_files, write_cache_file
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.system.safe_open import open_to_read
+from lockwarden.core.values import Hash
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.late_patterns import LazyPattern
 
 FORMAT_VERSION: Final = 2

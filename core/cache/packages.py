@@ -30,9 +30,9 @@ from lockwarden.core.cache.package_files import (
 from lockwarden.core.cache.package_metadata import InspectedPackage, PackageMetadataCache
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.system.blocking import run_stoppable
+from lockwarden.core.values import Action, Hash, Hint
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.hashes import ZH, Hash, zh_of_digest
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values.hashes import ZH, zh_of_digest
 
 _T = TypeVar("_T")
 _REMOVAL_ATTEMPTS: Final = 100

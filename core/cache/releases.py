@@ -19,11 +19,10 @@ from msgspec import Struct
 from lockwarden.core.cache.package_files import PARTIAL_SUFFIX, list_cache_files, make_private_directory
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.system.safe_open import open_to_read
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import InvalidVersionError
-from lockwarden.core.values.hashes import ZH, Hash
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.late_patterns import LazyPattern
-from lockwarden.core.values.versions import Version
 
 FORMAT_VERSION: Final = 1
 """Increment whenever the stored format changes."""

@@ -17,9 +17,10 @@ from lockwarden.core.archives.names import PROVIDER_PREFIX
 from lockwarden.core.archives.oddities import format_member_name
 from lockwarden.core.cache.package_files import get_stat_signature
 from lockwarden.core.system.safe_open import open_to_read
+from lockwarden.core.values import Hash
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import Hash, compute_h1
+from lockwarden.core.values.hashes import compute_h1
 
 _READ_SIZE: Final = 1024 * 1024
 _MIB: Final = 1024 * 1024

@@ -17,8 +17,8 @@ from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, ProviderInstallation
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.http.transport.client_certificates import CLIENT_CERT_VARIABLE, CLIENT_KEY_VARIABLE
+from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.hints import Action, Hint
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram

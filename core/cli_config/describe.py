@@ -23,8 +23,8 @@ from lockwarden.core.cli_config.parser.settings import (
     Setting,
     TokenCredential,
 )
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import CLIENT_NAMES, Client
+from lockwarden.core.values import Client, ProviderAddress
+from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.origins import BY_DEFAULT, Origin
 from lockwarden.core.values.secret import SECRET_PLACEHOLDER, Secret

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from typing import Final, assert_never
 
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, NetworkMirror, OciMirror
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 _CLIENTS: Final = {Client.OPENTOFU.default_registry: "OpenTofu", Client.TERRAFORM.default_registry: "Terraform"}

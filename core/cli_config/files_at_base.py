@@ -16,8 +16,8 @@ from lockwarden.core.git.repository import Repository, open_repository
 from lockwarden.core.git.trees import list_linked_directory, read_tree_file
 from lockwarden.core.git.untrusted_paths import TreeLocation, UntrustedPaths
 from lockwarden.core.hcl.syntax import SyntaxProblem
+from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.errors import GitError
-from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.values.printable import escape_controls
 

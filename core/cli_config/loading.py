@@ -23,10 +23,9 @@ from lockwarden.core.cli_config.parser.locations import (
 from lockwarden.core.cli_config.parser.reading import parse_config_file
 from lockwarden.core.cli_config.parser.settings import CliConfig, FileSettings, FilesystemMirror, Setting
 from lockwarden.core.hcl.syntax import SyntaxProblem
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.origins import OriginKind, UsedFile
-from lockwarden.core.values.severity import Severity
 
 MAX_FILES: Final = 1_000
 """Limit on the number of files in the configuration directory."""

@@ -25,11 +25,11 @@ from lockwarden.core.cli_config.parser.settings import (
     ServiceCredentials,
     Setting,
 )
+from lockwarden.core.values import Severity
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.origins import Origin
-from lockwarden.core.values.severity import Severity
 
 CACHE_VARIABLE: Final = "TF_PLUGIN_CACHE_DIR"
 MAY_BREAK_VARIABLE: Final = "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE"

@@ -5,8 +5,7 @@ from pathlib import Path, PurePath
 
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment, list_implied_mirrors
 from lockwarden.core.cli_config.parser.settings import CliConfig, Direct, FilesystemMirror, Method, ProviderInstallation
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.origins import BY_DEFAULT
 

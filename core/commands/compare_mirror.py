@@ -24,9 +24,8 @@ from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_unsettled_platforms
 from lockwarden.core.review.package_diff import PackageDiff, PackageTree, diff_packages
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 

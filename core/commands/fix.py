@@ -28,11 +28,8 @@ from lockwarden.core.fix.targets import load_targets, match_providers
 from lockwarden.core.fix.versions import build_incomplete_error
 from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.system.project_files import save_project_file
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 

@@ -35,13 +35,10 @@ from lockwarden.core.review.exit_codes import ExitCode, get_lock_exit_code
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.files.client_lock_files import read_for_client, reinterpret_for_client
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.lock_files import LoadedLockFile

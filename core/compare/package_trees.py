@@ -19,9 +19,10 @@ from lockwarden.core.archives.opening import open_archive
 from lockwarden.core.archives.programs import HEAD, program_kind
 from lockwarden.core.cache.package_files import OpenFile
 from lockwarden.core.review.package_diff import MAX_TEXT_BYTES, PackageFile, PackageTree
+from lockwarden.core.values import Hash
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import Hash, zh_of_digest
+from lockwarden.core.values.hashes import zh_of_digest
 
 _MAX_TOTAL_TEXT_BYTES: Final = 32 * 1024 * 1024
 """Per-package limit on file content retained for diffs."""

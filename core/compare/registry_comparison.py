@@ -17,11 +17,9 @@ from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, sele
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
+from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
 
 
 class PackageComparison(LabelledEnum):

@@ -13,7 +13,8 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.compare.registry_comparison import ComparedFile, compare_registries
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.values.addresses import Hostname, ProviderAddress
+from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import OPENTOFU_REGISTRY, TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.lock_files import LoadedLockFile

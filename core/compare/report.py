@@ -16,8 +16,8 @@ from lockwarden.core.reports.model.report import Conclusion, Item, Report, Secti
 from lockwarden.core.reports.text.conclusion import EXIT_LABELS
 from lockwarden.core.reports.text.overview import EXIT_MARKS
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.platforms import Platform
 
 _MARKS: Final = {Likeness.SAME: "✓", Likeness.OTHER: "✗", Likeness.UNKNOWN: "?"}
 _PACKAGE_MARKS: Final = {PackageComparison.SAME_BYTES: "✓", PackageComparison.UNKNOWN: "?"}

@@ -33,8 +33,9 @@ from lockwarden.core.review.rereleases.model import (
     select_nearest_by_size,
 )
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.hashes import H1, ZH
 
 _MAX_RERELEASES: Final = 20
 

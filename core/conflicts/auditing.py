@@ -13,8 +13,7 @@ from lockwarden.core.evidence.events import Report
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.repair_rules import find_h1_platforms
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 

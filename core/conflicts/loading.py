@@ -25,7 +25,7 @@ from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.review import Review
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError, LockFileError, LockFileInvalidError, ToolError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file, read_lock_file_bytes

@@ -23,13 +23,10 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Action, Hash, Hint, Platform, ProviderAddress, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InputError, InvalidAddressError, InvalidVersionError
-from lockwarden.core.values.hashes import H1, Hash
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values.hashes import H1
 
 
 class VersionPreference(StrEnum):

@@ -25,7 +25,7 @@ from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, sele
 from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.review.review import Review
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
 
 

@@ -13,8 +13,8 @@ from lockwarden.core.reports.model.reason_lines import GLYPHS, format_hash_row, 
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.severity import Severity
 
 _MAX_LISTED_HUNKS: Final = 12
 

@@ -10,9 +10,7 @@ from lockwarden.core.coverage.evidence import CoverageEvidence
 from lockwarden.core.evidence.observations import Basis
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceKind, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.values.clients import Client
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Client, Hash, Platform
 
 CACHE_KINDS: Final = frozenset({SourceKind.PLUGIN_CACHE, SourceKind.INSTALLED})
 """Directories that `init` checks before any source, and may skip."""

@@ -15,8 +15,8 @@ from lockwarden.core.coverage.evidence import CoverageEvidence
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.platforms import Platform, by_popularity
+from lockwarden.core.values import Client, ClientSettings, Platform
+from lockwarden.core.values.platforms import by_popularity
 
 _OUTCOMES = {
     HashCheck.PASSES: CoverageOutcome.ACCEPTED,

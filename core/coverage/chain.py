@@ -18,11 +18,9 @@ from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind, SourceResult, format_source
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, ProviderAddress
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, Stage
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.platforms import by_popularity
 
 _VERSION_LIST_STAGES: Final[Mapping[SourceKind, frozenset[Stage]]] = {
     SourceKind.DIRECT: frozenset({Stage.DISCOVERY, Stage.VERSIONS}),

@@ -11,7 +11,8 @@ from typing import Final, Self, assert_never
 from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
+from lockwarden.core.values import Hash
+from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH
 
 NO_HASHES: Final[frozenset[Hash]] = frozenset()
 

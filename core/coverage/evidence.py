@@ -17,8 +17,8 @@ from lockwarden.core.evidence.observations import (
     ReportedByTrustedMirror,
 )
 from lockwarden.core.evidence.source_answers import Audit, SourceResult
-from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values.hashes import ZH
 
 
 class CoverageEvidence(Struct, frozen=True, dict=True):

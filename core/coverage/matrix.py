@@ -13,8 +13,7 @@ from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import Audit, SourceRef, format_source
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import ClientSettings, Platform
 
 _MAX_LISTED: Final = 3
 _SUMMARIES: Final[Mapping[Installability, tuple[str, str]]] = {

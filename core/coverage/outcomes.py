@@ -4,9 +4,8 @@ from typing import assert_never
 
 from msgspec import Struct
 
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.platforms import Platform
 
 
 class CoverageOutcome(LabelledEnum):

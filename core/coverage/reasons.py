@@ -10,11 +10,12 @@ from lockwarden.core.coverage.checks import PackageShape
 from lockwarden.core.coverage.outcomes import CoverageOutcome
 from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
+from lockwarden.core.values import Action, Hint, Platform
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import H1, ZH
-from lockwarden.core.values.hints import Action, Hint, join_hints
-from lockwarden.core.values.platforms import Platform, by_popularity
+from lockwarden.core.values.hints import join_hints
+from lockwarden.core.values.platforms import by_popularity
 
 _MAX_LISTED_PLATFORMS: Final = 5
 _MISSING_H1: Final = (

@@ -4,8 +4,8 @@ from typing import Final, Self
 
 from msgspec import Struct
 
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 
 _HOST_STAGES: Final = frozenset({Stage.DISCOVERY, Stage.CREDENTIALS})
 _RELEASE_CODES: Final = frozenset(

@@ -20,8 +20,8 @@ from lockwarden.core.evidence.observations import (
     ReportedByTrustedMirror,
     SignedBy,
 )
+from lockwarden.core.values import Platform
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import Signer
 
 

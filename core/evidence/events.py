@@ -11,10 +11,8 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import Stage
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
 
 if TYPE_CHECKING:
     from lockwarden.core.evidence.source_answers import Audit

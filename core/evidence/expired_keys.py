@@ -2,8 +2,7 @@
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 
 

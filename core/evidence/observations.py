@@ -10,9 +10,8 @@ from typing import ClassVar
 from msgspec import Struct
 
 from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import SignatureScheme
 from lockwarden.core.values.signing_keys import SignatureState
 

@@ -1,7 +1,8 @@
 """Suggestions for misspelled platform names."""
 
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.values.platforms import POPULARITY, Platform
+from lockwarden.core.values import Platform
+from lockwarden.core.values.platforms import POPULARITY
 
 
 def suggest_platform(platform: Platform, audit: Audit | None) -> str:

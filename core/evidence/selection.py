@@ -13,9 +13,7 @@ from typing import Final
 
 from lockwarden.core.evidence.observations import ListShape, ReportedByRegistry, ReportedByTrustedMirror, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
-from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Client, ClientSettings, Hash, Platform
 
 _READ_BY_CLIENTS: Final = frozenset({ListShape.SUMS, ListShape.PACKAGES})
 

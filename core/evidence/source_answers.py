@@ -12,15 +12,10 @@ from lockwarden.core.evidence.dispositions import HashDisposition, Summary, merg
 from lockwarden.core.evidence.observations import Basis, Document, Observation
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import Stage
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import Conclusion, KeyEvaluation, KeySeen
-from lockwarden.core.values.versions import Version
 
 DIRECT: Final = "direct"
 """Source ID for each provider's origin registry."""

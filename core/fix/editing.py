@@ -13,7 +13,7 @@ from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.lockfile.resolved_text import plan_block_removal
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.syntax import BlockNode, TextNode
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidVersionError, LockFileEditError
 

@@ -25,11 +25,9 @@ from lockwarden.core.review.repair_rules import (
 )
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
-from lockwarden.core.values.hashes import H1, Hash
-from lockwarden.core.values.platforms import Platform, current_platform
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress
+from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.platforms import current_platform
 
 
 class EntryPlan(Struct, frozen=True, kw_only=True):

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values import Action, Hint
 
 
 def remove_fix_hints(review: Review) -> Review:

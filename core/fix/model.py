@@ -9,12 +9,8 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 
 class FixTarget(Struct, frozen=True, kw_only=True):

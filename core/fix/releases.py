@@ -13,12 +13,8 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import SourceError
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
 
 
 class Releases:

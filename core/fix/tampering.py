@@ -18,10 +18,9 @@ from lockwarden.core.review.changes.rules import compare_signers
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import find_replaced_platforms, find_suspect_hashes
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Action, Hint, Version
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.values.hashes import ZH
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.versions import Version
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.baseline.history import HistoryCache
 from lockwarden.core.workspace.context_finder import ContextFinder

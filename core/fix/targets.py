@@ -17,10 +17,8 @@ from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProviderAddress, Severity
 from lockwarden.core.values.errors import InputError, LockFileError, LockFileInvalidError
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker, infer_client
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory, read_lock_file_bytes

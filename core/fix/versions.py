@@ -6,9 +6,8 @@ from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTa
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.versions import Version
 
 _MODULES_HINT: Final = "if modules are missing, install them with `terraform get` or `tofu get` and try again"
 

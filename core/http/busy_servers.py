@@ -8,10 +8,9 @@ from lockwarden.core.http.documents import read_partial_body
 from lockwarden.core.http.exchanges import HttpResponse, Stopwatch
 from lockwarden.core.http.retries import MAX_RETRY_DELAY, Retry, get_requested_delay, is_rate_limited
 from lockwarden.core.http.server_messages import extract_server_message, quote_server_message
+from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host
 
 _RATE_LIMIT_HINT: Final = Hint(

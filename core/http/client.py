@@ -36,9 +36,8 @@ from lockwarden.core.http.transport.connections import open_client
 from lockwarden.core.http.transport.proxies import uses_proxy
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.http.transport.tls import fetch_certificate_issuer
+from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, parse_http_url, redact_url, validate_request_url
 
 if TYPE_CHECKING:

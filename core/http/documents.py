@@ -19,8 +19,8 @@ from lockwarden.core.http.server_messages import (
 )
 from lockwarden.core.http.transport.content_encoding import EncodingError, TruncatedEncodingError, is_encoded
 from lockwarden.core.system.budget import get_current_budget
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redact_url
 
 _OK: Final = 200

@@ -21,9 +21,8 @@ from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.package_streams import RETRYABLE_CODES, PackageStream, ResponseSummary
 from lockwarden.core.http.retries import Retry, RetryBudget
 from lockwarden.core.http.server_messages import extract_secrets, extract_server_message, quote_server_message
+from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, parse_http_url
 
 _OK: Final = 200

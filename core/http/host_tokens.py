@@ -3,8 +3,8 @@
 import asyncio
 from typing import Protocol
 
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 
 
 class CredentialsLookup(Protocol):

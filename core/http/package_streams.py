@@ -15,9 +15,9 @@ from lockwarden.core.http.retries import is_rate_limited
 from lockwarden.core.http.transport.content_encoding import EncodingError, TruncatedEncodingError, is_encoded
 from lockwarden.core.http.transport.errors import explain_transport_error
 from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, redact_url
 
 _MAX_HEADER_LENGTH: Final = 200

@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING, Final
 from msgspec import Struct
 
 from lockwarden.core.http.retries import get_requested_delay, is_rate_limited
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host
 
 if TYPE_CHECKING:

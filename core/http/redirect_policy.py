@@ -13,8 +13,8 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from lockwarden.core.http.server_messages import contains_secret
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import (
     LONGEST_URL,
     find_url_violation,

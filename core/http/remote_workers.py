@@ -5,7 +5,7 @@ from typing import Protocol
 from msgspec import Struct
 
 from lockwarden.core.cache.package_metadata import InspectedPackage
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash
 
 
 class RemotePackageRequest(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

@@ -9,11 +9,8 @@ from lockwarden.core.lockfile.entries import read_constraints, read_hashes, read
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.lockfile.summaries import LockFileDiagnostics, LockFileSummary, TooManyErrors
 from lockwarden.core.lockfile.syntax import AttributeNode, BlockNode, BodyNode
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Action, Client, Hint, ProviderAddress, Version
 from lockwarden.core.values.errors import InvalidAddressError
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.versions import Version
 
 RESOLVE: Final = Hint(
     "run `lockwarden resolve` to compare both sides and keep the confirmed hashes", Action.RESOLVE_CONFLICT

@@ -16,8 +16,8 @@ from lockwarden.core.lockfile.positions import Lines
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.lockfile.syntax import AttributeNode, BlockNode, Expression, ListNode
+from lockwarden.core.values import Severity
 from lockwarden.core.values.diagnostics import Diagnostic
-from lockwarden.core.values.severity import Severity
 
 FULL_SIZE: Final = 256 * 1024
 """Files up to this many characters (a few hundred providers) are cross-checked without shortening."""

@@ -20,12 +20,10 @@ from lockwarden.core.lockfile.positions import Lines, decode, encode
 from lockwarden.core.lockfile.read import parse_header_client, parse_repeated, refuse_oversize
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.summaries import LockFileSummary
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import LockFileInvalidError
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.severity import Severity
 
 OURS: Final = "ours"
 THEIRS: Final = "theirs"

@@ -16,10 +16,8 @@ from lockwarden.core.lockfile.read import detect_lock_file_client, parse_lock_fi
 from lockwarden.core.lockfile.render import render_lock_file, render_lock_file_header
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.syntax import AttributeNode, BlockNode, ListElement
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Hash, ProviderAddress
 from lockwarden.core.values.errors import LockFileEditError, LockFileInvalidError
-from lockwarden.core.values.hashes import Hash
 
 
 class HashChange(Struct, frozen=True, kw_only=True):

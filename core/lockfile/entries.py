@@ -5,11 +5,9 @@ from typing import Final
 from lockwarden.core.lockfile.model import LockedHash
 from lockwarden.core.lockfile.summaries import LockFileDiagnostics, LockFileSummary
 from lockwarden.core.lockfile.syntax import ComputedNode, Expression, Group, ListNode, Null, Scalar, TextNode
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidHashError, InvalidVersionError
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.versions import Version
 
 _BLANK_VERSION: Final = Version(0, 0, 0)
 _VERSION: Final = LockFileSummary.INVALID_PROVIDER_VERSION_NUMBER

@@ -6,11 +6,9 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Hash, ProviderAddress, Version
 from lockwarden.core.values.diagnostics import Diagnostic
-from lockwarden.core.values.hashes import PREFERRED_SCHEMES, Hash
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values.hashes import PREFERRED_SCHEMES
 
 LOCK_FILE_NAME: Final = ".terraform.lock.hcl"
 

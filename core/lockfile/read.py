@@ -13,11 +13,10 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.summaries import LockFileDiagnostics, LockFileSummary
 from lockwarden.core.lockfile.syntax import BlockNode
 from lockwarden.core.lockfile.tokens import LockFileSyntaxProblem
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import LockFileError, LockFileInvalidError
 from lockwarden.core.values.late_patterns import LazyPattern
-from lockwarden.core.values.severity import Severity
 
 MAX_BYTES: Final = 32 * 1024 * 1024
 """A lock file with 5,000 providers and 30 hashes each is 11 MB."""

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from lockwarden.core.lockfile.literals import quote_literal
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 
 
 def render_lock_file(providers: Iterable[LockedProvider], *, client: Client) -> bytes:

@@ -12,7 +12,7 @@ from lockwarden.core.lockfile.read import detect_lock_file_client, parse_lock_fi
 from lockwarden.core.lockfile.render import render_lock_file, render_lock_file_header
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.syntax import BlockNode
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import LockFileEditError, LockFileInvalidError
 
 _HINT: Final = "rewrite both sides in the format that `terraform init` or `tofu init` produces, then try again"

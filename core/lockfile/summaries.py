@@ -4,9 +4,8 @@ from enum import StrEnum
 from typing import Final
 
 from lockwarden.core.lockfile.positions import Lines
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 MAX_ERRORS: Final = 1000
 """Validation stops after this many errors."""

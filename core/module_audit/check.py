@@ -26,9 +26,7 @@ from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.values.clients import Client
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values import Action, Client, Hint, ProblemCode
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 

@@ -11,7 +11,7 @@ from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.reading import LIMITS, list_calls
 from lockwarden.core.system.configuration_files import DirectoryFiles
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import InputError
 
 DATA_DIRECTORY_VARIABLE: Final = "TF_DATA_DIR"

@@ -19,7 +19,7 @@ from lockwarden.core.modules.model.reading import LIMITS, MAX_CALLS, list_packag
 from lockwarden.core.modules.model.resolution import PackageLocation, Resolved, Unresolved
 from lockwarden.core.modules.model.sources import LocalSource
 from lockwarden.core.system.configuration_files import DirectoryFiles
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ArchiveError
 
 _MAX_DEPTH: Final = 16

@@ -30,7 +30,7 @@ from lockwarden.core.modules.model.resolution import (
     pin_git_source,
 )
 from lockwarden.core.modules.model.sources import Getter, ModuleSource, RegistryModuleSource, RemoteSource
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 
 MAX_RESOLVED_SOURCES: Final = 500
 _CONCURRENCY: Final = 8

@@ -19,9 +19,8 @@ from lockwarden.core.modules.model.terragrunt_calls import TERRAGRUNT_FILES
 from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.tfconfig.terragrunt import UNIT_FILE
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProblemCode
 from lockwarden.core.values.errors import InputError, LockwardenError
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.lock_files import LoadedFiles
 

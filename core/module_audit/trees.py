@@ -33,10 +33,10 @@ from lockwarden.core.modules.model.resolution import (
 from lockwarden.core.modules.model.sources import RemoteSource
 from lockwarden.core.review.package_diff import PackageTree
 from lockwarden.core.system.processes import get_temp_dir
+from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, NotThereError, SourceError
 from lockwarden.core.values.hashes import zh_of_digest
-from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.oci_references import Digest
 
 _Result = TypeVar("_Result")

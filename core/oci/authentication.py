@@ -22,10 +22,9 @@ from lockwarden.core.oci.realms import (
     parse_realm,
 )
 from lockwarden.core.oci.tokens import BearerToken, TokenRequest, build_basic_authorization, fetch_token
+from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
-from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.oci_references import OciRepository
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, redact_url
 
 ANONYMOUS: Final = "anonymous"

@@ -17,9 +17,9 @@ from lockwarden.core.oci.authentication import RepositoryAuth
 from lockwarden.core.oci.documents import Descriptor
 from lockwarden.core.oci.error_responses import describe_status
 from lockwarden.core.oci.registry import OciClient, make_status_error
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redact_url
 
 MAX_CONFIG_SIZE: Final = 4 * 1024 * 1024

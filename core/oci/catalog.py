@@ -9,11 +9,11 @@ from lockwarden.core.oci.authentication import RepositoryAuth
 from lockwarden.core.oci.error_responses import describe_response
 from lockwarden.core.oci.pagination import fetch_pages
 from lockwarden.core.oci.registry import OciClient, make_status_error
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, InputError, NotThereError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.oci_references import MAX_NAME, OciRepository
 from lockwarden.core.values.oci_templates import RepositoryNames, filter_matching_paths, get_template_registry
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redact_url
 
 MAX_REPOSITORIES: Final = 100_000

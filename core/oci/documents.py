@@ -5,8 +5,8 @@ from typing import Any, Final
 import msgspec
 from msgspec import Struct
 
+from lockwarden.core.values import Platform
 from lockwarden.core.values.go_json import BodyError, read_json
-from lockwarden.core.values.platforms import Platform
 
 MAX_ENTRIES: Final = 1_000
 """Per index or image. Go supports fewer than 50 platforms, and images have at most 127 layers."""

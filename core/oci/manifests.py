@@ -11,9 +11,9 @@ from lockwarden.core.oci.authentication import RepositoryAuth
 from lockwarden.core.oci.documents import Descriptor
 from lockwarden.core.oci.media_types import ACCEPTED
 from lockwarden.core.oci.registry import OciClient, make_status_error
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redact_url
 
 MAX_MANIFEST_SIZE: Final = 5 * 1024 * 1024 - 1

@@ -10,8 +10,8 @@ import httpx
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.oci.authentication import RepositoryAuth
 from lockwarden.core.oci.registry import OciClient
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redact_url, resolve_url
 
 MAX_PAGES: Final = 1_000

@@ -18,10 +18,10 @@ from lockwarden.core.oci.manifests import Manifest, ManifestClient
 from lockwarden.core.oci.media_types import OCI_INDEX, OCI_MANIFEST
 from lockwarden.core.oci.pagination import fetch_pages
 from lockwarden.core.oci.registry import OciClient, make_status_error
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.problem_codes import ProblemCode
 
 MAX_LIST_SIZE: Final = 1024 * 1024
 """Applies to the list and to each manifest in it."""

@@ -13,9 +13,9 @@ from lockwarden.core.http.interceptor import DocumentRequest
 from lockwarden.core.oci.authentication import CATALOG_SCOPE, RepositoryAuth, build_pull_scope
 from lockwarden.core.oci.credentials import NoCredentials, OciCredentialsLookup
 from lockwarden.core.oci.error_responses import describe_response
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import OciRepository
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, is_host_listed, is_loopback
 
 _UNAUTHORIZED: Final = 401

@@ -14,12 +14,11 @@ from lockwarden.core.oci.authentication import RepositoryAuth
 from lockwarden.core.oci.error_responses import describe_response, is_not_found
 from lockwarden.core.oci.pagination import fetch_pages
 from lockwarden.core.oci.registry import OciClient, make_status_error
+from lockwarden.core.values import ProblemCode, Version
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.oci_references import is_tag, parse_version_tag
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redact_url
-from lockwarden.core.values.versions import Version
 
 MAX_TAGS: Final = 100_000
 

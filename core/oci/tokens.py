@@ -13,9 +13,9 @@ from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.redirect_policy import MAX_TOKEN_REDIRECTS
 from lockwarden.core.oci.credentials import OciCredential
 from lockwarden.core.oci.error_responses import describe_response
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, redact_url
 
 MAX_RESPONSE_SIZE: Final = 256 * 1024

@@ -14,9 +14,10 @@ from msgspec import Struct
 from lockwarden.core.archives.names import PROVIDER_PREFIX, clean_name
 from lockwarden.core.archives.oddities import format_member_name
 from lockwarden.core.archives.tar import MemberKind, TarEntry
+from lockwarden.core.values import Hash
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import Hash, compute_h1
+from lockwarden.core.values.hashes import compute_h1
 
 _WHITEOUT: Final = b".wh."
 _OPAQUE: Final = b".wh..wh..opq"

@@ -10,7 +10,7 @@ from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing
 from lockwarden.core.tfconfig.reading import read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError
 
 _ROOT: Final = Path("/repository")

@@ -27,10 +27,8 @@ from lockwarden.core.organisation.committed_context import OrganisationPolicy, R
 from lockwarden.core.organisation.reports.result import RepositoryProblem
 from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.files.client_lock_files import reinterpret_for_client
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
 from lockwarden.core.workspace.lock_files import LoadedLockFile, capture_load_errors

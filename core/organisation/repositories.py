@@ -20,10 +20,9 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.organisation.reports.result import RepositoryProblem
 from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.system.walking import points_to_directory
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.printable import escape_controls
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.text_encoding import decode_text
 
 MAX_BYTES: Final = 4 * 1024 * 1024

@@ -25,8 +25,7 @@ from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.context import EMPTY_VERSION_INDEX, ContextFile
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.workspace.lock_files import MAX_HASHES, LoadedLockFile
 
 _READ_THREADS: Final = 4

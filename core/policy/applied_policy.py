@@ -20,9 +20,8 @@ from lockwarden.core.policy.model import Policy, Rule, TrustedKey
 from lockwarden.core.policy.pins import Pins, apply_pins, has_checksum_documents, signers_by_document
 from lockwarden.core.policy.signature_problems import report_other_signatures
 from lockwarden.core.policy.signed_otherwise import OtherRules, evaluate_other_signatures
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.mirror_locations import comparable_location
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 NO_TIME: Final = datetime(1970, 1, 1, tzinfo=UTC)
 

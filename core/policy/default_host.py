@@ -14,9 +14,7 @@ from lockwarden.core.policy.model import (
     TrustedKey,
     TrustedMirror,
 )
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 
 _Block = TrustedKey | OtherKey | TrustedIdentity | TrustedMirror | PolicyRequirement | SavedSources
 

@@ -10,9 +10,8 @@ from lockwarden.core.evidence.observations import Observation, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult
 from lockwarden.core.policy.model import Policy, Rule
 from lockwarden.core.policy.pins import signers_by_document
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.key_copies import merge_key_copies
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeyEvaluation, KeyValidity, SignatureState
 
 

@@ -10,8 +10,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.signing.ssh.allowed_signers import NO_SIGNERS, AllowedSigners
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 if TYPE_CHECKING:

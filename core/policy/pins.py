@@ -21,8 +21,8 @@ from lockwarden.core.evidence.observations import (
 )
 from lockwarden.core.evidence.source_answers import Audit, HashList, SourceResult
 from lockwarden.core.policy.model import TrustedKey
-from lockwarden.core.values.hashes import H1, Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values.hashes import H1
 
 
 def signers_by_document(answer: SourceResult) -> dict[str, frozenset[str]]:

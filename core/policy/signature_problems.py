@@ -9,8 +9,7 @@ from typing import Final
 
 from lockwarden.core.evidence.seen_signatures import SeenSignature, describe_other_signature
 from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult, format_source
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.signature_schemes import EvidenceState
 
 _CODES: Final[Mapping[EvidenceState, tuple[ProblemCode, Severity]]] = {

@@ -10,10 +10,9 @@ from typing import Final
 from lockwarden.core.registry_metadata.findings import MetadataFinding
 from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, MetadataVersion, ProviderMetadata, Target
 from lockwarden.core.registry_metadata.plan import classify_version_coverage, urlsplit_or_none
+from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.hashes import H1, ZH, Hash
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.hashes import H1, ZH
 
 SYSTEMS: Final = ("darwin", "freebsd", "linux", "windows", "openbsd", "solaris")
 ARCHITECTURES: Final = ("386", "amd64", "arm", "arm64")

@@ -9,8 +9,7 @@ from typing import Final
 
 from lockwarden.core.registry_metadata.findings import MetadataFinding
 from lockwarden.core.registry_metadata.model import ProviderMetadata, Target
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 _DIGEST_BYTES: Final = 12
 """Long enough to avoid collisions at the scale of a registry."""

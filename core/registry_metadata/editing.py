@@ -9,8 +9,8 @@ from msgspec import Struct
 from lockwarden.core.registry_metadata.canonical import is_canonical
 from lockwarden.core.registry_metadata.model import EMPTY_H1
 from lockwarden.core.registry_metadata.spans import Member, TargetSpans, locate_metadata_spans
+from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import MetadataEditError
-from lockwarden.core.values.hashes import Hash
 
 _UNFILLED_H1 = frozenset({b'""', b"null"})
 _UNFILLED_SIZE = frozenset({b"0", b"null"})

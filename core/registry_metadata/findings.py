@@ -2,8 +2,7 @@
 
 from msgspec import Struct
 
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 
 class MetadataFinding(Struct, frozen=True, kw_only=True):

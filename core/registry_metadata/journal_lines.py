@@ -11,8 +11,9 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, Size, compute_package_key
+from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import MetadataError
-from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.hashes import H1, ZH
 
 
 class State(StrEnum):

@@ -11,9 +11,9 @@ from typing import Annotated, Final
 import msgspec
 from msgspec import Struct
 
+from lockwarden.core.values import Hash, Version
 from lockwarden.core.values.errors import InvalidVersionError, MetadataError
-from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values.hashes import ZH
 
 MAX_SIZE: Final = 64 * 1024 * 1024
 """Maximum file size in bytes. The largest known file is about 2 MB."""

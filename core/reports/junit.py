@@ -28,10 +28,8 @@ from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
 from lockwarden.core.review.status import ReviewStatus
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.printable import escape_ci_commands, escape_controls
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 _ByProvider = dict[ProviderAddress, list[Finding]]
 

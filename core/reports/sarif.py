@@ -35,9 +35,8 @@ from lockwarden.core.reports.model.policy_lines import group_paths_by_context
 from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.printable import escape_controls
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 Located: TypeAlias = LocatedFinding | LocatedModuleFinding
 FINGERPRINT: Final = "lockwarden/v1"

@@ -24,9 +24,8 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.hashes import H1, Hash
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Hash, ProblemCode, Severity
+from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 

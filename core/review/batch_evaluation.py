@@ -10,8 +10,7 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import index_hash_lines
-from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import ClientSettings, Platform
 
 
 class BatchEvaluator:

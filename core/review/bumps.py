@@ -9,8 +9,8 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.pins import signers_by_document
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import H1
-from lockwarden.core.values.platforms import Platform
 
 
 class LockedVersion(Struct, frozen=True, kw_only=True):

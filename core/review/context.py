@@ -28,9 +28,7 @@ from lockwarden.core.review.changes.other_versions import VersionHashes, find_ot
 from lockwarden.core.review.changes.rules import classify_change
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.recorded_evidence import restrict_untrusted_bundle
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Hash, Platform, ProviderAddress
 
 VersionIndex = Mapping[ProviderAddress, tuple[VersionHashes, ...]]
 EMPTY_VERSION_INDEX: Final[VersionIndex] = MappingProxyType({})

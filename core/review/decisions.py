@@ -11,8 +11,7 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash, ProviderAddress
 
 
 class Decision(StrEnum):

@@ -29,12 +29,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import add_fix_hints
 from lockwarden.core.review.rows import annotate_rows, build_hash_rows, build_pending_rows, index_hash_lines
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
-from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Action, ClientSettings, Hash, Hint, Platform, ProblemCode, Severity
 
 _HOMOGLYPH_HINT: Final = "check the spelling. Letters from other alphabets can look like ASCII letters"
 

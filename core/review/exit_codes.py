@@ -4,8 +4,8 @@ from collections.abc import Iterable
 from enum import IntEnum
 from typing import Final, assert_never
 
+from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import ArchiveError, NoAnswerError, SourceError
-from lockwarden.core.values.severity import Severity
 
 
 class ExitCode(IntEnum):

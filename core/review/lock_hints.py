@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from lockwarden.core.coverage.chain import ChainVerdict
 from lockwarden.core.coverage.outcomes import Coverage
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values import Action, Hint
 
 _Cell = TypeVar("_Cell", Coverage, ChainVerdict)
 _LOCK_ACTIONS: Final = frozenset(

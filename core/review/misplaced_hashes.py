@@ -15,9 +15,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values import Hash, ProviderAddress, Version
 
 _MAX_LISTED_OWNERS: Final = 2
 _REMOVE_HINT: Final = Reason(

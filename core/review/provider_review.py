@@ -15,9 +15,7 @@ from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 
 
 class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):

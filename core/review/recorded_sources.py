@@ -7,9 +7,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.selection import predict_recorded_hashes
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
-from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import ClientSettings, Hash, Platform
 
 
 class ExtraHashes(Struct, frozen=True, kw_only=True):

@@ -10,15 +10,10 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.hints import suggest_fix
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
 
 FIXED_BY_HASHES: Final = frozenset(
     {

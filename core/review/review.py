@@ -24,12 +24,7 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_CONTEXT_CODES, INCOMPLETE_REMOVAL_CODES
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity
 
 if TYPE_CHECKING:
     from lockwarden.core.lockfile.edit import HashChange

@@ -21,8 +21,9 @@ from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
-from lockwarden.core.values.hashes import H1, ZH, Hash
-from lockwarden.core.values.platforms import Platform, by_popularity
+from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.signature_schemes import Signer
 
 NOT_A_PACKAGE = "not a package"

@@ -4,8 +4,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.evaluation import review_provider
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, ProviderAddress
 
 
 def find_skippable_providers(

@@ -11,9 +11,7 @@ from msgspec import Struct
 from lockwarden.core.evidence.events import PackageChecked, PackageProgress, Report
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, format_source
 from lockwarden.core.sources.single_flight import SingleFlight
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values import Platform, ProviderAddress, Version
 
 
 class PackageCheck(Protocol):

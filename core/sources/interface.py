@@ -9,11 +9,8 @@ from typing import Protocol
 
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import SourceRef, SourceResult
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.signing_keys import SignatureReport
-from lockwarden.core.values.versions import Version
 
 
 class OpenRelease(Protocol):

@@ -8,12 +8,8 @@ from typing import Final
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult, Unlisted
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Hash, Platform, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import NotThereError, SourceError, Stage
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
 
 _NO_CLAIMS: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
 

@@ -8,12 +8,8 @@ from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import Outcome, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Action, Hint, Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import NoAnswerError, Stage
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.versions import Version
 
 _OFFLINE_REASON: Final = "network access is disabled by `--offline`"
 QUERY_ONLINE_HINT: Final = Hint("run again without `--offline`", Action.QUERY_ONLINE)

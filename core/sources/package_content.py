@@ -12,10 +12,7 @@ from lockwarden.core.archives.oddities import Oddity, OddityCode
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 
 _LOCKWARDEN_LIMITS: Final = frozenset({OddityCode.TOO_LARGE, OddityCode.TOO_MANY_MEMBERS, OddityCode.RATIO})
 """Anomalies that stop Lockwarden but might not stop Terraform."""

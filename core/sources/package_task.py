@@ -14,8 +14,8 @@ from msgspec import Struct
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
+from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import Stage
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.urls import redact_url
 
 if TYPE_CHECKING:

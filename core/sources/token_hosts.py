@@ -7,10 +7,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import SourceRef, SourceResult
 from lockwarden.core.sources.interface import OpenRelease, VersionedSource
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 
 TokenRecipientLookup = Callable[[ProviderAddress], Sequence[str]]
 """Returns the hosts that have received the token used for a provider."""

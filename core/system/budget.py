@@ -12,10 +12,9 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.amounts import format_count, format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.problem_codes import ProblemCode
 
 _HINT: Final = "contact the server's operator. Normal releases are far below this limit"
 _MIB: Final = 1024 * 1024

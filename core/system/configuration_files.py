@@ -14,7 +14,7 @@ from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing
 from lockwarden.core.tfconfig.reading import InstalledFinder, ModuleCache, read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 
 
 def read_requirements_from_disk(

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 from typing import Final
 
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 
 _EXTENSIONS: Final = (
     ".tf",

@@ -24,7 +24,7 @@ from lockwarden.core.tfconfig.requirements import (
 )
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, GeneratedFile, read_terragrunt_unit
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.source_redaction import redact_source
 
 TESTS: Final = "tests"

@@ -8,8 +8,9 @@ from typing import Final, NamedTuple
 from msgspec import Struct
 
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Table, Text, Value
-from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE, ProviderAddress
-from lockwarden.core.values.clients import DEFAULT_REGISTRIES, Client
+from lockwarden.core.values import Client, ProviderAddress
+from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidAddressError, InvalidVersionError
 from lockwarden.core.values.source_redaction import redact_source

@@ -17,8 +17,8 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.reading import ModuleCache
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY, Client
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values import Client, ProblemCode
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY
 
 
 class ConfigurationChecker:

@@ -22,8 +22,7 @@ from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
 from lockwarden.core.review.context import EMPTY_VERSION_INDEX, RequiredPlatforms, ReviewContext
 from lockwarden.core.system.project_files import save_project_file, walk_up
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.files.approvals_files import (
     locate_approvals,

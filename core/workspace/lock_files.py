@@ -17,11 +17,9 @@ from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.result import FileProblem, SkippedPaths
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import GitError, InputError, LockFileError, LockFileInvalidError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.core.workspace.files.lock_file_reading import is_directory

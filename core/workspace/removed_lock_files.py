@@ -24,9 +24,8 @@ from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.removal_rules import ABSENCE_CODES
 from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.baseline.history import parse_base_lock_file
 from lockwarden.core.workspace.baseline.lock_files import UNREADABLE_FILE_CODES, build_unreadable_base_problem
 from lockwarden.core.workspace.baseline.removed_entries import check_removed_entries, check_unreadable_removal

@@ -16,10 +16,8 @@ from lockwarden.core.reports.model.result import FileProblem, FileResult
 from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.terragrunt import UNIT_FILE
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.tracked_lock_files import filter_ignored_paths

@@ -38,12 +38,11 @@ from lockwarden.core.commands.fix import fix_lock_files
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Client, Severity
 from lockwarden.core.values.archive_faults import ArchiveFault
-from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import ArchiveError, InputError, LockwardenError, ToolError
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.core.workspace.lock_files import load_lock_files
 

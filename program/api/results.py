@@ -11,12 +11,7 @@ from lockwarden.core.reports.model.findings import LocatedFinding, collect_run_f
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding, collect_module_findings
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 
 
 class PackageHashes(Struct, frozen=True, kw_only=True):

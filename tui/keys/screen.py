@@ -23,7 +23,7 @@ from lockwarden.core.review.signers.key_use import (
 from lockwarden.core.review.signers.other_signatures import OtherSigning, collect_run_signings
 from lockwarden.core.review.signers.trusted_keys import is_distrusted
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.keys.other_signatures import is_severe_signature, render_signature_detail, render_signature_row
 from lockwarden.tui.keys.render import (

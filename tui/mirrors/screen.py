@@ -19,8 +19,8 @@ from lockwarden.core.evidence.events import AuditEvent
 from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, compare_mirror
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import InputError, LockwardenError
-from lockwarden.core.values.severity import Severity
 from lockwarden.tui.mirrors import render
 from lockwarden.tui.mirrors.writing import approve_mirror
 from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff

@@ -18,8 +18,8 @@ from lockwarden.core.modules.rules.pin_plan import find_pin_blocker
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.reports.model.module_lines import GLYPHS, format_call_name
 from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.source_redaction import redact_source
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import QUIET, render_field, render_heading, render_hint, render_message, wrap_hanging

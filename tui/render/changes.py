@@ -10,8 +10,8 @@ from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.review.bumps import Bump
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Platform, Severity
+from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import render_message, wrap_hanging
 from lockwarden.tui.render.styles import SEVERITIES, TONES, Indicator

@@ -6,7 +6,7 @@ from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.status import ReviewStatus
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values import ProblemCode
 
 
 def list_sources(specs: Sequence[SourceSpec], reviews: Iterable[Review | None]) -> tuple[SourceRef, ...]:

@@ -11,8 +11,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.tui.render.provider_lines import ALARMS, CHANGE_CODES
 from lockwarden.tui.render.styles import APPROVED, REMOVED, SEVERITIES, UNWRITTEN, VERDICTS, WAITING, Indicator
 

@@ -8,8 +8,8 @@ from textual.content import Content
 
 from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.coverage.outcomes import Coverage, Installability
+from lockwarden.core.values import Hint
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.hints import Hint
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
 from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten

@@ -12,8 +12,8 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.text.drift import DRIFT_LABELS, format_both_registries_paths, format_both_registries_title
 from lockwarden.core.review.checks.drift import Drift, DriftVariant
 from lockwarden.core.review.status import ReviewStatus
+from lockwarden.core.values import Hash
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.render.counts import build_counts
 from lockwarden.tui.render.file_status import STATUS_WIDTH, FileLine, FilesSummary
 from lockwarden.tui.render.hints import expand_keys

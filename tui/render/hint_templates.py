@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from lockwarden.core.values.hints import Action
+from lockwarden.core.values import Action
 
 TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ACCEPT_MOVED_MODULE: (

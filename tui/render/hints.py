@@ -9,7 +9,7 @@ from typing import Final
 
 from textual.keys import format_key
 
-from lockwarden.core.values.hints import Hint
+from lockwarden.core.values import Hint
 from lockwarden.tui.render.hint_templates import TEMPLATES
 
 KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(

@@ -8,8 +8,7 @@ from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.tui.render.styles import SEVERITIES, VERDICTS, WAITING, Indicator
 from lockwarden.tui.render.text import measure_width
 

@@ -21,9 +21,8 @@ from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, find_oci_chains
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
 from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.render.prose import QUIET, render_evidence, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import KEYS, REMOVED, SEVERITIES, TONES, WAITING, Indicator, describe_source_result

@@ -18,7 +18,7 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Severity
 from lockwarden.core.values.signing_keys import KeyState
 
 DASH: Final = "\N{EN DASH}"

@@ -6,8 +6,8 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.core.review.editing.write_warnings import Consequence, WriteWarning
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import render_hint, render_message
 from lockwarden.tui.render.reasons import format_provider_name

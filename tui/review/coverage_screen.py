@@ -14,7 +14,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.coverage import render_coverage_overview, render_matrix
 from lockwarden.tui.render.prose import QUIET, render_heading

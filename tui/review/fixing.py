@@ -9,9 +9,9 @@ from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.fix.summary import describe_fixes
 from lockwarden.core.reports.model.diffs import compute_file_diffs
 from lockwarden.core.reports.model.findings import iter_file_level_findings
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen

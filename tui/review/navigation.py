@@ -9,7 +9,7 @@ from typing import Final
 
 from lockwarden.core.audit.added_sources import add_origin
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state.review_state import ReviewState
 

@@ -13,7 +13,7 @@ from textual.message import Message
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.render.provider_lines import describe_findings, get_provider_indicator
 from lockwarden.tui.render.styles import REMOVED, STYLES, ColorRole, Indicator

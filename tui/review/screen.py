@@ -12,7 +12,7 @@ from textual.widgets import Input, Static
 
 from lockwarden.core.review.editing.writing import Undo
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.keys.screen import SigningKeysScreen
 from lockwarden.tui.render.reasons import format_provider_name

@@ -15,7 +15,7 @@ from textual.widgets import Input
 from textual.worker import Worker
 
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state.filters import APPROVED, NO_FILTER, Filter, parse_filter

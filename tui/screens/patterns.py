@@ -10,7 +10,7 @@ from textual.containers import Horizontal, Vertical
 from textual.screen import ModalScreen
 from textual.widgets import Button, OptionList, Static
 
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.tui.render.text import render_plain, shorten_start
 from lockwarden.tui.screens.bindings import bind_help

@@ -12,7 +12,7 @@ from lockwarden.core.audit.configured_sources import get_repository_template
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError, LockwardenError, NotThereError
 from lockwarden.core.values.hints import join_hints

@@ -14,9 +14,8 @@ from textual.widgets.option_list import Option
 
 from lockwarden.core.audit.added_sources import add_saved_sources
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.platforms import Platform
 from lockwarden.tui.mirrors.screen import MirrorScreen
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET, wrap_hanging

@@ -14,9 +14,8 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, S
 from lockwarden.core.review.mirrors.comparison import find_mismatching_providers
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name

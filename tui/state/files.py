@@ -24,7 +24,7 @@ from lockwarden.core.review.editing.writing import LastWrite
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.state import session as transitions
 from lockwarden.tui.state.placeholders import Placeholder

@@ -17,8 +17,7 @@ from msgspec.structs import replace
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 FINDING: Final = "finding"
 APPROVED: Final = "approved"

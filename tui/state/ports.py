@@ -22,9 +22,8 @@ from lockwarden.core.reports.model.result import UsedConfiguration
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, Platform
 from lockwarden.core.values.oci_references import OciRepository
-from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.terminals import GlyphSet
 
 if TYPE_CHECKING:

@@ -24,9 +24,8 @@ from lockwarden.core.evidence.events import (
     RetryScheduled,
 )
 from lockwarden.core.evidence.source_answers import format_source
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count, format_size
-from lockwarden.core.values.versions import Version
 
 
 class Phase(StrEnum):

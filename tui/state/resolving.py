@@ -10,8 +10,8 @@ from lockwarden.core.conflicts.merge import MergeChoices, ResolvedProvider
 from lockwarden.core.conflicts.resolution import ResolvedFile
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import Version
 from lockwarden.core.values.errors import LockFileInvalidError, LockwardenError
-from lockwarden.core.values.versions import Version
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 
 _KEYS = (("⟨read conflict again⟩", "reload"), ("⟨resolving back⟩", "go back"))

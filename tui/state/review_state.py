@@ -15,7 +15,7 @@ from lockwarden.core.review.editing.stale_rows import build_hash_keys, find_hash
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.state.filters import NO_FILTER, Filter, matches_provider, matches_row
 
 

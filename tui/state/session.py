@@ -22,9 +22,8 @@ from lockwarden.core.review.editing.writing import (
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.status import ReviewStatus
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, Platform
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.platforms import Platform
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind, build_empty_placeholder
 from lockwarden.tui.state.progress import Phase, Progress
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.events import ProviderAudited
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings
 from lockwarden.tui.state.session import Session, get_release_platforms
 
 

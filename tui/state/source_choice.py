@@ -13,7 +13,8 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.platforms import POPULARITY, Platform, by_popularity
+from lockwarden.core.values import Platform
+from lockwarden.core.values.platforms import POPULARITY, by_popularity
 
 MIRROR_KINDS: Final = frozenset({SourceKind.NETWORK_MIRROR, SourceKind.FILESYSTEM_MIRROR, SourceKind.OCI_MIRROR})
 

@@ -19,8 +19,8 @@ from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.remote_workers import RemotePackageRequest
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.sources.package_task import PackageTask, fetch_package_evidence
+from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import SourceError, ToolError
-from lockwarden.core.values.hashes import Hash
 
 
 class AuditWorkerSettings(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

@@ -9,7 +9,7 @@ from lockwarden.core.cli_config.credentials.service_helpers import parse_helper_
 from lockwarden.core.cli_config.parser.oci_blocks import is_valid_helper_name
 from lockwarden.core.cli_config.parser.settings import BasicCredential
 from lockwarden.core.system.processes import find_program
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.secret import Secret
 
 _PREFIX: Final = "docker-credential-"

@@ -12,9 +12,9 @@ from msgspec import Struct
 
 from lockwarden.core.system import processes as programs
 from lockwarden.core.system.processes import NotStartedError, ProcessLimitError, StopReason
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 
 _RUN_MANUALLY_HINT: Final = "run the helper manually to see its output"
 

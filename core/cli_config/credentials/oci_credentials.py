@@ -18,8 +18,8 @@ from lockwarden.core.cli_config.credentials.oci_selection import (
 )
 from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
 from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfig, HelperCredential, TokenCredential
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import NoAnswerError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 
 DockerHelperQuery = Callable[[str, str], BasicCredential | None]
 """Takes a helper name and a registry domain. Raises NoAnswerError."""

@@ -9,10 +9,9 @@ from msgspec import Struct
 
 from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits, build_helper_error, run_helper
 from lockwarden.core.cli_config.parser.settings import CredentialsHelper
+from lockwarden.core.values import ProblemCode, Version
 from lockwarden.core.values.errors import InvalidVersionError
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.secret import Secret
-from lockwarden.core.values.versions import Version
 
 _PREFIX: Final = "terraform-credentials-"
 _UNVERSIONED: Final = "0.0.0"

@@ -7,10 +7,9 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.hcl.syntax import HclBody, HclItem
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.origins import Origin
-from lockwarden.core.values.severity import Severity
 
 _CHECKPOINT_SETTINGS: Final = frozenset({"disable_checkpoint", "disable_checkpoint_signature"})
 _CHECKPOINT_REASON: Final = "only affects Terraform's update checks"

@@ -30,8 +30,8 @@ from lockwarden.core.cli_config.parser.settings import (
     get_effective_base_url,
 )
 from lockwarden.core.hcl.syntax import HclBody, HclItem, Literal, LiteralKind
+from lockwarden.core.values import Client
 from lockwarden.core.values.addresses import Hostname
-from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import InvalidAddressError
 from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.secret import Secret

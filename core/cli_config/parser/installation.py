@@ -9,7 +9,7 @@ from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnosti
 from lockwarden.core.cli_config.parser.reading import ConfigurationDocument
 from lockwarden.core.cli_config.parser.settings import Method, ProviderInstallation, Setting
 from lockwarden.core.hcl.syntax import HclBody, HclItem
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InvalidAddressError
 
 NAME: Final = "provider_installation"

@@ -13,8 +13,8 @@ from typing import Final, Self
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.values.clients import Client
-from lockwarden.core.values.platforms import Platform, current_platform
+from lockwarden.core.values import Client, Platform
+from lockwarden.core.values.platforms import current_platform
 
 CONFIG_FILE_VARIABLES: Final = ("TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG")
 """Variables that select the main file. The first non-empty one wins."""

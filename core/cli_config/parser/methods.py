@@ -15,7 +15,7 @@ from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnosti
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, NetworkMirror, OciMirror
 from lockwarden.core.cli_config.parser.templates import TemplateProblem, parse_template
 from lockwarden.core.hcl.syntax import HclItem
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import InvalidAddressError
 from lockwarden.core.values.go_addresses import read_url
 from lockwarden.core.values.mirror_locations import check_mirror_hostname

@@ -10,8 +10,8 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.values.addresses import Hostname, ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProviderAddress
+from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import CliConfigError
 from lockwarden.core.values.origins import Origin, UsedFile

@@ -10,9 +10,8 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.cli_config.parser.repositories import RepositoryAddressError, RepositoryPrefix
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Action, Hint, ProviderAddress
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
 

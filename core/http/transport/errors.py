@@ -12,8 +12,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.http.transport.client_certificates import CLIENT_CERT_VARIABLE, CLIENT_KEY_VARIABLE
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 
 _CA_HINT: Final = (
     "if you use a private CA or a TLS-inspecting proxy, set `SSL_CERT_FILE` to its CA certificate. "

@@ -19,12 +19,11 @@ from lockwarden.core.oci.documents import Descriptor, ImageDocument, read_image
 from lockwarden.core.oci.manifests import ManifestClient, ResolvedTag
 from lockwarden.core.oci.media_types import MODULE, OCI_MANIFEST, PROVIDER, PROVIDER_TARGET, ZIP_LAYER
 from lockwarden.core.oci.registry import OciClient
+from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.problem_codes import ProblemCode
 
 _MAX_QUOTED_LENGTH: Final = 200
 _NO_PACKAGE: Final = "image manifest contains no layers of types supported as module packages by OpenTofu"

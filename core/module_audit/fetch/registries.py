@@ -24,10 +24,10 @@ from lockwarden.core.modules.model.indirection import (
 )
 from lockwarden.core.modules.model.registry_versions import select_newest_version
 from lockwarden.core.modules.model.resolution import RegistryModule
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, redact_url, resolve_url
 
 MODULES: Final = "modules.v1"

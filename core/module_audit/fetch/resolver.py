@@ -29,9 +29,8 @@ from lockwarden.core.modules.model.resolution import (
     Unresolved,
     build_module_request,
 )
+from lockwarden.core.values import Action, Hash, Hint
 from lockwarden.core.values.errors import ModuleSourceError, NotThereError, SourceError, Stage
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.source_redaction import redact_source
 from lockwarden.core.values.urls import redact_url
 

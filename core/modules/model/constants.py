@@ -7,7 +7,7 @@ from typing import NamedTuple, TypeAlias
 from lockwarden.core.modules.model.calls import CallsFile, ModuleCall
 from lockwarden.core.tfconfig.expressions import evaluate_string
 from lockwarden.core.tfconfig.syntax import Attribute, Text
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 
 
 class Constant(NamedTuple):

@@ -10,7 +10,7 @@ from lockwarden.core.modules.model.sources import parse_module_source
 from lockwarden.core.tfconfig.reading import InstalledFinder
 from lockwarden.core.tfconfig.requirements import ChildModule
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
 

@@ -10,7 +10,7 @@ from lockwarden.core.modules.model.module_lock import LockComparison, LockedModu
 from lockwarden.core.modules.model.pinning import SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.review.package_diff import PackageDiff
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 
 
 class ReadingProblem(Struct, frozen=True, kw_only=True):

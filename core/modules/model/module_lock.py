@@ -27,9 +27,9 @@ from msgspec.structs import replace
 from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, read_blocks
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
 from lockwarden.core.hcl.writing import NamedValue, append_hcl_block, format_hcl_block
+from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.errors import ModuleLockError, OwnFileEditError
 from lockwarden.core.values.hashes import compute_h1
-from lockwarden.core.values.hints import Action, Hint
 
 _T = TypeVar("_T")
 MODULE_LOCK: Final = ".lockwarden/modules.hcl"

@@ -39,7 +39,7 @@ from lockwarden.core.tfconfig.names import is_override, is_test, select_configur
 from lockwarden.core.tfconfig.reading import TESTS
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, read_terragrunt_unit
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
 

@@ -9,8 +9,7 @@ from lockwarden.core.modules.model.module_lock import MAX_FILES
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved
 from lockwarden.core.modules.rules.findings import collect_module_findings
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values import Action, Hint, ProblemCode
 
 _BLOCKING_CODES: Final = frozenset(
     {ProblemCode.MODULE_SECRET, ProblemCode.MODULE_MISSING, ProblemCode.MODULE_OTHER_SOURCE, ProblemCode.MODULE_ABSENT}

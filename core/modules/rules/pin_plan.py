@@ -3,7 +3,7 @@
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values import Action, Hint
 
 NOTHING_TO_PIN = frozenset({Pinning.LOCAL, Pinning.IMMUTABLE})
 """These calls are already fully pinned."""

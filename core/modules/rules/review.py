@@ -10,8 +10,7 @@ from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind
 from lockwarden.core.modules.rules.findings import ModuleFinding, build_relock_finding, compute_module_exit_code
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, get_severity_exit_code
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 
 class LockReview(Struct, frozen=True, kw_only=True):

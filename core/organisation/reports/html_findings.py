@@ -33,7 +33,7 @@ from lockwarden.core.reports.html_text import (
 )
 from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import SEVERITY_MARKS
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Severity
 
 _MAX_REASONS: Final = 40
 _COMMIT_DIGITS: Final = 12

@@ -14,7 +14,7 @@ from lockwarden.core.reports.html_text import (
     join_html,
     render_untrusted_path,
 )
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count
 
 MAX_CELL_REPOSITORIES: Final = 2_000

@@ -13,10 +13,8 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
 from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_key_trust
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.core.values.versions import Version
 
 
 class RepositoryReview(Struct, frozen=True, kw_only=True):

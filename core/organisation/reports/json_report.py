@@ -17,7 +17,7 @@ from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, T
 from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, SizeBudget, fit_json
 from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Severity
 
 # Values of the `answer` field. Unlike the display labels, these must not change.
 _ANSWERS = {

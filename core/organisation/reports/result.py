@@ -10,8 +10,7 @@ from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.checks.drift import Drift
 from lockwarden.core.review.context import ContextFile
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 
 class RepositoryProblem(Struct, frozen=True, kw_only=True):

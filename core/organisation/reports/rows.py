@@ -16,9 +16,8 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.severity import Severity
 
 
 class RepositoryStatus(LabelledEnum):

@@ -18,10 +18,7 @@ from lockwarden.core.reports.model.findings import (
 )
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
 
 
 class RepositoryLocation(Struct, frozen=True):

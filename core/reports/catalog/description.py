@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Severity
 
 
 class ProblemDescription(Struct, frozen=True):

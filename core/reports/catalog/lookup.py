@@ -20,7 +20,7 @@ from lockwarden.core.reports.catalog.registry import REGISTRY
 from lockwarden.core.reports.catalog.registry_metadata import REGISTRY_METADATA
 from lockwarden.core.reports.catalog.signatures import SIGNATURES
 from lockwarden.core.reports.catalog.verdicts import VERDICTS
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values import ProblemCode
 
 PROBLEM_CATEGORIES: Final[Mapping[str, Mapping[ProblemCode, ProblemDescription]]] = {
     "Verdicts, changes and source comparisons": VERDICTS,

@@ -4,8 +4,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from lockwarden.core.reports.catalog.description import ProblemDescription
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MIRROR_ONLY: ProblemDescription(

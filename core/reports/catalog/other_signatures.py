@@ -4,8 +4,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from lockwarden.core.reports.catalog.description import ProblemDescription
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 _SEVERITY_NOTE: Final = (
     "A note if the policy lists no signer for the provider, or if a listed signer also signed the document."

@@ -13,7 +13,7 @@ from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.context import ContextFile, ReviewContext
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 
 

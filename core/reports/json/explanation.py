@@ -8,7 +8,7 @@ from msgspec import Struct
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import ToolJson
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 
 
 class ExplainedFileJson(Struct, frozen=True, kw_only=True):

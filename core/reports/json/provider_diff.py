@@ -10,7 +10,7 @@ from lockwarden.core.reports.modules.json_package_diff import FileDiffJson
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.review.rereleases.model import PackageRelation
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash
 
 
 class ComparedArchiveJson(Struct, frozen=True, kw_only=True):

@@ -8,7 +8,7 @@ from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import SEVERITY_MARKS, Item, Report, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Severity
 
 LIMIT: Final = 60_000
 """Bytes. GitHub accepts 65,536 characters per comment, and a bot may add its own text."""

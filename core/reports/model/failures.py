@@ -18,8 +18,8 @@ from lockwarden.core.reports.model.pending import (
 from lockwarden.core.reports.model.reason_lines import format_ranges
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.problem_codes import ProblemCode
 
 AffectedProvider = tuple[FileResult, ProviderReview]
 

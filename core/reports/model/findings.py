@@ -25,9 +25,7 @@ from lockwarden.core.review.verdicts.incomplete_codes import (
 )
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 
 _CHANGE_CODES: Final = frozenset(kind.code for kind in ChangeKind)
 _ALARMS: Final = frozenset(

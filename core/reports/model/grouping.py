@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 ProviderNames = Mapping[ProviderAddress, str]

@@ -14,8 +14,8 @@ from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.severity import Severity
 
 if TYPE_CHECKING:
     from lockwarden.core.reports.model.module_findings import LocatedModuleFinding

@@ -9,7 +9,7 @@ from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceResult, format_source
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 
 _INCOMPLETE_OUTCOMES: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 

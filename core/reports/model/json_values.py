@@ -12,9 +12,7 @@ from msgspec import UNSET, Meta, Struct, UnsetType
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.evidence.source_answers import Problem, SourceKind, SourceRef
 from lockwarden.core.reports.model.result import FileProblem
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Hash, Platform, Severity
 
 HexDigits = Annotated[str, Meta(pattern="^[0-9A-F]*$")]
 """A fingerprint or key ID. May be empty."""

@@ -14,8 +14,7 @@ from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.source_redaction import redact_source
 
 _PRIORITY_CODES: Final = (ProblemCode.MODULE_RELOCKED, ProblemCode.MODULE_LOCK_FALSE, ProblemCode.MODULE_MOVED)

@@ -11,7 +11,7 @@ from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved
 from lockwarden.core.modules.rules.findings import collect_module_findings
 from lockwarden.core.reports.model.limits import truncate_text
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Severity
 from lockwarden.core.values.source_redaction import redact_source
 
 _MAX_LENGTH: Final = 200

@@ -9,9 +9,8 @@ from lockwarden.core.reports.model.incomplete_sources import OpenRequest, collec
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 _Item = TypeVar("_Item")
 _Member = TypeVar("_Member")

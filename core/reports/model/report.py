@@ -5,8 +5,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 
 class Mark(StrEnum):

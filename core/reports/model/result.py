@@ -19,9 +19,8 @@ from lockwarden.core.review.checks.drift import (
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_METADATA_CODES
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.origins import UsedFile
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 if TYPE_CHECKING:
     from lockwarden.core.modules.rules.review import ModuleReview

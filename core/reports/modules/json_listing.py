@@ -20,9 +20,7 @@ from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, SizeBudget, fit_
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.reports.modules.json_package_diff import PackageDiffJson
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.values.clients import Client
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.source_redaction import redact_source
 
 _MAX_TEXT_LENGTH: Final = 200

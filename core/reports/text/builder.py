@@ -23,8 +23,8 @@ from lockwarden.core.review.checks.drift import DriftKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.repair_rules import find_replaced_platforms
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.severity import Severity
 
 if TYPE_CHECKING:
     from lockwarden.core.review.rereleases.model import Rerelease

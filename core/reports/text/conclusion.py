@@ -14,9 +14,8 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 EXIT_LABELS: Final = {
     ExitCode.OK: "Passed",

@@ -12,9 +12,7 @@ from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Platform, ProblemCode, Severity
 
 _CODES: Final = {
     Installability.FAILS: ProblemCode.INSTALL_FAILS,

@@ -19,9 +19,8 @@ from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.coverage import iter_coverage_findings
 from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 _MAX_EXAMPLES: Final = 3
 _ROOT_MESSAGES: Final = {

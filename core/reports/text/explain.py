@@ -16,9 +16,8 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.severity import Severity
 
 
 def explain_provider(review: Review, address: ProviderAddress) -> Iterator[str]:

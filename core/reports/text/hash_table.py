@@ -13,7 +13,7 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, format_token_hosts
 from lockwarden.core.review.signers.other_signatures import collect_other_signings
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 
 _HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Registry", "Local", "Decision", "Line")
 _YES: Final = "yes"

@@ -22,10 +22,10 @@ from lockwarden.core.review.signers.other_signatures import collect_other_signin
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
 from lockwarden.core.review.signers.trusted_keys import describe_key_trust, get_key_trust
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
-from lockwarden.core.values.severity import Severity
 
 EXIT_MARKS: Final = {
     ExitCode.OK: Mark.PASSED,

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from lockwarden.core.reports.modules.text_package_diff import render_package_diff
 from lockwarden.core.review.rereleases.download_records import DownloadOutcome, DownloadRecord
 from lockwarden.core.review.rereleases.model import PackageRelation, Rerelease, SameKey
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Severity
 
 TITLE = "Previously seen packages that match unconfirmed hashes"
 

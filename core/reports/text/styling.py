@@ -6,9 +6,9 @@ from typing import Final, Self
 
 from msgspec import Struct
 
+from lockwarden.core.values import Severity
 from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.printable import escape_ci_commands, escape_controls, escape_log_line
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.terminals import GlyphSet, convert_to_ascii
 
 _MIN_WIDTH: Final = 40

@@ -6,10 +6,8 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.values.clients import CLIENT_NAMES, Client
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Action, Client, Hint, ProblemCode, Severity
+from lockwarden.core.values.clients import CLIENT_NAMES
 
 
 def check_client_change(

@@ -11,10 +11,8 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 
 class ChangeKind(LabelledEnum):

@@ -8,9 +8,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Client, Hash, ProviderAddress
 
 
 class EntryChange(Struct, frozen=True, kw_only=True):

@@ -18,12 +18,9 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import H1, Hash
+from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.hints import suggest_fix
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
 
 ONE_IS_RIGHT: Final = "only one version can be correct"
 _REGENERATE_HINT: Final = suggest_fix("replace the hashes")

@@ -6,10 +6,9 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import EntryChange
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Action, Hash, Hint, Platform, Severity
+from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH
+from lockwarden.core.values.platforms import by_popularity
 
 
 def suggest_lock_command(hashes: Iterable[Hash], evidence: Evidence | None) -> Hint:

@@ -4,11 +4,9 @@ from collections.abc import Iterator, Mapping
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.values.addresses import Hostname, ProviderAddress
+from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 
 def iter_equivalent_addresses(address: ProviderAddress) -> Iterator[ProviderAddress]:

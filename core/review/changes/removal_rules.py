@@ -11,11 +11,8 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.amounts import summarize_names
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 ABSENCE_CODES: Final = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.REQUIREMENT_OPEN})
 """Codes for a removed entry that may still be required."""

@@ -13,10 +13,8 @@ from lockwarden.core.review.changes.other_versions import VersionHashes, indicat
 from lockwarden.core.review.changes.protection_rules import find_removed_protection, suggest_lock_command
 from lockwarden.core.review.changes.similar_names import LookalikeName, describe_non_ascii_letters, find_lookalike_names
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, Hash
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Action, Hash, Hint, ProviderAddress, Severity
+from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES
 
 
 def classify_change(change: EntryChange, context: ChangeContext) -> tuple[Change, ...]:

@@ -9,7 +9,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 KNOWN_NAMESPACES: Final = frozenset({"hashicorp", "opentofu"})

@@ -8,12 +8,10 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import CLIENT_NAMES, Client
+from lockwarden.core.values import Client, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints
 from lockwarden.core.values.hints import suggest_fix
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 CONFIGURATION_CODES: Final = frozenset(
     {

@@ -10,9 +10,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import H1, Hash
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values import Hash, ProviderAddress, Version
+from lockwarden.core.values.hashes import H1
 
 
 class DriftKind(StrEnum):

@@ -9,10 +9,8 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, Sou
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.lock_hints import correct_hint
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, Severity
+from lockwarden.core.values.platforms import by_popularity
 
 
 def check_required_platforms(

@@ -5,8 +5,7 @@ from collections.abc import Iterator
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.names import is_lock_file_name
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 
 def check_lock_file_name(name: str) -> Iterator[Problem]:

@@ -8,8 +8,7 @@ from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule
 from lockwarden.core.review.checks.requirements import is_signed_with
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 

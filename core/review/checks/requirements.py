@@ -15,12 +15,10 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, find_pending_checks
-from lockwarden.core.values.addresses import Hostname, ProviderAddress
-from lockwarden.core.values.hashes import PREFERRED_SCHEMES, Hash
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.addresses import Hostname
+from lockwarden.core.values.hashes import PREFERRED_SCHEMES
+from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES, SignatureScheme
 
 ApprovalLookup = Callable[[Hash], Approval | None]

@@ -17,7 +17,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 
 

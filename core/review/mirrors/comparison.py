@@ -11,10 +11,8 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.platforms import by_popularity
 
 
 class MirrorStatus(StrEnum):

@@ -11,10 +11,9 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import ZH, Hash
+from lockwarden.core.values import Hash, ProviderAddress, Version
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.urls import redact_url
-from lockwarden.core.values.versions import Version
 
 MAX_DOWNLOAD_RECORDS: Final = 10
 """Per package. The earliest and latest records are retained."""

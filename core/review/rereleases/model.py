@@ -13,11 +13,9 @@ from lockwarden.core.evidence.source_answers import PackageFacts
 from lockwarden.core.review.package_diff import PackageDiff, PackageTree
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.download_records import DownloadRecord
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import ZH, Hash
+from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
 
 MAX_CANDIDATES: Final = 8
 """Number of current packages inspected to find the closest match."""

@@ -8,11 +8,9 @@ from msgspec import Struct
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.core.values.signing_keys import ConclusionKind, KeyEvaluation, KeySeen, SignatureState
-from lockwarden.core.values.versions import Version
 
 
 class SignedByKey(Struct, frozen=True, kw_only=True):

@@ -5,7 +5,8 @@ from collections.abc import Iterator
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit, OciChain, SourceResult
-from lockwarden.core.values.hashes import ZH, Hash
+from lockwarden.core.values import Hash
+from lockwarden.core.values.hashes import ZH
 
 
 class ChainLayer(Struct, frozen=True, kw_only=True):

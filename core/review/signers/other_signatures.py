@@ -12,10 +12,8 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.signature_schemes import EvidenceState, SignedDocument, SignedKind, Signer
-from lockwarden.core.values.versions import Version
 
 
 class OtherSigning(Struct, frozen=True, kw_only=True):

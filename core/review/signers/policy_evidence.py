@@ -15,8 +15,7 @@ from lockwarden.core.review.signers.key_use import explain_missing_key
 from lockwarden.core.review.verdicts.disowned import is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Hash, Platform
 
 _NO_PLATFORMS: Mapping[str, frozenset[Platform]] = MappingProxyType({})
 

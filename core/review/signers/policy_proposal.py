@@ -15,9 +15,9 @@ from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
 from lockwarden.core.policy.read import REQUIRE, SIGNING_KEY
 from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entry_signers
 from lockwarden.core.review.signers.signers_proposal import propose_other_signers
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.hashes import H1, ZH
-from lockwarden.core.values.platforms import Platform, by_popularity
+from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.signing_keys import KeySeen
 

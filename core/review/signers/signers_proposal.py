@@ -10,7 +10,7 @@ from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.hcl.writing import NamedValue, format_hcl_block
 from lockwarden.core.policy.read import SIGNING_IDENTITY, SIGNING_KEY
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, Signer
 

@@ -6,7 +6,7 @@ from typing import Literal
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import KeyUse
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 
 KeyTrust = str | Literal[False] | None
 """The location of the pinning rule, False if only other keys are pinned, or None if no key is pinned."""

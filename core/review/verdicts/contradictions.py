@@ -9,10 +9,7 @@ from lockwarden.core.evidence.observations import ComputedLocally, ReportedByReg
 from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Action, Hash, Hint, ProblemCode, Severity
 
 _MAX_LISTED_HASHES: Final = 3
 _MISMATCH_HINT: Final = Hint(

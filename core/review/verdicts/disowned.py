@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from lockwarden.core.evidence.source_answers import HashList
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash
 
 
 def is_disowned(hash_: Hash, evidence: Evidence) -> bool:

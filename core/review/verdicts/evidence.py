@@ -28,9 +28,9 @@ from lockwarden.core.evidence.source_answers import Audit, HashList, Outcome, So
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
 from lockwarden.core.review.verdicts.unchecked_packages import iter_pending_mirror_checks
+from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
-from lockwarden.core.values.hashes import H1, ZH, Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.hashes import H1, ZH
 
 _NO_RULES: Mapping[str, str] = MappingProxyType({})
 

@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values import ProblemCode
 
 INCOMPLETE_REMOVAL_CODES: Final = frozenset({ProblemCode.REQUIREMENT_OPEN, ProblemCode.LOCK_FILE_NOT_LOOKED_AT})
 """A removed entry or lock file could not be checked."""

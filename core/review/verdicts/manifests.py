@@ -10,7 +10,8 @@ from collections.abc import Iterator
 from functools import cache
 from itertools import product
 
-from lockwarden.core.values.hashes import Hash, zh_of_digest
+from lockwarden.core.values import Hash
+from lockwarden.core.values.hashes import zh_of_digest
 
 
 def is_manifest_hash(hash_: Hash) -> bool:

@@ -14,9 +14,9 @@ from lockwarden.core.review.verdicts.unchecked_packages import (
     iter_pending_mirror_checks,
     list_unchecked_packages,
 )
-from lockwarden.core.values.hashes import H1, ZH, Hash
-from lockwarden.core.values.hints import Action, Hint, join_hints
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Action, Hash, Hint, Platform
+from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.hints import join_hints
 
 _MAX_LISTED_PLATFORMS: Final = 3
 WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)

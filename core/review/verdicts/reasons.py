@@ -20,9 +20,7 @@ from lockwarden.core.evidence.observations import (
 )
 from lockwarden.core.evidence.seen_signatures import describe_other_signature, list_signature_evidence
 from lockwarden.core.evidence.source_answers import format_source
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Hash, Platform, ProviderAddress
 from lockwarden.core.values.signing_keys import SignatureState
 
 

@@ -25,8 +25,7 @@ from lockwarden.core.evidence.source_answers import (
 )
 from lockwarden.core.policy.model import OtherKey, Policy
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values import Action, Hash, Hint
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 _UNTRUSTED_OBSERVATION: Final = "the evidence bundle is not signed by a trusted key"

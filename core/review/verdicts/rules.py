@@ -16,9 +16,8 @@ from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, suggest_next_check, suggest_origin
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone, describe_observation
 from lockwarden.core.review.verdicts.recorded_evidence import describe_bundle_provenance
-from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Action, Hash, Hint, Platform
+from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH
 
 
 class Verdict(StrEnum):

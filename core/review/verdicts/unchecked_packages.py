@@ -5,8 +5,9 @@ from collections.abc import Iterator
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult, format_source
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
+from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import ZH
-from lockwarden.core.values.platforms import Platform, by_popularity
+from lockwarden.core.values.platforms import by_popularity
 
 
 def iter_pending_mirror_checks(result: SourceResult) -> Iterator[Reason]:

@@ -14,8 +14,8 @@ from lockwarden.core.evidence.observations import ListShape, Observation, OtherS
 from lockwarden.core.evidence.source_answers import SourceResult
 from lockwarden.core.signing.cosign.parsing import MAX_BUNDLE_BYTES, parse_sigstore_bundle
 from lockwarden.core.signing.cosign.strict_json import EvidenceError, decode_any_base64, read_object
-from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.signature_schemes import SignedDocument, SignedKind
 
 MAX_BUNDLES: Final = 256

@@ -16,10 +16,8 @@ from lockwarden.core.sources.local.release import (
 )
 from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.single_flight import SingleFlight
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import NotThereError, SourceError
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
 
 
 class PackageDirectory:

@@ -15,7 +15,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.values.addresses import Hostname, ProviderAddress
+from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Version
+from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import (
     InvalidAddressError,
     InvalidPlatformError,
@@ -24,9 +25,6 @@ from lockwarden.core.values.errors import (
     NotThereError,
     Stage,
 )
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.versions import Version
 
 MAX_ENTRIES: Final = 100_000
 """Maximum entries scanned per provider. The largest mirrors have a few thousand."""

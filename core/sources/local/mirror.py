@@ -20,12 +20,8 @@ from lockwarden.core.sources.package_content import (
     find_package_rejection,
     iter_archive_observations,
 )
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import NoAnswerError, SourceError
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
 
 
 class FilesystemMirrorSource:

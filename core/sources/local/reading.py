@@ -8,7 +8,7 @@ from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.unpacked_packages import DirectoryMetadata, inspect_directory
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, find_provider
 from lockwarden.core.system.blocking import run_stoppable
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 
 
 class DirectoryReader(Protocol):

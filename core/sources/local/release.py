@@ -20,14 +20,9 @@ from lockwarden.core.sources.checked_packages import CheckedPackages, PackageRep
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, format_relative_path
 from lockwarden.core.sources.local.reading import DirectoryReader
 from lockwarden.core.sources.package_content import describe_missing_executable, find_executable_problem
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.archive_faults import ArchiveFault, package_code
 from lockwarden.core.values.errors import ArchiveError
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
 
 _NO_CLAIMS: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
 _MAX_EXAMPLES: Final = 5

@@ -14,9 +14,7 @@ from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.local.directory import PackageDirectory
 from lockwarden.core.sources.local.reading import DirectoryReader, DiskDirectoryReader
 from lockwarden.core.sources.local.release import check_unpacked_package
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values import Platform, ProviderAddress, Version
 
 
 class UnpackedProvidersSource:

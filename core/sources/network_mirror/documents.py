@@ -24,14 +24,11 @@ from lockwarden.core.sources.protocols.mirror_documents import (
 from lockwarden.core.sources.protocols.probing import DetectedRegistry, ProtocolProber
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.budget import get_current_budget
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError, looks_like_html
-from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.mirror_locations import check_mirror_hostname
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, redact_url
-from lockwarden.core.values.versions import Version
 
 MAX_DOCUMENT_SIZE: Final = 8 * 1024 * 1024
 """An index of 1,000 versions takes about 20 kB."""

@@ -13,9 +13,8 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive
-from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, Hash
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Hash, ProblemCode, Severity
+from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES
 
 _MAX_PROBLEMS: Final = 20
 _MAX_EXAMPLES: Final = 5

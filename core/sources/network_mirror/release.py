@@ -30,13 +30,9 @@ from lockwarden.core.sources.package_content import (
     iter_archive_observations,
 )
 from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import SourceError
-from lockwarden.core.values.hashes import PREFERRED_SCHEMES, Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values.hashes import PREFERRED_SCHEMES
 
 
 class MirrorDownload(Struct, frozen=True, kw_only=True):

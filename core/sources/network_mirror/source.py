@@ -16,14 +16,9 @@ from lockwarden.core.sources.network_mirror.release import MirrorDownload, Mirro
 from lockwarden.core.sources.package_task import PackageTask, fetch_package_evidence
 from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive, MirrorIndex, resolve_archive_url
 from lockwarden.core.sources.protocols.probing import ProtocolProber
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, NotThereError, SourceError, Stage
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.urls import redact_url
-from lockwarden.core.values.versions import Version
 
 _MAX_EXAMPLES: Final = 5
 

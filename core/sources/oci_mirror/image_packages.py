@@ -40,16 +40,13 @@ from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
     make_missing_label_error,
 )
 from lockwarden.core.sources.package_content import describe_missing_executable, find_executable_problem, has_executable
+from lockwarden.core.values import Client, ClientSettings, Hash, Platform, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.archive_faults import image_code
-from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.platforms import by_popularity
 
 _NOT_INSTALLED: Final = (
     "the provider is packaged as a container image, a draft format that no OpenTofu release supports"

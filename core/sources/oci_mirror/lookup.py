@@ -35,15 +35,10 @@ from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
     make_missing_label_error,
 )
 from lockwarden.core.sources.oci_mirror.zip_packages import ZipPackages
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.oci_references import Digest, format_version_tag
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
 
 _MAX_EXAMPLES: Final = 5
 

@@ -8,9 +8,8 @@ from msgspec import Struct
 
 from lockwarden.core.oci.documents import Descriptor, ImageDocument, IndexDocument
 from lockwarden.core.oci.media_types import OCI_INDEX, OCI_MANIFEST, PROVIDER_TARGET, ZIP_LAYER
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.platforms import Platform
 
 _MAX_VALUE_LENGTH: Final = 200
 _MAX_EXAMPLES: Final = 5

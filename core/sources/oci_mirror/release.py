@@ -17,14 +17,10 @@ from lockwarden.core.evidence.observations import Document, ListedByMirror, Obse
 from lockwarden.core.evidence.source_answers import OciChain, Outcome, PackageFacts, Problem, SourceRef, SourceResult
 from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
 from lockwarden.core.sources.oci_mirror.signatures import NO_INDEX_SIGNATURES, IndexSignatures
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import NotThereError, SourceError
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values.platforms import by_popularity
 
 TERRAFORM_REFUSAL: Final = "Terraform does not support OCI mirrors"
 BytesProgress = Callable[[int, int | None], None]

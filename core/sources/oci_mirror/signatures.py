@@ -21,9 +21,8 @@ from lockwarden.core.signing.cosign.parsing import (
     parse_sigstore_bundle,
 )
 from lockwarden.core.signing.cosign.statements import MAX_PAYLOAD_BYTES
-from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import SignedDocument, SignedKind
 
 MAX_SIGNATURES: Final = 64

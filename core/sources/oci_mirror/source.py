@@ -14,14 +14,10 @@ from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.oci_mirror.lookup import OciReleaseLookup
 from lockwarden.core.sources.single_flight import SingleFlight
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.oci_templates import RepositoryNames, expand_repository
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.versions import Version
 
 
 class OciMirrorSource:

@@ -11,8 +11,8 @@ from lockwarden.core.oci.media_types import (
     PROVIDER,
     PROVIDER_TARGET,
 )
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, Stage
-from lockwarden.core.values.problem_codes import ProblemCode
 
 PACKAGE_LABEL: Final = "org.opentofu.package-type"
 """The image label for OpenTofu packages in the first OCI proposal."""

@@ -30,14 +30,11 @@ from lockwarden.core.sources.package_content import (
     find_package_rejection,
     iter_archive_observations,
 )
-from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values import Client, ClientSettings, Hash, Platform, ProblemCode, Severity
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.platforms import by_popularity
 
 READ_AHEAD: Final = 64
 """Maximum manifests prefetched for their claimed hashes. Go supports fewer platforms than this."""

@@ -9,11 +9,10 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from lockwarden.core.http.server_messages import quote_server_message
+from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
-from lockwarden.core.values.hints import Action, Hint
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import resolve_url
 
 PROVIDERS_SERVICE: Final = "providers.v1"

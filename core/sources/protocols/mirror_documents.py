@@ -7,7 +7,7 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.sources.protocols.registry_documents import check_limit
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import (
     BadAnswerError,
     InvalidHashError,
@@ -16,11 +16,7 @@ from lockwarden.core.values.errors import (
     Stage,
 )
 from lockwarden.core.values.go_json import read_json
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import resolve_url
-from lockwarden.core.values.versions import Version
 
 MAX_VERSIONS: Final = 50_000
 """The providers with the most releases have several hundred."""

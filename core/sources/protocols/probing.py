@@ -14,7 +14,8 @@ from lockwarden.core.http.client import HttpClient
 from lockwarden.core.sources.protocols.discovery import DISCOVERY_PATH, PROVIDERS_SERVICE
 from lockwarden.core.sources.protocols.registry_documents import read_services, read_versions
 from lockwarden.core.sources.single_flight import SingleFlight
-from lockwarden.core.values.addresses import Hostname, ProviderAddress
+from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.urls import get_url_host, redact_url, resolve_url

@@ -10,11 +10,9 @@ from typing import Any, Final
 import msgspec
 from msgspec import Struct
 
+from lockwarden.core.values import Hash, Platform, Version
 from lockwarden.core.values.errors import InvalidHashError, InvalidPlatformError, InvalidVersionError
 from lockwarden.core.values.go_json import BodyError, BodyLimitError, read_json
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
 
 MAX_VERSIONS: Final = 50_000
 """The providers with the most releases have several hundred."""

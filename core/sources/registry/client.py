@@ -34,15 +34,13 @@ from lockwarden.core.sources.protocols.registry_documents import (
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.budget import get_current_budget
-from lockwarden.core.values.addresses import Hostname, ProviderAddress
-from lockwarden.core.values.clients import DEFAULT_REGISTRIES, Client
+from lockwarden.core.values import Client, Platform, ProblemCode, ProviderAddress, Version
+from lockwarden.core.values.addresses import Hostname
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError
 from lockwarden.core.values.hashes import zh_of_digest
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import get_url_host, join_url, parse_http_url, redact_url
-from lockwarden.core.values.versions import Version
 
 DISCOVERY_LIMIT: Final = 1024 * 1024
 VERSIONS_LIMIT: Final = 8 * 1024 * 1024

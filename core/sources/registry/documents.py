@@ -16,13 +16,10 @@ from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums import MAX_BYTES, read_sums
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.budget import get_current_budget
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage, ToolError
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.signing_keys import SignatureReport
 from lockwarden.core.values.urls import redact_url
-from lockwarden.core.values.versions import Version
 
 MAX_SIGNATURE_SIZE: Final = 64 * 1024
 """One signature takes a few hundred bytes."""

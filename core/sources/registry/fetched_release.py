@@ -35,16 +35,11 @@ from lockwarden.core.sources.registry.sums_observations import (
     select_authoritative_sums,
 )
 from lockwarden.core.sources.registry.sums_problems import find_sums_problems, find_unsigned_sums_problems
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, BadAnswerError, NotThereError, SourceError, Stage
-from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.key_copies import select_current_copies
-from lockwarden.core.values.platforms import Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.core.values.versions import Version
 
 _T = TypeVar("_T")
 _SUMS_UNCHECKED: Final = "its SHA256SUMS file could not be checked"

@@ -12,9 +12,8 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.values import Platform, Version
 from lockwarden.core.values.errors import InvalidPlatformError, InvalidVersionError
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.versions import Version
 
 _PREFIX: Final = "terraform-provider-"
 _SUFFIX: Final = ".zip"

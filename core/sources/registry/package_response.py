@@ -8,11 +8,10 @@ from msgspec import Struct
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.sources.protocols.registry_documents import RegistryPackageMetadata
 from lockwarden.core.sources.registry.package_names import classify_file_name
+from lockwarden.core.values import Platform, ProblemCode, Version
 from lockwarden.core.values.errors import BadAnswerError, InvalidVersionError, Stage
-from lockwarden.core.values.platforms import POPULARITY, Platform
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.platforms import POPULARITY
 from lockwarden.core.values.urls import resolve_url
-from lockwarden.core.values.versions import Version
 
 LOWEST_PROTOCOL: Final = 5
 """The oldest plugin protocol that current Terraform and OpenTofu support."""

@@ -22,10 +22,7 @@ from lockwarden.core.sources.package_content import (
 from lockwarden.core.sources.registry.checks import find_client_rejection
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
-from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Client, ClientSettings, Hash, ProblemCode, Severity
 
 
 class ReceivedPackage(Struct, frozen=True, kw_only=True):

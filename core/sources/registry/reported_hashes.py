@@ -15,10 +15,8 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
-from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
+from lockwarden.core.values.hashes import ZH
 
 _MAX_EXAMPLES = 5
 _NOT_IN_AVAILABLE_SUMS = "the package is not in any SHA256SUMS file that could be read"

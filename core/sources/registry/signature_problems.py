@@ -6,9 +6,8 @@ from typing import Final
 from lockwarden.core.evidence.expired_keys import build_expiry_warning, describe_expiry
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.registry.signed_sums import SignedSums
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import DOCUMENT_MISMATCH, ConclusionKind, KeyEvaluation, SignatureState
 
 WEAK_DIGESTS: Final = frozenset({"md5", "sha1", "ripemd160"})

@@ -18,11 +18,8 @@ from lockwarden.core.evidence.observations import Document
 from lockwarden.core.evidence.source_answers import DocumentSignature
 from lockwarden.core.sources.registry.package_names import FileKind, FileLabel, classify_file_name
 from lockwarden.core.sources.registry.sums import Sums, SumsLine
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.amounts import summarize_names
-from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signing_keys import (
     Conclusion,
     ConclusionKind,
@@ -31,7 +28,6 @@ from lockwarden.core.values.signing_keys import (
     SignatureState,
     predict_client_result,
 )
-from lockwarden.core.values.versions import Version
 
 _EXPIRED = frozenset({SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE})
 _FAILURES = (

@@ -22,14 +22,10 @@ from lockwarden.core.sources.registry.fetched_release import FetchedRelease
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.single_flight import SingleFlight
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import SourceError
-from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.platforms import POPULARITY, Platform, by_popularity
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.versions import Version
+from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.platforms import POPULARITY, by_popularity
 
 MAX_EXTRA_PLATFORMS: Final = 64
 """How many unrequested platforms may be queried to complete a release's checksums."""

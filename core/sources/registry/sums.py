@@ -12,10 +12,10 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, Stage
 from lockwarden.core.values.go_json import looks_like_html
-from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.hashes import ZH
 
 MAX_BYTES: Final = 1024 * 1024
 """Real files are a few kilobytes. Terraform and OpenTofu have no limit."""

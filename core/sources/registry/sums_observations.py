@@ -11,9 +11,8 @@ from typing import Final
 from lockwarden.core.evidence.observations import ListShape, Observation, ReportedByRegistry, SignedBy
 from lockwarden.core.evidence.source_answers import HashList, Problem
 from lockwarden.core.sources.registry.signed_sums import SignedSums
-from lockwarden.core.values.hashes import ZH, Hash
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import Hash, ProblemCode, Severity
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 
 MAX_SIGNED_LINES: Final = 50_000

@@ -7,8 +7,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.registry.package_names import FileKind, NameStyle
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums_observations import select_authoritative_sums
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 _MAX_EXAMPLES: Final = 5
 

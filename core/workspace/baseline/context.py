@@ -13,9 +13,8 @@ from lockwarden.core.git.paths import trace_path
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy, combine_policies
 from lockwarden.core.review.context import ContextFile, ReviewContext
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import InputError, PolicyError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.baseline.approvals import evaluate_change_approvals
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.policies import (

@@ -14,11 +14,8 @@ from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress
 from lockwarden.core.values.errors import GitError, LockFileError
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.workspace.baseline.baselines import Baseline
 
 MAX_STATES: Final = 20

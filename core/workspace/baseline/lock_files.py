@@ -17,10 +17,8 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.registry_moves import find_registry_moves
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.history import parse_base_lock_file
 

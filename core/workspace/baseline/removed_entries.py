@@ -25,7 +25,7 @@ from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.tfconfig.requirements import SourceFile, build_module
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
-from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import GitError
 
 _MAX_CALLER_FILES: Final = 500

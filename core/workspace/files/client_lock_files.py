@@ -13,8 +13,7 @@ from lockwarden.core.lockfile.migration import apply_opentofu_migration, undo_op
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_path
 
 if TYPE_CHECKING:

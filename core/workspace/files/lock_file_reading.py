@@ -13,9 +13,8 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import MAX_BYTES, parse_lock_file, refuse_oversize
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.system.safe_open import open_to_read
-from lockwarden.core.values.clients import Client
+from lockwarden.core.values import Action, Client, Hint
 from lockwarden.core.values.errors import LockFileError
-from lockwarden.core.values.hints import Action, Hint
 
 _INIT_HINT: Final = "run `terraform init` or `tofu init` to create one, or specify the path of a lock file"
 _SYMLINK_HINT: Final = "fix the symlink, or specify the file's real path"

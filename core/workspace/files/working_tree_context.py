@@ -12,10 +12,8 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.paths import trace_path
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.context import ContextFile
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.files.approvals_files import locate_approvals, read_approvals_file, read_signature_file
 from lockwarden.core.workspace.files.policy_files import (
     FoundPolicy,
