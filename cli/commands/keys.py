@@ -104,7 +104,7 @@ def _format_missing_keys(audits: Iterable[Audit]) -> Iterator[str]:
     for audit in audits:
         name = f"{audit.address} {audit.version}"
         if audit.origin is None:
-            groups["No key", "its configured sources do not publish keys", ""].append(name)
+            groups["No key", "the provider's sources do not publish signing keys", ""].append(name)
         for result in audit.source_answers:
             if result.source.is_origin and not result.keys:
                 reason, responded = explain_missing_key(result), result.outcome is Outcome.ANSWERED

@@ -30,7 +30,7 @@ _BACKFILL: Final = (
     click.option(
         "--dry-run", is_flag=True, help="Count packages, bytes, hosts and files without downloading or writing."
     ),
-    click.option("--shard", default="1/1", metavar="N/OF", help="Process one shard of the work, such as 2/4."),
+    click.option("--shard", default="1/1", metavar="N/OF", help="Process only one shard of the packages, such as 2/4."),
     click.option(
         "--reopen",
         multiple=True,

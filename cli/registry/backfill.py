@@ -94,7 +94,7 @@ def build_host_limits(requests: int, starts: float) -> HostLimits:
         raise InputError(
             f"`--host-requests` must be from 1 to {_MAX_HOST_REQUESTS}, and `--host-starts` above 0 and at most "
             f"{_MAX_HOST_STARTS:,}",
-            hint="omit them to allow 8 concurrent requests and 5 new requests per second per host",
+            hint="omit both options to allow 8 concurrent requests and 5 new requests per second per host",
         )
     return HostLimits(running=requests, starts=starts)
 

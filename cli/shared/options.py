@@ -75,7 +75,7 @@ _PACKAGES: Final = (
         "--timeout",
         type=int,
         metavar="SECONDS",
-        help="Time limit for auditing one release, excluding time lost to other releases' downloads. "
+        help="Time limit for auditing one release, not counting delays caused by other downloads. "
         "Hashes not verified by then remain unchecked. Default: 600.",
     ),
 )
@@ -84,7 +84,7 @@ _PACKAGES: Final = (
 _CLIENT: Final = click.option(
     "--client",
     type=click.Choice(("opentofu", "terraform")),
-    help="Follow this tool's installation rules. Default: detected from the lock file header.",
+    help="Apply Terraform's or OpenTofu's installation rules. Default: detected from the lock file header.",
 )
 _POLICY: Final = click.option(
     "--policy",
@@ -169,7 +169,8 @@ def configuration_options(command: _Command) -> _Command:
         multiple=True,
         metavar="PROVIDER",
         envvar="LOCKWARDEN_ALLOW_REMOVAL",
-        help="With `--base`, accept this provider's removal if some requirements cannot be read. Repeatable.",
+        help="With `--base`, accept this provider's removal even if part of the configuration "
+        "cannot be read. Repeatable.",
     )
     return no_config(allow_removal(command))
 

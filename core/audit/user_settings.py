@@ -125,7 +125,7 @@ class _SettingsParser:
             self.errors.append(
                 Diagnostic(
                     message=f"the file is larger than the limit of {MAX_BYTES} bytes",
-                    hint="check that this is a Lockwarden settings file",
+                    hint="replace the file. Run `lockwarden settings` for an example",
                 )
             )
             return {}

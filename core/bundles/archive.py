@@ -111,7 +111,7 @@ def _check_documents(record: BundleRecord, documents: Mapping[str, bytes]) -> No
             raise _InvalidBundleError(f"digest mismatch for document {digest[:12]}…")
     referenced = set(iter_body_digests(record))
     if referenced != set(documents):
-        raise _InvalidBundleError("documents are missing or unreferenced")
+        raise _InvalidBundleError("the bundled documents do not match the bundle's index")
 
 
 def iter_body_digests(record: BundleRecord) -> Iterable[str]:

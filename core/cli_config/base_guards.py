@@ -23,7 +23,7 @@ from lockwarden.core.values.errors import InputError
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
 
-_MOVE_OUTSIDE_HINT: Final = Hint("move it outside the working tree to use it with `--base`", Action.MOVE_FILE_OUTSIDE)
+_MOVE_OUTSIDE_HINT: Final = Hint("use a path outside the working tree with `--base`", Action.MOVE_FILE_OUTSIDE)
 _CODE_VARIABLES: Final = ("PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE", "DASK_CONFIG", "DASK_ROOT_CONFIG")
 """Search paths that control which code Python or Dask runs. An empty entry means the current directory."""
 _TLS_VARIABLES: Final = (

@@ -164,7 +164,9 @@ def select_version(
         return by_side[choice], f"selected from {choice}"
     if is_explicit and not isinstance(choice, VersionPreference):
         locked = ", ".join(f"{version} ({side})" for side, version in by_side.items())
-        raise InputError(f"{address} has no side or version “{choice}”", hint=f"choose one of: {locked}")
+        raise InputError(
+            f"{address} has no merge side or locked version named “{choice}”", hint=f"choose one of: {locked}"
+        )
     if len(versions) == 1:
         return versions[0], "the only version" if len(by_side) > 1 else f"only in {next(iter(by_side))}"
     if choice is VersionPreference.LOWER:
@@ -293,7 +295,8 @@ def _check_constraints(candidates: Iterable[Candidate], entry: LockedProvider, r
     recorded = {candidate.entry.constraints: candidate.side for candidate in matching}
     if required is None and len(recorded) > 1:
         details = " and ".join(f"“{text}” in {side}" for text, side in recorded.items())
-        yield f"the sides have different constraints ({details}). `init` will update them from the configuration"
+        yield f"the sides of the merge have different constraints ({details}). `init` will update "
+        "them from the configuration"
     if required is not None and not VersionConstraints.parse(required).allows(entry.version):
         yield f"`init` will fail: {entry.version} does not match the configured constraint “{required}”"
 

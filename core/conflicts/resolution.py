@@ -127,7 +127,7 @@ def validate_merge_choices(choices: MergeChoices, conflicts: Iterable[Conflicted
     for name in choices.by_provider if addresses else ():
         if not any(f"/{address}".endswith(f"/{name}") for address in addresses):
             raise InputError(
-                f"`--take` names “{name}”, which is not locked on any side",
+                f"`--take` names “{name}”, which is not locked on any side of the merge",
                 hint=f"choose one of: {', '.join(addresses)}",
             )
 

@@ -19,7 +19,7 @@ from lockwarden.core.values.platforms import by_popularity
 
 _MAX_LISTED_PLATFORMS: Final = 5
 _MISSING_H1: Final = (
-    "The h1 hash is missing. `init` adds it if the lock file is writable, as this result assumes. With "
+    "The h1 hash is missing. This result assumes a writable lock file, so that `init` can add it. With "
     "`-lockfile=readonly`, later commands will fail"
 )
 _ONLY_ZH: Final = "only zh hashes are locked and they do not apply to unpacked packages"
@@ -62,7 +62,7 @@ def explain_missing_package(case: InstallCase) -> CoverageReason:
         return CoverageReason(text, join_hints(("install from another source", case.result.hint)))
     suggestion = suggest_platform(case.platform, case.evidence.audit)
     prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
-    hint = f"{prefix}use another source, publish the package to this one, or select an available version"
+    hint = f"{prefix}use another source, publish the package to this source, or select an available version"
     return CoverageReason(text, hint)
 
 
@@ -147,7 +147,7 @@ def _describe_missing_hashes(case: InstallCase) -> str:
 
 def explain_skipped_cache(case: InstallCase) -> CoverageReason:
     if case.is_absent:
-        return CoverageReason("the package is not here, so `init` uses its other sources")
+        return CoverageReason("the package is not in this directory, so `init` uses its other sources")
     if case.directory_h1:
         return CoverageReason("this copy matches no locked h1, so `init` uses its other sources")
     if case.package is not None and case.package.client_refusal:
@@ -198,7 +198,7 @@ def _describe_expectation(case: InstallCase, expected: CoverageOutcome | None) -
 
 def _suggest_recheck(case: InstallCase, expected: CoverageOutcome | None) -> str:
     if case.result.outcome is Outcome.NOT_ASKED:
-        return case.result.hint or "check again with this source"
+        return case.result.hint or "run the check again with this source included"
     package = case.package
     if case.result.outcome is Outcome.NO_ANSWER or (package is not None and package.outcome is Outcome.NO_ANSWER):
         return case.result.hint or (package is not None and package.hint) or "check again when the source is available"

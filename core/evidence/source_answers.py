@@ -28,7 +28,7 @@ def format_source(source_id: str, address: ProviderAddress | None = None) -> str
 
 
 class SourceKind(LabelledEnum):
-    DIRECT = "direct", "direct"
+    DIRECT = "direct", "origin registry"
     NETWORK_MIRROR = "network mirror", "network mirror"
     FILESYSTEM_MIRROR = "filesystem mirror", "filesystem mirror"
     PLUGIN_CACHE = "plugin cache", "plugin cache"

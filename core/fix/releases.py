@@ -64,5 +64,7 @@ class Releases:
                 self._versions[address] = error
         versions = self._versions[address]
         if isinstance(versions, SourceError):
-            raise FixIncompleteError(f"its versions could not be listed ({versions.message})", hint=versions.hint)
+            raise FixIncompleteError(
+                f"the provider's versions could not be listed ({versions.message})", hint=versions.hint
+            )
         return sorted(versions, key=lambda version: (version.order_key, version.metadata), reverse=True)

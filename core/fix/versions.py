@@ -45,4 +45,4 @@ def build_incomplete_error(requirements: ConfigurationRequirements) -> FixIncomp
     if not requirements.has_configuration:
         return FixIncompleteError("there is no configuration to read the version constraints from")
     reason = next(iter(requirements.gaps), "a version constraint is invalid or not a constant")
-    return FixIncompleteError(f"the requirements are incomplete ({reason})", hint=_MODULES_HINT)
+    return FixIncompleteError(f"some provider requirements could not be read ({reason})", hint=_MODULES_HINT)

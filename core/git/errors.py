@@ -35,7 +35,7 @@ def build_git_error(result: GitOutput, *, operation: str, directory: Path) -> Gi
         return GitError(
             f"{display_path} contains .git but is not a valid Git repository",
             code="not-a-repository",
-            hint="run `git status` there to check for a corrupt or incomplete repository",
+            hint="run `git status` in that directory to check for a corrupt or incomplete repository",
         )
     if _BAD_SETTING in stderr:
         return GitError(

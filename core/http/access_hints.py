@@ -8,7 +8,7 @@ from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 PUBLIC_REGISTRY_DENIED_HINT: Final = (
     "this registry needs no credentials, so a proxy, a firewall or the registry may be blocking your "
-    "network. Open it in a browser, or try another network"
+    "network. Open the registry in a browser, or try another network"
 )
 
 
@@ -22,8 +22,8 @@ def get_not_found_hint(document: HttpDocument, host: Hostname, default: str) -> 
     if host.ascii in DEFAULT_REGISTRIES:
         return default
     if document.credentials_sent:
-        return f"if it is private, check that your token for {host.display} has read access"
-    return f"no credentials were sent. If it is private, {get_credentials_hint(host)}"
+        return f"if the source is private, check that your token for {host.display} has read access"
+    return f"no credentials were sent. If the source is private, {get_credentials_hint(host)}"
 
 
 def get_access_denied_hint(document: HttpDocument, host: Hostname) -> str:

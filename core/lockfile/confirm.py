@@ -84,7 +84,7 @@ def _compare_parses(
         return None
     items = tree.body.items[index : index + 1]
     line = Lines.of(text).get_line(items[0].start if items else len(text))
-    return _build_diagnostic(line, "the parsers interpret this block differently")
+    return _build_diagnostic(line, "Lockwarden's two HCL parsers interpret this block differently")
 
 
 def _parse_with_hcl2(variants: list[str], second_reader: SecondReader) -> list[PlainShape] | None:

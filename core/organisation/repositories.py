@@ -250,7 +250,7 @@ def _expand_match(hit: str, pattern: str, directory: Path) -> Iterator[Repositor
 
 def _skip_symlink(ref: RepositoryRef, path: Path) -> RepositoryRef:
     message = f"skipped symlink {path}"
-    hint = "to audit its target, pass that path explicitly"
+    hint = "to audit the symlink's target, pass that path explicitly"
     return _attach_problem(ref, ProblemCode.REPOSITORY_IS_A_LINK, message, hint, severity=Severity.NOTE)
 
 

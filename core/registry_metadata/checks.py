@@ -120,7 +120,7 @@ class MetadataChecker:
         ranks = [_rank_platform(package) for package in version.packages]
         supported = [rank for rank in ranks if rank is not None]
         if supported != sorted(supported):
-            message = f"the targets of {version.version} are not in the registry's standard order"
+            message = f"the platforms in `targets` of {version.version} are not sorted as the registry sorts them"
             yield (ProblemCode.METADATA_ORDER, Severity.WARNING, message, "")
 
     def _check_discovered(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
@@ -210,13 +210,13 @@ def check_metadata_format(key_anomalies: Sequence[str], *, canonical: bool) -> I
 
 
 def _check_hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-    hint = "recompute the value from the package"
+    hint = "download the package and recompute its `shasum`, `h1` and `size`"
     if not Hash(f"{ZH}:{target.shasum}").usable:
         expected = "64 characters" if len(target.shasum) != _SHASUM_DIGITS else "lower-case hexadecimal digits"
         message = f"`shasum` is not {expected}, so `init` rejects the package"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, _REINDEX_HINT)
     if target.shasum == EMPTY_DIGEST or target.h1 == EMPTY_H1:
-        message = "the hash is that of empty content, which suggests that a missing file was hashed"
+        message = "this is the hash of empty content, which suggests that a missing file was hashed"
         yield (ProblemCode.METADATA_EMPTY, Severity.ERROR, message, hint)
     if target.h1 and not (target.h1.startswith(f"{H1}:") and Hash(target.h1).usable):
         message = f"“{target.h1[:80]}” is not a valid h1 hash and can never match"
@@ -236,7 +236,10 @@ def _check_duplicate_hashes(version: MetadataVersion) -> Iterator[tuple[ProblemC
     ):
         for value in _find_duplicates([digest for digest in values if digest]):
             message = f"two targets of {version.version} have the same {field_name}, {value[:80]}"
-            hint = "correct the target with the wrong package. Duplicates can crash Terraform and OpenTofu"
+            hint = (
+                "correct the `targets` entry that points to the wrong package. Duplicates can "
+                "crash Terraform and OpenTofu"
+            )
             yield (ProblemCode.METADATA_REPEATED, Severity.ERROR, message, hint)
 
 

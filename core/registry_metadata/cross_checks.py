@@ -48,7 +48,7 @@ class CrossFileChecker:
                         code=ProblemCode.METADATA_CONTRADICTION,
                         severity=Severity.ERROR,
                         message=f"{version.version} {target.platform}: {description} in {self._files[earlier_index]}",
-                        hint="recompute the value from the package and correct the wrong entry",
+                        hint="recompute the package's hashes and size, then correct the wrong entry",
                         version=version_index,
                         target=target_index,
                     )

@@ -188,7 +188,10 @@ def _split_findings(file: FileResult, grouped: GroupedFindings) -> tuple[list[Fi
 def _refer_to_failure(problem: Problem) -> Finding:
     """Build a finding that points to a shared failure reported in another case."""
     source = f" from {format_source(problem.source)}" if problem.source else ""
-    message = f"no result{source}. See the test case “{FILE_CASE}” of the first affected file"
+    message = (
+        f"no result{source}. The cause is reported once, in the “{FILE_CASE}” test case of "
+        "the first lock file it affects"
+    )
     return Finding(code=ProblemCode.INCOMPLETE, severity=Severity.WARNING, message=message)
 
 

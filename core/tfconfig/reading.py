@@ -206,7 +206,7 @@ class _ModuleWalker:
             try:
                 files.append(self._parse_entry(name, entry))
                 if isinstance(entry, GeneratedFile) and (entry.contents or "").endswith(TRUNCATED):
-                    raise UnreadableProblem("Terragrunt generates part of it at run time")
+                    raise UnreadableProblem("Terragrunt generates part of the file at run time")
             except UnreadableProblem as problem:
                 gaps.append(f"cannot read {name}: {problem}")
                 self._is_certain &= not is_override(name)
@@ -225,7 +225,7 @@ class _ModuleWalker:
         if isinstance(entry, Path):
             body, path, offset = self._files.parse_file(entry), entry, 0
         elif entry.contents is None:
-            raise UnreadableProblem("Terragrunt generates it at run time")
+            raise UnreadableProblem("Terragrunt generates the file at run time")
         else:
             body = parse_configuration(entry.contents.encode(errors="replace"), name, outline=True)
             path, offset = entry.path, entry.line

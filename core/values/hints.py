@@ -22,6 +22,7 @@ class Action(Enum):
     APPROVE_AND_SIGN = auto()
     CHECK_OTHER_CLIENT = auto()
     CHECK_PLATFORM = auto()
+    CREATE_LOCK_FILE = auto()
     DIFF_MODULE = auto()
     FIX = auto()
     FREE_CACHE_SPACE = auto()
@@ -40,6 +41,7 @@ class Action(Enum):
     LOCK_PLATFORMS = auto()
     MOVE_CACHE = auto()
     MOVE_FILE_OUTSIDE = auto()
+    PIN_MANUALLY = auto()
     QUERY_MODULES = auto()
     QUERY_ONLINE = auto()
     RAISE_TIMEOUT = auto()
@@ -57,6 +59,7 @@ class Action(Enum):
     SELECT_POLICY = auto()
     SHOW_FINGERPRINT = auto()
     SIGN_APPROVALS = auto()
+    TRACK_LOCK_FILE = auto()
     TRUST_EVIDENCE_SIGNER = auto()
     UNSET_VARIABLE = auto()
 

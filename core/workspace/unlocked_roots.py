@@ -18,6 +18,7 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.terragrunt import UNIT_FILE
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.tracked_lock_files import filter_ignored_paths
@@ -84,9 +85,12 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
     problem = FileProblem(
         code=ProblemCode.LOCK_FILE_MISSING,
         severity=Severity.WARNING if rule is None else Severity.ERROR,
-        message=f"the lock file of this root {state}, so `init` in a fresh checkout will accept any package"
+        message=f"the lock file of this root module {state}, so `init` in a fresh checkout will accept any package"
         + ("" if rule is None else f" (a lock file is required by {rule})"),
-        hint=f"run `lockwarden fix` in the directory and commit {LOCK_FILE_NAME}. Git must not ignore it",
+        hint=Hint(
+            f"run `lockwarden fix` in the directory and commit {LOCK_FILE_NAME}. Git must not ignore it",
+            Action.CREATE_LOCK_FILE,
+        ),
     )
     return FileResult(path=str(root.file), problems=(problem,), checked="no lock file")
 

@@ -23,6 +23,7 @@ from lockwarden.tui.files.file_list import FileList
 from lockwarden.tui.render.file_status import find_next_file_to_review
 from lockwarden.tui.render.files import META_ACTION, META_FILTER, META_STATUS, render_file, render_summary
 from lockwarden.tui.render.review import format_base_label
+from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.review.fixing import explain_fix_disabled, open_fix
 from lockwarden.tui.review.navigation import (
     audit_with_origin,
@@ -103,7 +104,7 @@ class FilesScreen(BaseScreen):
         title.title = f"{len(files.sessions):,} lock files"
         title.progress = files.progress
         title.base_label = format_base_label(files.session)
-        title.sources = tuple(ref.id for ref in name_sources(files.session.sources))
+        title.sources = tuple(format_source_label(ref.id) for ref in name_sources(files.session.sources))
         self.query_one(FileList).show(files)
         summary_key = (files.sessions, files.progress.phase, files.status_filter, files.changes_only)
         if self._summary_key is None or any(

@@ -206,7 +206,7 @@ class MirrorScreen(BaseScreen):
             "approve": "" if self._selected else "select at least one package",
             "select": "" if render.is_selectable(package) else f"{package.status} packages cannot be approved",
             "select_repackaged": "" if self._find_indexes(MirrorStatus.REPACKAGED) else "no package is repackaged",
-            "diff": "" if package.at_origin else "select a different or repackaged package first",
+            "diff": "" if package.at_origin else "select a package that differs from the origin first",
         }
         return reasons.get(action, "")
 

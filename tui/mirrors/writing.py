@@ -128,7 +128,7 @@ def _list_consequences(
     if recorded and review.context.editable_approvals.serial:
         yield "▲ Sign the approvals again with the `approve-sign` command"
     if recorded or (save_source and review.context.has_base):
-        yield "▲ Checks against a base ignore policy and approval changes until merged"
+        yield "▲ Checks against a base revision ignore these edits until they are merged"
 
 
 def _save(edits: Sequence[_Edit]) -> None:

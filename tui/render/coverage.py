@@ -11,6 +11,7 @@ from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.values import Hint
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
+from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
 from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten
 
@@ -67,12 +68,14 @@ def _render_table(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
             for coverage in row:
                 yield from render_message(
                     COVERAGE_INDICATORS[coverage.installability],
-                    f"{coverage.platform} from {coverage.source}: {coverage.label}",
+                    f"{coverage.platform} from {format_source_label(coverage.source)}: {coverage.label}",
                     width,
                 )
         return
     if matrix.rows:
-        yield Content(" " * _PLATFORM_WIDTH) + _join_cells([(source.id, QUIET) for source in matrix.sources], available)
+        yield Content(" " * _PLATFORM_WIDTH) + _join_cells(
+            [(format_source_label(source.id), QUIET) for source in matrix.sources], available
+        )
     for row in matrix.rows:
         platform = shorten(str(row[0].platform), _PLATFORM_WIDTH - 2)
         head = Content(platform).pad_right(_PLATFORM_WIDTH - measure_width(platform))
@@ -112,13 +115,13 @@ def _describe_cells(group: list[Coverage]) -> str:
     """List platforms per source, merging sources that have the same platforms."""
     by_source: dict[str, list[str]] = {}
     for coverage in group:
-        by_source.setdefault(coverage.source, []).append(str(coverage.platform))
+        by_source.setdefault(format_source_label(coverage.source), []).append(str(coverage.platform))
     sources: dict[tuple[str, ...], list[str]] = {}
     for source, platforms in by_source.items():
         sources.setdefault(tuple(platforms), []).append(source)
     parts = []
-    for names, source_ids in sources.items():
-        parts.append(f"{summarize_names(names, _MAX_LISTED_PLATFORMS)} from {' and '.join(source_ids)}")
+    for names, labels in sources.items():
+        parts.append(f"{summarize_names(names, _MAX_LISTED_PLATFORMS)} from {' and '.join(labels)}")
     return "; ".join(parts)
 
 

@@ -26,7 +26,7 @@ from lockwarden.tui.state.filters import EXAMPLES, MORE_EXAMPLES
 Definitions = tuple[tuple[str, str], ...]
 _Word = TypeVar("_Word", bound=StrEnum)
 COLUMNS: Final[Definitions] = (
-    ("Chg", "whether the hash was added (in) or removed (out) since the base revision"),
+    ("Chg", "whether the hash was added (+) or removed (-) since the base revision"),
     ("Platform", "the platform of the package with this hash"),
     ("Reg", "the origin registry lists this hash"),
     ("Loc", "the hash was computed locally from a package that passed its source's checks"),
@@ -67,17 +67,17 @@ STATUSES: Final[Mapping[ReviewStatus, str]] = MappingProxyType(
 )
 OUTCOMES: Final[Mapping[Outcome, str]] = MappingProxyType(
     {
-        Outcome.ANSWERED: "the source responded with its data",
+        Outcome.ANSWERED: "the source returned a usable response",
         Outcome.NOT_THERE: "the source reported that it does not have this version or platform",
         Outcome.NO_ANSWER: "the request failed or the response was unusable",
-        Outcome.NOT_ASKED: "the source was not queried, for example in offline mode; this proves nothing",
+        Outcome.NOT_ASKED: "the source was not queried, for example in offline mode, so its contents are unknown",
     }
 )
 SOURCES: Final[Mapping[SourceKind, str]] = MappingProxyType(
     {
-        SourceKind.DIRECT: "each provider's origin registry, the host in its address",
+        SourceKind.DIRECT: "the host in a provider's address; the CLI configuration calls this source `direct`",
         SourceKind.NETWORK_MIRROR: (
-            "a server with copies of provider packages; it replaces the origin's authority only if your policy "
+            "a server with copies of provider packages; it can override the origin registry only if your policy "
             "trusts it"
         ),
         SourceKind.FILESYSTEM_MIRROR: "a directory of provider packages in Terraform's mirror layout",

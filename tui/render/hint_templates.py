@@ -11,11 +11,11 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ACCEPT_MOVED_MODULE: (
         "find out why the source moved; press ⟨module diff⟩ to see the changes and ⟨accept module⟩ to accept them"
     ),
-    Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct`",
+    Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct` (the origin registry)",
     Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ and add {url}",
     Action.ADD_OCI_SOURCE: "press ⟨sources⟩ and add the repository as oci://REGISTRY/REPOSITORY",
     Action.ADD_ORIGIN: "press ⟨with origin⟩ to check the origin registry too",
-    Action.ADD_SOURCE: "press ⟨sources⟩ and add a source to check against, such as `direct`",
+    Action.ADD_SOURCE: "press ⟨sources⟩ and add a source to check against, such as `direct` (the origin registry)",
     Action.ALLOW_HTTP: (
         "use HTTPS, or restart with `--insecure-http`; by default plain HTTP is allowed only for loopback addresses"
     ),
@@ -27,6 +27,8 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "resolve. If you now use {client_name}, restart with `--client {client}` and review again"
     ),
     Action.CHECK_PLATFORM: "press ⟨sources⟩ to check {platform} too",
+    Action.CREATE_LOCK_FILE: "quit, run `lockwarden fix` in the root module and commit the lock file. "
+    "Git must not ignore it",
     Action.DIFF_MODULE: (
         "find out why the source moved and press ⟨module diff⟩ to see the changes. Accepting them requires "
         "a maintainer who can override this check"
@@ -52,7 +54,8 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.LOCK_PLATFORM: "press ⟨sources⟩ to check {platform}, ⟨accept⟩ to accept its hashes and ⟨write⟩ to write",
     Action.LOCK_PLATFORMS: "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write",
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
-    Action.MOVE_FILE_OUTSIDE: "to compare with a base revision, move it outside the working tree",
+    Action.MOVE_FILE_OUTSIDE: "to compare with a base revision, use a path outside the working tree",
+    Action.PIN_MANUALLY: "edit the Terragrunt `source` by hand and set it to {source}",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨ask modules⟩ to query it",
     Action.QUERY_ONLINE: "restart without `--offline` to query the source",
     Action.RAISE_TIMEOUT: "press ⟨ask again⟩ to retry, or restart with a longer `--timeout`",
@@ -78,6 +81,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.SELECT_POLICY: "take ownership of the file with `chown`, or restart with `--policy` to select it",
     Action.SHOW_FINGERPRINT: "use the full fingerprint; press ⟨keys⟩ to see it",
     Action.SIGN_APPROVALS: "`lockwarden approve-sign`",
+    Action.TRACK_LOCK_FILE: "track a lock file with `git add --force`, or restart with its path and no `--recursive`",
     Action.TRUST_EVIDENCE_SIGNER: (
         "ask the bundle's author to sign it and restart with `--evidence-signers`, or pin the providers' "
         "keys in the policy"

@@ -9,6 +9,7 @@ from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.render.styles import SEVERITIES, VERDICTS, WAITING, Indicator
 from lockwarden.tui.render.text import measure_width
 
@@ -68,7 +69,7 @@ def _iter_summary_parts(provider: ProviderReview, sides: Sequence[BaseSide]) -> 
     other_parts += [f"{counts[verdict]} {verdict}" for verdict in (Verdict.UNCHECKED,) if counts.get(verdict)]
     if provider.audit is not None:
         other_parts += [
-            f"{result.source.id}: {result.outcome.label}"
+            f"{format_source_label(result.source.id)}: {result.outcome.label}"
             for result in provider.audit.source_answers
             if result.outcome in _NO_RESPONSE
         ]

@@ -17,7 +17,7 @@ from lockwarden.core.evidence.observations import (
     SignedBy,
 )
 from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.evidence.source_answers import Audit, OciChain, PackageFacts, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, OciChain, PackageFacts, SourceResult, format_source
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.text.rereleases import describe_rerelease
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
@@ -131,7 +131,7 @@ def _format_bool(value: bool) -> str:
 
 
 def _render_observation(observation: Observation, width: int) -> Iterator[Content]:
-    yield from render_field("source", observation.source, width)
+    yield from render_field("source", format_source(observation.source), width)
     if observation.platform is not None:
         yield from render_field("platform", str(observation.platform), width)
     match observation:
@@ -203,7 +203,7 @@ def _render_packages(audit: Audit, row: HashRow, width: int) -> Iterator[Content
 
 def _render_package(result: SourceResult, package: PackageFacts, width: int) -> Iterator[Content]:
     indicator = OUTCOMES[package.outcome]
-    yield from render_field("source", result.source.id, width)
+    yield from render_field("source", format_source(result.source.id), width)
     yield from render_field("platform", str(package.platform), width)
     text = (
         f"{indicator.glyph} {package.outcome.label}{f': {render_hint_text(package.detail)}' if package.detail else ''}"
@@ -286,10 +286,9 @@ def _render_provider(provider: ProviderReview, width: int, review_context: Revie
     yield from render_heading("Sources", width)
     yield from render_source_results(provider, width)
     for result in provider.audit.source_answers:
-        location = result.source.location if result.source.location != result.source.id else ""
-        yield from render_field(
-            result.source.kind.label, join_spaced(render_plain(result.source.id), render_link(location)), width
-        )
+        name = format_source(result.source.id, provider.address)
+        location = "" if result.source.is_origin or result.source.location == name else result.source.location
+        yield from render_field(result.source.kind.label, join_spaced(render_plain(name), render_link(location)), width)
     for key, status in iter_published_keys(provider.audit):
         yield from render_heading("Signing key", width)
         yield from _render_key(key, status, width)

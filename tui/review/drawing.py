@@ -25,6 +25,7 @@ from lockwarden.tui.render.reasons import (
     render_provider_explanation,
 )
 from lockwarden.tui.render.review import format_base_label, format_table_subtitle, render_banner
+from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.render.text import join_spaced, render_plain, shorten_start
 from lockwarden.tui.review.hash_table import HashTable, build_hash_lines
 from lockwarden.tui.review.provider_list import ProviderList, ProviderListing
@@ -80,7 +81,7 @@ class ReviewRenderer:
         title = self._screen.query_one("#title", AuditProgress)
         title.progress = session.progress
         title.base_label = format_base_label(session)
-        title.sources = tuple(ref.id for ref in list_sources(session.sources, [session.review]))
+        title.sources = tuple(format_source_label(ref.id) for ref in list_sources(session.sources, [session.review]))
         banner_content, line = render_banner(session), self._screen.query_one("#banner", Static)
         update_if_changed(line, banner_content)
         line.set_class(bool(banner_content) and session.placeholder is None, "-shown")

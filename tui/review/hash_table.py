@@ -17,12 +17,11 @@ from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.columns import PADDING, Column, ColumnName, choose_hash_columns
 from lockwarden.tui.render.styles import DASH, STYLES, ColorRole, describe_decision, describe_row_verdict
 from lockwarden.tui.render.text import escape_and_limit, shorten, shorten_hash
-from lockwarden.tui.state.filters import MOVES
 from lockwarden.tui.widgets.line_list import LineList
 
 _SHORT_HEADER: Final = "Signer"
 """Replaces "Signed by", the only header that can be wider than its column."""
-_MOVES: Final = {moved: label for label, moved in MOVES.items()}
+_CHANGE_SIGNS: Final = {Moved.ADDED: "+", Moved.REMOVED: "-"}
 _Cell = tuple[str, str]
 """A cell's unescaped text and its style."""
 _NO_VALUE: Final[_Cell] = (DASH, STYLES[ColorRole.MUTED])
@@ -165,8 +164,8 @@ def _build_cell(line: HashLine, column: Column) -> _Cell:
 
 def _build_change_cell(moved: Moved | None) -> _Cell:
     if moved is None:
-        return _NO_VALUE
-    return _MOVES[moved], STYLES[ColorRole.ACCENT if moved is Moved.ADDED else ColorRole.WARNING]
+        return "", ""  # The usual dash would look like a removal.
+    return _CHANGE_SIGNS[moved], STYLES[ColorRole.ACCENT if moved is Moved.ADDED else ColorRole.WARNING]
 
 
 def _build_platform_cell(line: HashLine, width: int) -> _Cell:

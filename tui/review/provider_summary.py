@@ -14,6 +14,7 @@ from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_key_trust
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.signing_keys import KeySeen, KeyState
+from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.render.styles import KEYS, STYLES, ColorRole, describe_source_result
 from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten
 from lockwarden.tui.state.progress import ProviderProgress
@@ -134,7 +135,8 @@ def _render_sources(provider: ProviderReview, audit: Audit, width: int) -> Conte
         indicator, label = describe_source_result(provider, source_result)
         parts.append(
             Content.assemble(
-                render_plain(f"{source_result.source.id} "), (f"{indicator.glyph} {label}".rstrip(), indicator.style)
+                render_plain(f"{format_source_label(source_result.source.id)} "),
+                (f"{indicator.glyph} {label}".rstrip(), indicator.style),
             )
         )
     hashed = {

@@ -82,7 +82,7 @@ REVIEW_BINDINGS: Final = [
     _bind_review("e", "edit", "Edit", WRITING, "Open the lock file in your editor at this line"),
     _bind_review("E", "export", "Export", WRITING, "Export the review and decisions as Markdown, JSON or HTML"),
     _bind_review("left,h", "pane_left", "Providers", NAVIGATION, "Move to the list of providers"),
-    _bind_review("right,l", "pane_right", "Hashes", NAVIGATION, "Move to the hashes, then to the reasons"),
+    _bind_review("right,l", "pane_right", "Hashes", NAVIGATION, "Move to the hash table, then to the evidence pane"),
     _bind_review("escape", "back", "Back", APP, "Cancel the running audit, or go back"),
     _bind_review("question_mark,f1", "help", "Help", APP, "Show keyboard shortcuts and the glossary", show=True),
     _bind_review("q", "leave", "Quit", APP, "Quit the review", show=True),
@@ -162,9 +162,11 @@ RESOLVING_BINDINGS: Final = [
     _bind_conflict("w", "write", "Write", "Preview and write the resolved lock file"),
     _bind_conflict("d", "diff", "Diff", "Show the diff of the resolution"),
     _bind_conflict(
-        "o", "take_all('ours')", "All ours", "Use our version of every provider that our side locks", name="take_ours"
+        "o", "take_all('ours')", "All ours", "Use our side's version of every provider that it locks", name="take_ours"
     ),
-    _bind_conflict("t", "take_all('theirs')", "All theirs", "Use their version of every provider", name="take_theirs"),
+    _bind_conflict(
+        "t", "take_all('theirs')", "All theirs", "Use their side's version of every provider", name="take_theirs"
+    ),
     _bind_conflict(
         "u", "take_all('higher')", "All higher", "Use the higher version of every provider", name="take_higher"
     ),

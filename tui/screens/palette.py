@@ -26,8 +26,8 @@ _Command = tuple[str, str, str, IgnoreReturnCallbackType]
 _FILTERS: Final = (
     *((f"Show only {verdict} hashes", f"verdict:{verdict}") for verdict in Verdict),
     ("Show only approved hashes", f"verdict:{APPROVED}"),
-    ("Show only added hashes", "change:in"),
-    ("Show only removed hashes", "change:out"),
+    ("Show only added hashes", "change:added"),
+    ("Show only removed hashes", "change:removed"),
 )
 
 

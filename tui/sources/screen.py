@@ -36,7 +36,7 @@ from lockwarden.tui.widgets.picker import Picker, VimList
 _SOURCE_EXAMPLES: Final = "direct, https://mirror/, oci://registry/{namespace}/{type} or a path"
 _RERUN: Final = Alternative("r", "Re-run audit")
 _DISCARD: Final = Alternative("y", "Discard")
-_AUTO_MODE_SUFFIX: Final = "plus others needed to check all locked hashes"
+_AUTO_MODE_SUFFIX: Final = "plus any platforms needed to check locked hashes"
 
 
 class SourcesScreen(BaseScreen):

@@ -1,6 +1,6 @@
 """Parse and apply the review filter.
 
-`verdict:new`, `platform:linux_amd64`, `key:3F24`, `change:in`, `problem:new-signer` and `is:waiting` each match one
+`verdict:new`, `platform:linux_amd64`, `key:3F24`, `change:added`, `problem:new-signer` and `is:waiting` each match one
 field. Any other term must occur in the hash, platform, provider or signer. Values of one field are alternatives, and
 different fields must all match. A leading `!` negates a term.
 """
@@ -23,12 +23,12 @@ FINDING: Final = "finding"
 APPROVED: Final = "approved"
 """A pseudo-verdict for approved findings, which do not match their actual verdict."""
 EXAMPLES: Final = "text, verdict:new, platform:linux_amd64, key:3F24"
-MORE_EXAMPLES: Final = "change:in, change:out, problem:new-signer, is:waiting, !verdict:confirmed"
+MORE_EXAMPLES: Final = "change:added, change:removed, problem:new-signer, is:waiting, !verdict:confirmed"
 _PROPERTIES: Final = {
     "verdict": "new",
     "platform": "linux_amd64",
     "key": "3F24",
-    "change": "in",
+    "change": "added",
     "problem": "new-signer",
     "is": "waiting",
 }
@@ -43,8 +43,8 @@ _STATES: Final = ("waiting",)
 _PROPERTY_PATTERN: Final = re.compile(r"[A-Za-z]{3,}:(?!//)")
 """Matches a likely field name. Hash schemes are shorter, and URLs continue with two slashes."""
 _MAX_SUGGESTIONS: Final = 8
-MOVES: Final = {"in": Moved.ADDED, "out": Moved.REMOVED}
-"""Labels for added and removed hashes in the filter and the table."""
+_CHANGES: Final = {"added": Moved.ADDED, "removed": Moved.REMOVED, "in": Moved.ADDED, "out": Moved.REMOVED}
+"""The values of `change:`. `in` and `out` are aliases."""
 _MAX_TERMS: Final = 32
 """Limits the work done on every keystroke."""
 
@@ -129,8 +129,8 @@ def _parse_terms(terms: Iterable[str]) -> Filter:
             valid = ", ".join((*Verdict, FINDING, APPROVED))
             problem = f"unknown verdict “{unknown}”; expected one of {valid}" if unknown else problem
         elif name.lower() == "change":
-            moves |= {MOVES[item] for item in values if item in MOVES}
-            problem = problem if set(values) <= set(MOVES) else "expected change:in or change:out"
+            moves |= {_CHANGES[item] for item in values if item in _CHANGES}
+            problem = problem if set(values) <= set(_CHANGES) else "expected change:added or change:removed"
         elif name.lower() == "is":
             waiting = waiting or "waiting" in values
             problem = problem if set(values) <= set(_STATES) else f"expected is:{', '.join(_STATES)}"

@@ -45,7 +45,10 @@ def query_docker_helper(
     if program is None:
         missing = "was not found on PATH"
         raise build_helper_error(
-            _PREFIX + name, missing, code=ProblemCode.HELPER_MISSING, hint="install it, or remove its configuration"
+            _PREFIX + name,
+            missing,
+            code=ProblemCode.HELPER_MISSING,
+            hint="install the credential helper, or remove it from the configuration",
         )
     stdin = f"https://{domain}".encode()
     output = run_helper(program, ("get",), environ=environ, directory=directory, stdin=stdin, limits=limits)

@@ -74,7 +74,7 @@ def classify_module_source(source: ModuleSource, version: str = "") -> SourceCla
     match source:
         case LocalSource():
             return SourceClassification(
-                kind="local", pinning=Pinning.LOCAL, reason="the module is part of the calling package"
+                kind="local", pinning=Pinning.LOCAL, reason="a local module is versioned together with its caller"
             )
         case RegistryModuleSource():
             pinning, reason = _classify_constraint(version)
@@ -171,7 +171,7 @@ def _classify_archive(source: RemoteSource) -> tuple[Pinning, str]:
             return Pinning.REFUSED, "`checksum` is only valid for archives"
         if source.getter in {Getter.S3, Getter.GCS}:
             return Pinning.FLOATING, "the contents of the bucket can change"
-        return Pinning.FLOATING, "the server can point to a different package at any time"
+        return Pinning.FLOATING, "the server can redirect to a different package at any time"
     if not checksum:
         return Pinning.FLOATING, "no `checksum` is set, so the archive can change"
     type_, colon, value = checksum.partition(":")

@@ -32,7 +32,7 @@ _UPGRADE_HINT: Final = Hint(
 )
 _RELOCKED_HINT: Final = Hint(
     "find out why the source changed, and review it with `lockwarden modules --diff`. To accept it, a "
-    "maintainer must merge despite this check",
+    "maintainer must override this failing check",
     Action.DIFF_MODULE,
 )
 
@@ -68,7 +68,7 @@ def _iter_findings(listed: ListedCall) -> Iterator[ModuleFinding]:
             code=ProblemCode.MODULE_UNKNOWN,
             severity=Severity.NOTE,
             message=f"values passed with `-var` or `-var-file` were not checked for {names}",
-            hint="use a local value if the module must be the same in every run",
+            hint="replace the variable with a local value so that every run installs the same module",
         )
     if listed.download_failure:
         yield ModuleFinding(
@@ -223,7 +223,7 @@ def build_relock_finding(change: LockChange, current_revision: str = "") -> Modu
         detail = ". The source still resolves to the old revision"
     else:
         detail = ""
-    qualifier = " (written differently in the base)" if change.is_respelled else ""
+    qualifier = " (spelled differently in the base revision)" if change.is_respelled else ""
     return ModuleFinding(
         code=ProblemCode.MODULE_RELOCKED,
         severity=Severity.NOTE if change.is_trusted else Severity.ERROR,

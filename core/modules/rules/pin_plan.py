@@ -4,6 +4,7 @@ from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.values import Action, Hint
+from lockwarden.core.values.source_redaction import redact_source
 
 NOTHING_TO_PIN = frozenset({Pinning.LOCAL, Pinning.IMMUTABLE})
 """These calls are already fully pinned."""
@@ -21,7 +22,7 @@ def find_pin_blocker(listed: ListedCall) -> str:
     """
     classification, resolution = listed.classification, listed.resolution
     if classification.pinning is Pinning.LOCAL:
-        return "the module is part of the calling package"
+        return "a local module is versioned together with its caller"
     if classification.pinning is Pinning.IMMUTABLE:
         return "the source is already pinned"
     if classification.pinning in {Pinning.UNKNOWN, Pinning.REFUSED}:
@@ -36,12 +37,16 @@ def find_pin_blocker(listed: ListedCall) -> str:
     if entry is not None and entry.revision and entry.revision != resolution.revision:
         return "the source has moved since it was locked. Review that change first"
     if not resolution.pinned and classification.kind == "registry":
-        return "a registry version is always mutable. Use the underlying Git or archive URL instead"
+        return "a registry module cannot be pinned to a commit or digest. Use the underlying Git or archive URL instead"
     if not resolution.pinned:
-        return "this source has no immutable form"
+        return "this source cannot be pinned to a commit or digest"
     if listed.call.span is None:
         return (
-            "edit the Terragrunt `source` by hand. `lockwarden modules --resolve` shows the pinned form"
+            Hint(
+                "edit the Terragrunt `source` by hand. `lockwarden modules --resolve` shows the pinned form",
+                Action.PIN_MANUALLY,
+                source=redact_source(resolution.pinned),
+            )
             if listed.call.is_terragrunt
             else "`source` is not a literal string"
         )

@@ -68,7 +68,7 @@ def describe_drift_variant(variant: DriftVariant) -> str:
 
 def describe_key_policy(usage: InventoryKey) -> str:
     if usage.trusted is False:
-        return "the policies pin other keys for these providers"
+        return "the policies pin different keys for the providers that this key signs"
     return describe_key_trust(usage.trusted) or "not pinned by any policy"
 
 

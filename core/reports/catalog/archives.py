@@ -64,7 +64,8 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ARCHIVE_JUNK_PREFIX: ProblemDescription(
         "data before the archive",
         "The file has extra data before the start of the zip archive.",
-        "Do not approve the package. Compare its checksum with the origin registry's to see if it was altered.",
+        "Do not approve the package. Compare the package's checksum with the one at the origin "
+        "registry to see if it was altered.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_LINE_FEED_IN_NAME: ProblemDescription(
@@ -109,7 +110,8 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ARCHIVE_SEVERAL_END_RECORDS: ProblemDescription(
         "multiple end records",
         "The archive has several end-of-central-directory records, so different tools may extract different contents.",
-        "Do not approve the package. Compare its checksum with the origin registry's to see if it was altered.",
+        "Do not approve the package. Compare the package's checksum with the one at the origin "
+        "registry to see if it was altered.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_SEVERAL_EXECUTABLES: ProblemDescription(
@@ -145,12 +147,12 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ARCHIVE_TRAILING_BYTES: ProblemDescription(
         "data after the archive",
         "The file has extra data after the end of the zip archive.",
-        "Compare its checksum with the origin registry's to see if data was appended.",
+        "Compare the package's checksum with the one at the origin registry to see if data was appended.",
     ),
     ProblemCode.ARCHIVE_UNLISTED_BYTES: ProblemDescription(
         "data between entries",
         "The archive contains data that does not belong to any entry.",
-        "Compare its checksum with the origin registry's, and ask the publisher what the data is.",
+        "Compare the package's checksum with the one at the origin registry, and ask the publisher what the data is.",
         severity_note="An error if it prevents computing the h1 hash.",
     ),
     ProblemCode.ARCHIVE_UNKNOWN_METHOD: ProblemDescription(

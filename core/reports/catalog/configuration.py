@@ -16,12 +16,13 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.PROVIDER_NOT_LOCKED: ProblemDescription(
         "provider not locked",
         "A required provider has no entry. `init -lockfile=readonly` fails, and plain `init` accepts any package.",
-        "Run `lockwarden fix`. If the entry is for the other client's registry, check `--client`.",
+        "Run `lockwarden fix`. If you switched between Terraform and OpenTofu, check `--client`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PROVIDER_NOT_REQUIRED: ProblemDescription(
         "unused entry",
-        "The configuration does not require a locked provider. Unless the state does, `init -lockfile=readonly` fails.",
+        "The configuration does not require a locked provider. Unless the state still needs the "
+        "provider, `init -lockfile=readonly` fails.",
         "Run `terraform init` or `tofu init` and commit the lock file.",
     ),
     ProblemCode.CONSTRAINTS_STALE: ProblemDescription(
@@ -43,8 +44,8 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.REMOVAL_ALLOWED: ProblemDescription(
         "removal allowed",
-        "An entry was removed and the requirements are incomplete. `--allow-removal` accepted the removal.",
-        "Drop the option once the change is merged.",
+        "`--allow-removal` accepted a provider's removal, although part of the configuration could not be read.",
+        "Remove `--allow-removal` once the change is merged.",
         severity=Severity.NOTE,
     ),
     ProblemCode.PLUGIN_CACHE_DAMAGED: ProblemDescription(

@@ -10,7 +10,7 @@ CREDENTIALS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ACCESS_REFUSED: ProblemDescription(
         "access denied",
         "A registry that needs no credentials denied the request.",
-        "Check whether a proxy or firewall is blocking it, or try from another network.",
+        "Check whether a proxy or firewall is blocking the registry, or try from another network.",
     ),
     ProblemCode.CREDENTIALS_REQUIRED: ProblemDescription(
         "credentials required",
@@ -20,7 +20,7 @@ CREDENTIALS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.CREDENTIALS_REJECTED: ProblemDescription(
         "credentials rejected",
         "The source rejected the credentials.",
-        "Check that they have not expired and that they grant read access.",
+        "Check that the credentials have not expired and that they grant read access.",
     ),
     ProblemCode.CREDENTIALS_UNUSABLE: ProblemDescription(
         "invalid credentials",

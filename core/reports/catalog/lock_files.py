@@ -89,7 +89,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.UNSUPPORTED_ARGUMENT: ProblemDescription(
         "unsupported argument",
         "The file has an argument that is not valid in a lock file.",
-        "Remove it. A `provider` block accepts `version`, `constraints` and `hashes`.",
+        "Remove the argument. A `provider` block accepts `version`, `constraints` and `hashes`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.UNSUPPORTED_BLOCK_TYPE: ProblemDescription(
@@ -113,13 +113,13 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.INVALID_EXPRESSION: ProblemDescription(
         "invalid expression",
         "An expression is not a valid lock file value.",
-        "Replace it with a literal value.",
+        "Replace the expression with a literal value.",
         severity=Severity.ERROR,
     ),
     ProblemCode.UNSUPPORTED_EXPRESSION: ProblemDescription(
         "computed expression",
         "A value is an expression that would have to be evaluated.",
-        "Replace it with a literal value.",
+        "Replace the expression with a literal value.",
         severity=Severity.ERROR,
     ),
     ProblemCode.VARIABLES_NOT_ALLOWED: ProblemDescription(
@@ -167,7 +167,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.UNTERMINATED_TEMPLATE: ProblemDescription(
         "unterminated template",
         "A template sequence in a string is never closed.",
-        "Replace it with a plain quoted string.",
+        "Replace the template with a plain quoted string.",
         severity=Severity.ERROR,
     ),
     ProblemCode.STRING_TOO_LONG: ProblemDescription(

@@ -104,23 +104,23 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.TWIN_FOLDERS: ProblemDescription(
         "duplicate provider directories",
         "Several directories match one provider because their names differ only in case or Unicode form.",
-        "Remove all but one, so that the same directory is always used.",
+        "Remove the duplicate directories, so that the same directory is always used.",
     ),
     ProblemCode.SEVERAL_COPIES: ProblemDescription(
         "duplicate packages",
         "The directory has several packages for one platform. Terraform and OpenTofu use only the first.",
-        "Remove all but one, since their contents may differ.",
+        "Remove the duplicate packages, since their contents may differ.",
     ),
     ProblemCode.ENTRIES_PASSED_OVER: ProblemDescription(
         "ignored entries",
         "Terraform and OpenTofu ignore some entries in the mirror directory.",
-        "If they should be used, rename them to match the filesystem mirror layout.",
+        "If `init` should use these entries, rename them to match the filesystem mirror layout.",
         severity=Severity.NOTE,
     ),
     ProblemCode.FOLDER_UNREADABLE: ProblemDescription(
         "unreadable directory",
         "The mirror directory cannot be read.",
-        "Check that it exists and that you have read permission.",
+        "Check that the directory exists and that you have read permission.",
     ),
     ProblemCode.FOLDER_TOO_LARGE: ProblemDescription(
         "directory too large",

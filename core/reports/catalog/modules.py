@@ -28,7 +28,7 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MODULE_UNKNOWN: ProblemDescription(
         "dynamic module source",
         "`source` or `version` is an expression that is only known at run time.",
-        "Use literal strings for both.",
+        "Use literal strings for `source` and `version`.",
     ),
     ProblemCode.MODULE_MISSING: ProblemDescription(
         "module directory missing",
@@ -61,7 +61,7 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MODULE_MOVED: ProblemDescription(
         "module moved",
         "The source no longer resolves to the locked revision, for example because a tag was moved.",
-        "Review it with `lockwarden modules --diff`. To accept it, remove its entry from "
+        "Review the module with `lockwarden modules --diff`. To accept it, remove its entry from "
         "`.lockwarden/modules.hcl` and run `lockwarden modules --lock`.",
         severity=Severity.ERROR,
     ),
@@ -69,7 +69,7 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "module upgrade",
         "A newer release matches the module's version constraint, and the locked release is unchanged. This is only a "
         "note if the change under review locks the new release.",
-        "Review it with `lockwarden modules --diff`. To accept it, remove its entry from "
+        "Review the module with `lockwarden modules --diff`. To accept it, remove its entry from "
         "`.lockwarden/modules.hcl`, update the module and run `lockwarden modules --lock`.",
         severity=Severity.ERROR,
     ),
@@ -88,7 +88,8 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MODULE_RELOCKED: ProblemDescription(
         "module relocked",
         "The change locks an unchanged source to a different revision or different files. This can hide a moved tag.",
-        "Review it with `lockwarden modules --diff`. To accept it, a maintainer must merge despite this check.",
+        "Review the module with `lockwarden modules --diff`. To accept it, a maintainer must "
+        "override this failing check.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_UNLOCKED: ProblemDescription(
@@ -136,7 +137,7 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MODULE_PACKAGE_REFUSED: ProblemDescription(
         "invalid module package",
         "The OCI manifest does not describe a module package that OpenTofu can install.",
-        "Ask the publisher to push it again in OpenTofu's module package format.",
+        "Ask the publisher to push the package again in OpenTofu's module package format.",
         severity=Severity.ERROR,
     ),
 }

@@ -61,7 +61,7 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.TLS_FAILURE: ProblemDescription(
         "TLS failed",
         "The TLS handshake failed.",
-        "Check that the server supports TLS 1.2 or later and that no firewall is blocking it.",
+        "Check that the server supports TLS 1.2 or later and that no firewall is blocking the connection.",
     ),
     ProblemCode.NOT_HTTP: ProblemDescription(
         "invalid HTTP response", "The host's response is not valid HTTP.", "Check the host and port."

@@ -15,12 +15,12 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.OCI_INDEX_REFUSED: ProblemDescription(
         "invalid OCI index",
         "OpenTofu would reject the image index that the tag points to.",
-        "Ask the publisher to push it again in OpenTofu's OCI format.",
+        "Ask the publisher to push the package again in OpenTofu's OCI format.",
     ),
     ProblemCode.OCI_PACKAGE_REFUSED: ProblemDescription(
         "invalid OCI package",
         "OpenTofu would reject the package listed in the image index.",
-        "Ask the publisher to push it again in OpenTofu's OCI format.",
+        "Ask the publisher to push the package again in OpenTofu's OCI format.",
     ),
     ProblemCode.OCI_FOREIGN_URLS: ProblemDescription(
         "external URLs in manifest",
@@ -40,7 +40,7 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.OCI_TAGS_ALIKE: ProblemDescription(
         "duplicate version tags",
         "Several tags match the version, and OpenTofu uses only one.",
-        "Remove all but one, since their contents may differ.",
+        "Remove the duplicate packages, since their contents may differ.",
         severity=Severity.NOTE,
     ),
     ProblemCode.OCI_TAG_UNRESOLVED: ProblemDescription(
@@ -51,13 +51,13 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.OCI_TAG_GONE: ProblemDescription(
         "tag deleted",
         "The tag was deleted during the audit.",
-        "Find out who deleted it, then run the check again.",
+        "Find out who deleted the tag, then run the check again.",
         severity=Severity.ERROR,
     ),
     ProblemCode.OCI_TAG_MOVED: ProblemDescription(
         "tag moved",
         "The tag was moved during the audit, so `init` would install content that was not checked.",
-        "Find out who moved it, then run the check again.",
+        "Find out who moved the tag, then run the check again.",
         severity=Severity.ERROR,
     ),
     ProblemCode.OCI_TAG_UNREAD: ProblemDescription(

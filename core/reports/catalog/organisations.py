@@ -10,19 +10,19 @@ ORGANISATIONS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.REPOSITORY_MISSING: ProblemDescription(
         "repository not found",
         "There is no Git repository at the given path. Lockwarden does not clone or fetch repositories.",
-        "Clone the repository there, or correct the path.",
+        "Correct the path, or clone the repository to that path.",
         severity=Severity.ERROR,
     ),
     ProblemCode.REPOSITORY_UNREADABLE: ProblemDescription(
         "unreadable repository",
         "Git does not recognise or trust the repository, or cannot read it.",
-        "Run `git status` in it to see the error. Clone it again if it is corrupt.",
+        "Run `git status` in the repository to see the error. Clone it again if it is corrupt.",
         severity=Severity.ERROR,
     ),
     ProblemCode.REPOSITORY_IS_A_LINK: ProblemDescription(
         "symlink skipped",
         "An entry in the clones directory is a symlink and was not followed.",
-        "To audit the target, pass its path directly.",
+        "To audit the symlink's target, pass its path directly.",
         severity=Severity.NOTE,
     ),
     ProblemCode.REPOSITORY_TOO_LARGE: ProblemDescription(

@@ -70,12 +70,12 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.PACKAGE_NOT_A_FILE: ProblemDescription(
         "package is not a file",
         "A path named like a package archive is not a regular file.",
-        "Replace it with the provider's zip archive.",
+        "Put the provider's zip archive at that path.",
     ),
     ProblemCode.PACKAGE_NOT_A_FOLDER: ProblemDescription(
         "package is not a directory",
         "A path named like an unpacked package is not a directory.",
-        "Replace it with the extracted provider package.",
+        "Put the extracted provider package at that path.",
     ),
     ProblemCode.PACKAGE_SPECIAL_FILE: ProblemDescription(
         "special file in package",
@@ -199,6 +199,6 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.WRONG_PLATFORM: ProblemDescription(
         "image platform mismatch",
         "The image's configuration declares a different platform.",
-        "Ask the publisher to push it under the correct platform.",
+        "Ask the publisher to push the image under the correct platform.",
     ),
 }

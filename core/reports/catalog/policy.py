@@ -98,8 +98,8 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PROPOSED_STANDARDS: ProblemDescription(
         "result with proposed policy",
-        "This previews the result under the policy and approvals that the change proposes.",
-        "No action is needed. They apply once the change is merged.",
+        "Shows what the result would be if the change's edits to the policy and approvals were already merged.",
+        "No action is needed. The new policy and approvals apply once the change is merged.",
         severity=Severity.NOTE,
     ),
     ProblemCode.APPROVALS_CHANGED: ProblemDescription(
@@ -117,7 +117,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.APPROVALS_SIGNATURE_BAD: ProblemDescription(
         "bad approvals signature",
         "The approvals file does not match its signature.",
-        "Find out who changed it, then sign it again with `lockwarden approve-sign`.",
+        "Find out who changed the approvals file, then sign it again with `lockwarden approve-sign`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.APPROVALS_SIGNATURE_UNUSABLE: ProblemDescription(
@@ -158,7 +158,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.APPROVALS_NOT_SIGNED: ProblemDescription(
         "approvals not signed",
         "The policy requires signed approvals, so unsigned ones were ignored.",
-        "Sign them with `lockwarden approve-sign`.",
+        "Sign the approvals with `lockwarden approve-sign`.",
     ),
     ProblemCode.ALLOWED_SIGNERS_VOID: ProblemDescription(
         "invalid allowed signers line",
@@ -176,7 +176,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.LOCK_FILE_UNREADABLE: ProblemDescription(
         "unreadable lock file",
         "The lock file could not be read, so it was not checked.",
-        "Check that it exists and that you have read permission.",
+        "Check that the directory exists and that you have read permission.",
         severity=Severity.ERROR,
     ),
     ProblemCode.FIX_REFUSED: ProblemDescription(

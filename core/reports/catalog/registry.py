@@ -84,24 +84,24 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.REPORTED_HASHES_CONTRADICT_SUMS: ProblemDescription(
         "registry hashes differ from SHA256SUMS",
         "The hashes reported by the registry do not match SHA256SUMS. One list is stale or has been altered.",
-        "Compare both with the publisher's original release.",
+        "Compare both hash lists with the publisher's original release.",
         severity=Severity.ERROR,
     ),
     ProblemCode.REPORTED_HASHES_UNREADABLE: ProblemDescription(
         "invalid registry hashes",
         "Some hashes reported by the registry cannot be parsed and were ignored.",
-        "Ask the registry operator to correct them.",
+        "Ask the registry operator to correct the malformed hashes.",
     ),
     ProblemCode.REGISTRY_WARNING: ProblemDescription(
         "registry warning",
         "The registry returned a warning about this provider.",
-        "Read the message, which comes from the registry.",
+        "Check whether the registry's warning affects your configuration.",
         severity=Severity.NOTE,
     ),
     ProblemCode.VERSIONS_INVALID: ProblemDescription(
         "invalid version list",
         "The registry's version list is invalid, so `init` cannot install the provider.",
-        "Ask the registry operator to correct the list.",
+        "Ask the registry operator to correct the version list.",
     ),
     ProblemCode.VERSION_WITHDRAWN: ProblemDescription(
         "version not listed",
@@ -159,7 +159,7 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SUMS_RELEASE_SPELLED_OTHERWISE: ProblemDescription(
         "non-standard release name",
-        "SHA256SUMS spells the release name differently.",
+        "The file names in SHA256SUMS use a non-standard spelling of the provider name or version.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),

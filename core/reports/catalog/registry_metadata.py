@@ -16,7 +16,7 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.METADATA_FORM: ProblemDescription(
         "non-standard metadata format",
         "The file's formatting, key names or key order differ from the registry's canonical output.",
-        "Find out which tool wrote it, and reformat it in a separate commit.",
+        "Find out which tool wrote the file, and reformat it in a separate commit.",
         severity_note="An error for duplicate or wrongly capitalised keys, which are ambiguous.",
     ),
     ProblemCode.METADATA_RULE: ProblemDescription(
@@ -40,7 +40,7 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.METADATA_HASH: ProblemDescription(
         "invalid hash or size",
         "`shasum`, `h1` or `size` is malformed, or only one of `h1` and `size` is set.",
-        "Recompute the values from the package.",
+        "Download the package and recompute its `shasum`, `h1` and `size`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_EMPTY: ProblemDescription(
@@ -62,7 +62,7 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.METADATA_ORDER: ProblemDescription(
         "unsorted metadata",
-        "Versions or targets are not in the registry's standard order.",
+        "Versions or platforms are not sorted as the registry sorts them.",
         "Find out which tool wrote the file, and restore the order.",
     ),
     ProblemCode.METADATA_RELEASE: ProblemDescription(
@@ -78,13 +78,13 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.METADATA_CONTRADICTION: ProblemDescription(
         "conflicting metadata",
         "The same URL has two checksums, or the same checksum has two h1 hashes or sizes.",
-        "Recompute the values from the package and correct the wrong entry.",
+        "Recompute the package's hashes and size, then correct the wrong entry.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_LISTED: ProblemDescription(
         "blacklisted or failed version",
         "A published version is also listed in `versions_blacklist.json` or `versions_errors`.",
-        "Find out why it is listed. The blacklist does not remove versions that are already published.",
+        "Find out why the version is listed. The blacklist does not remove versions that are already published.",
         severity_note="A note if it is only in `versions_errors`.",
     ),
     ProblemCode.METADATA_KEY: ProblemDescription(
@@ -97,7 +97,7 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.METADATA_SAMPLE_DIFFERS: ProblemDescription(
         "sample mismatch",
         "A sampled package was downloaded again and does not match its metadata.",
-        "Find the run that wrote the value, and recompute everything from that run.",
+        "Find the backfill run that wrote the wrong value, and recompute all of its results.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_SAMPLE_OPEN: ProblemDescription(
@@ -108,7 +108,7 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.METADATA_SAMPLED: ProblemDescription(
         "sample result",
         "This reports how many sampled packages matched their metadata, with an upper bound on the error rate.",
-        "Use a larger sample for a tighter bound.",
+        "Increase `--sample` for a more precise estimate of the error rate.",
         severity=Severity.NOTE,
     ),
 }

@@ -30,7 +30,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.INCOMPLETE: ProblemDescription(
         "incomplete check",
         "A source or package was skipped or unavailable, so verification is incomplete.",
-        "Run the check again when it is available.",
+        "Run the check again when the source or package is available.",
     ),
     ProblemCode.APPROVED: ProblemDescription(
         "approved hash",
@@ -41,7 +41,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MORE_RESULTS: ProblemDescription(
         "results omitted",
         "Some results were omitted because the report reached its size limit.",
-        "Use `--format json` to see them.",
+        "Use `--format json` to see all results.",
         severity=Severity.ERROR,
         severity_note="Takes the highest severity among the omitted results.",
     ),
@@ -127,7 +127,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ENTRY_REMOVED: ProblemDescription(
         "required provider unlocked",
         "A lock file or entry was removed, but the configuration still requires the provider. `init` will "
-        "lock whatever it downloads.",
+        "lock any package it downloads.",
         "Restore the entry, or remove the provider from the configuration too.",
         severity=Severity.ERROR,
     ),
@@ -152,8 +152,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.LOCK_FILE_CLIENT_CHANGED: ProblemDescription(
         "lock file header changed",
-        "The header comment switched between Terraform and OpenTofu. The rules for the base revision's "
-        "header apply unless you override them.",
+        "The header comment switched between Terraform and OpenTofu. The file is still checked for the "
+        "tool named in the base revision, unless you pass `--client`.",
         "If you are migrating, also run the check with `--client` set to the new tool.",
     ),
     ProblemCode.LOCK_FILE_DISPLACED: ProblemDescription(
@@ -191,7 +191,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.OTHER_BYTES: ProblemDescription(
         "package mismatch",
         "A mirror serves a different package than the origin registry for the same version and platform.",
-        "Ask the mirror operator why it differs before approving its hash.",
+        "Ask the mirror operator why the package differs before approving its hash.",
         severity=Severity.ERROR,
         severity_note="A warning if the policy trusts the mirror or an approval names this exact package.",
     ),
@@ -204,7 +204,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MIRROR_LISTS_OTHER: ProblemDescription(
         "trusted mirror lists different hashes",
         "A trusted mirror lists hashes that the origin registry does not have.",
-        "Check that platform's package with `--platform`, and ask the mirror operator why it differs.",
+        "Check that platform's package with `--platform`, and ask the mirror operator why the package differs.",
     ),
     ProblemCode.NOT_AT_ORIGIN: ProblemDescription(
         "release not at the origin",

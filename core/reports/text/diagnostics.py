@@ -24,8 +24,8 @@ from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_EXAMPLES: Final = 3
 _ROOT_MESSAGES: Final = {
-    ProblemCode.REQUIREMENTS_INCOMPLETE: "some provider requirements of {} roots were not checked",
-    ProblemCode.LOCK_FILE_MISSING: "{} roots have no committed lock file",
+    ProblemCode.REQUIREMENTS_INCOMPLETE: "some provider requirements of {} root modules were not checked",
+    ProblemCode.LOCK_FILE_MISSING: "{} root modules have no committed lock file",
 }
 """Findings that are reported once per run, even if their reasons differ."""
 _HASH_MESSAGES: Final = {

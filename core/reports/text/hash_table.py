@@ -48,7 +48,7 @@ def _format_outcome(result: SourceResult, address: ProviderAddress) -> str:
     detail = f": {result.detail}" if result.detail else ""
     packages = ", ".join(f"{package.platform} {package.outcome.label}" for package in result.packages)
     source = result.source
-    name = f"{format_source(source.id, address)} ({'origin registry' if source.is_origin else source.kind.label})"
+    name = f"{format_source(source.id, address)} ({source.kind.label})"
     return f"{name} {result.outcome.label}{detail}{f'; {packages}' if packages else ''}"
 
 

@@ -18,7 +18,7 @@ ABSENCE_CODES: Final = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.REQUIRE
 """Codes for a removed entry that may still be required."""
 BLOCKING_REMOVAL_CODES: Final = ABSENCE_CODES | {ProblemCode.LOCK_FILE_DISPLACED, ProblemCode.LOCK_FILE_NOT_LOOKED_AT}
 """Codes that can affect the exit code."""
-_NO_CONFIGURATION: Final = "the lock file's directory has no configuration, now or at the base"
+_NO_CONFIGURATION: Final = "the lock file's directory has no configuration in this change or in the base revision"
 _MAX_LISTED_PROVIDERS: Final = 12
 
 

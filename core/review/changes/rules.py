@@ -144,7 +144,7 @@ def _check_swapped_hashes(change: EntryChange, context: ChangeContext) -> Iterat
 
 def _build_swap_hint(scheme: str, command: str, *, is_repair: bool, is_restored: bool) -> str:
     if is_repair:
-        return "removing the old hashes fixes the entry. Check the verdicts of the new ones"
+        return "this change looks like a repair. Check that the added hashes are confirmed"
     if is_restored and scheme == H1:
         return Hint(
             f"regenerating a lock file on another platform can cause this. To keep both, {command}",

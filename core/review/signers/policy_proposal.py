@@ -138,7 +138,7 @@ def _render_caveats(entries: Iterable[EntrySigners]) -> Iterator[str]:
         if entry.no_pin_reason
     )
     partly_signed = dict.fromkeys(
-        f"Some locked hashes of {entry.entry.address} {entry.entry.version} are not covered by its signature"
+        f"Some locked hashes of {entry.entry.address} {entry.entry.version} are not in the signed checksums"
         for entry in entries
         if not entry.no_pin_reason and not entry.covered
     )

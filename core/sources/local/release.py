@@ -170,7 +170,10 @@ def find_layout_problems(
                 ProblemCode.TWIN_FOLDERS,
                 Severity.WARNING,
                 f"{source.id} has {len(provider.folders)} directories for the same provider: {names}",
-                "keep only one. The names differ only in case or Unicode normalisation, so `init` may use either",
+                (
+                    "keep only one directory. The names differ only in case or Unicode normalisation, "
+                    "so `init` may use either"
+                ),
             )
         )
     packages = provider.select_version(version)

@@ -20,7 +20,7 @@ PROVIDERS_SERVICE: Final = "providers.v1"
 DISCOVERY_PATH: Final = "/.well-known/terraform.json"
 _INTERCEPTED_HINT: Final = (
     "this host is a public registry, so a proxy, firewall or DNS override may be intercepting the request. "
-    "Open it in a browser, or try another network"
+    "Open the registry in a browser, or try another network"
 )
 
 

@@ -310,7 +310,7 @@ class FetchedRelease(Struct, kw_only=True):
                 cause=self._identify_unusable(platform),
             )
         if isinstance(response, PackageResponse) and (other := response.other_release or response.other_file):
-            detail = f"the registry returned a file of {other[:80]}"
+            detail = f"the registry returned a file that belongs to {other[:80]}"
             return PackageFacts(
                 platform=platform, outcome=Outcome.NO_ANSWER, detail=detail, cause=self._identify_unusable(platform)
             )

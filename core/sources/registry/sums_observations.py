@@ -112,7 +112,7 @@ def report_omitted_signers(lists: Sequence[SignedSums], *, source: str) -> Itera
                 severity=Severity.WARNING,
                 message=f"{checksums.document.name} has too many signing keys to record for every hash ({omitted} "
                 f"omitted). The limit is {MAX_SIGNED_LINES} combinations of line and key",
-                hint="contact the registry's administrator. The file's signature details still show every key",
+                hint="ask the registry's administrator why this release has so many signing keys",
                 source=source,
             )
 

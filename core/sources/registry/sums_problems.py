@@ -58,7 +58,7 @@ def _check_conflicts(checksums: SignedSums, conflicts: frozenset[str]) -> Iterat
                 f"the registry lists conflicting checksums for {_truncate(name)} ({checksums.document.name}, "
                 f"{_format_lines(lines)}), so none is accepted"
             ),
-            "ask the registry's administrator which is correct. `init` uses the first",
+            "ask the registry's administrator which checksum is correct. `init` uses the first",
         )
     if len(names) > _MAX_EXAMPLES:
         yield (
@@ -105,14 +105,17 @@ def _check_release(checksums: SignedSums) -> Iterator[_ProblemFields]:
                 f"{name} for {checksums.release} also lists packages of other providers "
                 f"or versions: {_format_names(packages)}"
             ),
-            "ask the publisher why they are listed. `init` records these hashes, but Lockwarden does not accept them",
+            (
+                "ask the publisher why these files are listed. `init` records these hashes, but "
+                "Lockwarden does not accept them"
+            ),
         )
     if others := _select_names(checksums, FileKind.FOREIGN):
         yield (
             ProblemCode.SUMS_FOREIGN_FILES,
             Severity.WARNING,
             f"{name} for {checksums.release} also lists files of other providers or versions: {_format_names(others)}",
-            "ask the publisher why they are listed. `init` also records these hashes",
+            "ask the publisher why these files are listed. `init` also records these hashes",
         )
 
 

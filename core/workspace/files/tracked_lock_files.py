@@ -18,6 +18,7 @@ from lockwarden.core.lockfile.names import is_lock_file_name
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.system.lock_file_search import FoundLockFile, LinkedDirectory, UnreadableDirectory, walk_lock_files
 from lockwarden.core.values.errors import GitError, LockFileError, LockwardenError
+from lockwarden.core.values.hints import Action, Hint
 
 _IGNORE_TIMEOUT: Final = 10.0
 """Crafted ignore patterns can make `git check-ignore` hang."""
@@ -201,7 +202,10 @@ class _Search:
         location = f"in {self._top} or its subdirectories"
         if ignored and any(plural == _IGNORED for _, plural in self._counts):
             message = f"Git ignores every lock file {location}"
-            hint = "pass the path of a lock file without `--recursive`, or track it with `git add --force`"
+            hint: str = Hint(
+                "pass the path of a lock file without `--recursive`, or track it with `git add --force`",
+                Action.TRACK_LOCK_FILE,
+            )
         else:
             message = f"no {'tracked ' if ignored else ''}lock file found {location}"
             hint = "run `terraform init` or `tofu init` to create one"

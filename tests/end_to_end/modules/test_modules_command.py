@@ -35,7 +35,7 @@ def test_it_lists_every_call_and_objects_to_none_that_is_known(lockwarden: Lockw
         ".: 3 module calls; 1 immutable; 1 floating; 1 local",
         "  · main.tf:2  a  local",
         "      ./local",
-        "      the module is part of the calling package",
+        "      a local module is versioned together with its caller",
         "  ✓ main.tf:5  b  immutable, git",
         f"      github.com/acme/vpc?ref={COMMIT}",
         "      pinned to a full commit ID",

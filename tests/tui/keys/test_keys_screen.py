@@ -171,7 +171,7 @@ def test_where_no_source_answered_nothing_is_told_as_the_word_of_a_client() -> N
     async def scenario(d: Driver) -> None:
         d.review_screen.go_to(NULL.address)
         await d.handled()
-        assert "direct ? unavailable" in d.text
+        assert "origin ? unavailable" in d.text
         assert "unauthenticated" not in d.text
         await d.press("i")
         assert "init would report" not in d.text

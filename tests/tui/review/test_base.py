@@ -90,8 +90,8 @@ async def each_hash_tells_whether_it_came_or_went_with_the_change(d: Driver) -> 
     assert d.row.hash == NOBODYS
     moved = {row.hash: row.moved for row in d.provider.rows if row.moved}
     assert moved == {NOBODYS: Moved.ADDED, GAUGE.h1("linux_amd64"): Moved.REMOVED}
-    assert NOBODYS.text[:8] in next(line for line in d.lines if "unexplained  in " in line)
-    assert GAUGE.h1("linux_amd64").text[:8] in next(line for line in d.lines if " out " in line)
+    assert NOBODYS.text[:8] in next(line for line in d.lines if "unexplained  +  " in line)
+    assert GAUGE.h1("linux_amd64").text[:8] in next(line for line in d.lines if "  -   " in line)
     assert "added in this change" in d.text
     await d.press("j", "enter")
     assert "not in the lock file, removed in this change" in d.text
@@ -114,7 +114,7 @@ def test_an_alarmed_provider_is_never_accepted_in_bulk_and_says_why() -> None:
         await d.press("g", "x", "G", "space", "space")
         decided = {made for key, made in d.review.decisions.current.items() if key.address == str(KILN.address)}
         assert decided == {Decision.UNDECIDED}
-        assert "undecided: 7 hashes; “keep” skipped: findings must be kept individually" in d.text
+        assert "undecided: 7 hashes; “keep” skipped: keep flagged hashes one at a time" in d.text
 
     drive(change_app(), scenario, size=(80, 24))
 
@@ -231,10 +231,10 @@ def test_at_no_size_a_verdict_or_the_loudest_count_is_cut() -> None:
             await d.pilot.resize_terminal(width, height)
             await d.settle()
             assert "against origin/main" in d.lines[0] or width < 69
-            rows = [line for line in d.lines if " in  " in line]
+            rows = [line for line in d.lines if " +   " in line]
             assert len(rows) >= 4
             assert "2.2.0 → 2.3.0" in d.text
-            assert all("✗ unexplained  in " in line for line in rows)
+            assert all("✗ unexplained  +  " in line for line in rows)
             answer = "\n".join(d.lines[1:3])
             assert "✗ 1 signing key changed" in answer
             assert "…" not in answer.replace(" …", "")

@@ -151,7 +151,7 @@ def test_unlisted_platform_is_unknown() -> None:
             Outcome.NOT_ASKED,
             CoverageOutcome.NOT_ASKED,
             "the source was not queried: 503",
-            "check again with this source",
+            "run the check again with this source included",
         ),
     ],
 )

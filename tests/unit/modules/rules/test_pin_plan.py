@@ -45,7 +45,7 @@ def test_what_nobody_accepted_as_something_else_is_pinned(held: LockComparison |
         ({"resolution": None}, "not been resolved"),
         ({"resolution": Unresolved(reason="it hangs", hint="")}, "it hangs"),
         ({"lock_comparison": accepted("a" * 40)}, "has moved"),
-        ({"resolution": replace(TODAY, pinned="")}, "no immutable form"),
+        ({"resolution": replace(TODAY, pinned="")}, "cannot be pinned"),
         (
             {"resolution": replace(TODAY, pinned=""), "classification": replace(CALL.classification, kind="registry")},
             "registry version",

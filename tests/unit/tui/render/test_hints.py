@@ -99,6 +99,8 @@ def find_cli_terms(node: ast.AST, allowed: frozenset[str] = frozenset()) -> Iter
     """Yield the options and commands that occur outside of docstrings and `Hint` calls."""
     if is_hint(node) or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)):
         return
+    if isinstance(node, ast.Constant) and str(node.value).startswith("# "):  # a comment in a generated file
+        return
     if isinstance(node, ast.keyword) and node.arg == "hint":
         allowed = frozenset()
     if isinstance(node, ast.Constant) and isinstance(node.value, str):

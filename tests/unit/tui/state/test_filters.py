@@ -118,8 +118,8 @@ def test_changes_and_problems_narrow_by_what_the_change_did_and_by_what_objects_
     changed = held()
     gauge, kiln, signal = (changed.get_provider(release.address) for release in (GAUGE, KILN, SIGNAL))
 
-    assert shown("change:in", gauge) == [NOBODYS.text]
-    assert shown("change:out", gauge) == [GAUGE.h1("linux_amd64").text]
+    assert shown("change:added", gauge) == shown("change:in", gauge) == [NOBODYS.text]
+    assert shown("change:removed", gauge) == shown("change:out", gauge) == [GAUGE.h1("linux_amd64").text]
     assert len(shown("change:in,out", gauge)) == 2
     assert len(shown("problem:key-changed", kiln)) == len(kiln.rows)
     assert shown("problem:key-changed", signal) == []
@@ -129,7 +129,7 @@ def test_changes_and_problems_narrow_by_what_the_change_did_and_by_what_objects_
 
 
 @pytest.mark.parametrize(
-    ("text", "problem"), [("change:sideways", "change:in or change:out"), ("problem:", "problem: needs a value")]
+    ("text", "problem"), [("change:sideways", "change:added or change:removed"), ("problem:", "problem: needs a value")]
 )
 def test_a_property_that_means_nothing_says_so(text: str, problem: str) -> None:
     assert problem in parse_filter(text).problem
