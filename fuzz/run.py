@@ -1,7 +1,7 @@
-"""Fuzzes one reader, guided by the branches that an input reaches: run.py TARGET [libFuzzer's options].
+"""Run coverage-guided fuzzing on one parser: run.py TARGET [LIBFUZZER_OPTION...]
 
-Runs in an environment of its own with atheris (`make fuzz`). An input that breaks a promise, or that takes longer than
-SECONDS, is written to build/fuzz/TARGET/crash-… or timeout-… and ends the run.
+Needs atheris, which `make fuzz` installs in a separate environment. An input that violates an invariant or times out
+ends the run and is saved as build/fuzz/TARGET/crash-* or timeout-*.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from typing import Final
 import atheris
 
 ROOT: Final = Path(__file__).resolve().parents[1]
-SECONDS: Final = 10
-"""For one input of at most LONGEST bytes, on a machine that does other things, too."""
-LONGEST: Final = 4096
+TIMEOUT_SECONDS: Final = 10
+"""Time limit per input, with headroom for a busy machine."""
+MAX_INPUT_BYTES: Final = 4096
 
 sys.path.insert(0, str(ROOT / "tests"))
 with atheris.instrument_imports(include=["lockwarden"]):
@@ -24,17 +24,22 @@ with atheris.instrument_imports(include=["lockwarden"]):
 
 
 def main() -> None:
-    """Fuzz until libFuzzer's options say that it is enough. What was found new is kept for the next run."""
+    """Fuzz until a libFuzzer limit is reached. New corpus entries are saved for the next run."""
     name, options = sys.argv[1], sys.argv[2:]
     folder = ROOT / "build" / "fuzz" / name
-    found, kept = folder / "found", folder / "kept"
-    shutil.rmtree(kept, ignore_errors=True)
-    for path in (found, kept):
+    corpus_dir, seed_dir = folder / "found", folder / "kept"
+    shutil.rmtree(seed_dir, ignore_errors=True)
+    for path in (corpus_dir, seed_dir):
         path.mkdir(parents=True, exist_ok=True)
     for file, content in kept_inputs()[name].items():
-        (kept / file).write_bytes(content)
-    given = [f"-artifact_prefix={folder}/", f"-max_len={LONGEST}", f"-timeout={SECONDS}", "-print_final_stats=1"]
-    atheris.Setup([sys.argv[0], *given, *options, str(found), str(kept)], TARGETS[name])
+        (seed_dir / file).write_bytes(content)
+    defaults = [
+        f"-artifact_prefix={folder}/",
+        f"-max_len={MAX_INPUT_BYTES}",
+        f"-timeout={TIMEOUT_SECONDS}",
+        "-print_final_stats=1",
+    ]
+    atheris.Setup([sys.argv[0], *defaults, *options, str(corpus_dir), str(seed_dir)], TARGETS[name])
     atheris.Fuzz()
 
 

@@ -1,6 +1,6 @@
-"""Modules for the screenshots: a configuration beside the demo's lock file, one of whose modules has moved.
+"""Screenshot fixture: a configuration in which one module's tag has moved.
 
-The packages lie in an OCI registry that is a value, as the demo's servers are.
+The packages are served by an in-memory OCI registry.
 """
 
 from __future__ import annotations
@@ -49,21 +49,21 @@ module "dashboards" {{
 """
 
 
-def _zipped(files: Mapping[str, bytes]) -> bytes:
-    packed = io.BytesIO()
-    with zipfile.ZipFile(packed, "w") as archive:
+def _build_zip(files: Mapping[str, bytes]) -> bytes:
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
         for name, content in files.items():
             archive.writestr(zipfile.ZipInfo(name), content)
-    return packed.getvalue()
+    return buffer.getvalue()
 
 
-def _digest(body: bytes) -> str:
+def _compute_digest(body: bytes) -> str:
     return f"sha256:{hashlib.sha256(body).hexdigest()}"
 
 
-def _package(repository: str, files: Mapping[str, bytes], *tags: str) -> tuple[str, dict[str, Response]]:
-    """The digest of a package's manifest, and what the registry answers."""
-    layer, empty = _zipped(files), b"{}"
+def _publish_package(repository: str, files: Mapping[str, bytes], *tags: str) -> tuple[str, dict[str, Response]]:
+    """Return a package's manifest digest and the registry responses that serve it."""
+    layer, empty = _build_zip(files), b"{}"
     manifest = json.dumps(
         {
             "schemaVersion": 2,
@@ -71,24 +71,24 @@ def _package(repository: str, files: Mapping[str, bytes], *tags: str) -> tuple[s
             "artifactType": "application/vnd.opentofu.modulepkg",
             "config": {
                 "mediaType": "application/vnd.oci.empty.v1+json",
-                "digest": _digest(empty),
+                "digest": _compute_digest(empty),
                 "size": len(empty),
             },
-            "layers": [{"mediaType": "archive/zip", "digest": _digest(layer), "size": len(layer)}],
+            "layers": [{"mediaType": "archive/zip", "digest": _compute_digest(layer), "size": len(layer)}],
         }
     ).encode()
-    digest = _digest(manifest)
-    answer = Response(headers=(("Content-Type", _MANIFEST), ("Docker-Content-Digest", digest)), body=manifest)
-    below = f"/v2/{repository}"
-    answers = {f"{below}/manifests/{each}": answer for each in (digest, *tags)}
-    return digest, answers | {f"{below}/blobs/{_digest(layer)}": Response.from_bytes(layer)}
+    digest = _compute_digest(manifest)
+    response = Response(headers=(("Content-Type", _MANIFEST), ("Docker-Content-Digest", digest)), body=manifest)
+    prefix = f"/v2/{repository}"
+    responses = {f"{prefix}/manifests/{reference}": response for reference in (digest, *tags)}
+    return digest, responses | {f"{prefix}/blobs/{_compute_digest(layer)}": Response.from_bytes(layer)}
 
 
 def moved_modules(folder: Path) -> Site:
-    """Write a configuration and its module lock into a folder; what the registry answers."""
-    accepted, before = _package("modules/network", _NETWORK)
-    _, after = _package("modules/network", _MOVED, "1.2.0")
-    cluster, others = _package("modules/cluster", {"blue/main.tf": b"# blue\n"}, "2.0.1")
+    """Write a configuration and its module lock. Return the registry's responses."""
+    accepted, before = _publish_package("modules/network", _NETWORK)
+    _, after = _publish_package("modules/network", _MOVED, "1.2.0")
+    cluster, others = _publish_package("modules/cluster", {"blue/main.tf": b"# blue\n"}, "2.0.1")
     (folder / "names").mkdir()
     (folder / "names" / "main.tf").touch()
     (folder / "main.tf").write_text(_MAIN, encoding="utf-8")

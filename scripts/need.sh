@@ -1,6 +1,6 @@
 #!/bin/sh
-# Makes sure that commands are there: need.sh COMMAND=DEBIAN_PACKAGE ...
-# Installs what is missing where it may (root on a Debian system), else says in one message what to install.
+# Ensure that commands are installed: need.sh COMMAND=DEBIAN_PACKAGE ...
+# As root on Debian, install the missing packages. Otherwise, list them and fail.
 set -eu
 missing=""
 for pair in "$@"; do

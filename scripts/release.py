@@ -1,11 +1,9 @@
-"""Makes the files of a release from what git has of a commit: release.py FOLDER [COMMIT [HOME]]
+"""Build a release from a Git commit: release.py DIRECTORY [COMMIT [REPOSITORY_URL]]
 
-They are the source archive, the wheel that is made from it, and SHA256SUMS with their digests and that of
-build/sbom.json where it is. The same commit gives the same bytes on every machine: times are the commit's, owners are
-nobody, and nothing that lies about in the working tree gets in.
+Writes the source archive, a wheel built from it, a copy of build/sbom.json if present, and SHA256SUMS. The archive and
+wheel are reproducible: timestamps come from the commit, owners are cleared, and uncommitted files are ignored.
 
-HOME is the address of the repository, where the README that goes with the package leads to the files of the commit:
-whoever reads it elsewhere has them not beside it.
+With REPOSITORY_URL, relative links in the packaged README point to that commit, so they work outside the repository.
 """
 
 from __future__ import annotations
@@ -27,78 +25,80 @@ ROOT: Final = Path(__file__).parents[1]
 _UMASK: Final = 0o022
 
 
-def main(folder: Path, commit: str = "HEAD", home: str = "") -> None:
-    """Write the files into the folder, which is made anew."""
+def main(folder: Path, commit: str = "HEAD", repository_url: str = "") -> None:
+    """Delete and recreate `folder`, then write the release files to it."""
     os.umask(_UMASK)
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
-    time = int(_git("show", "--no-patch", "--format=%ct", f"{commit}^{{commit}}").strip())
-    with tempfile.TemporaryDirectory() as place_:
-        place = Path(place_)
-        tree = _unpacked(_git("archive", "--format=tar", f"{commit}^{{commit}}"), place / "tree")
-        if home:
-            name = _git("rev-parse", f"{commit}^{{commit}}").decode("ascii").strip()
-            (tree / "README.md").write_text(led_home((tree / "README.md").read_text("utf-8"), home, name), "utf-8")
-        (made,) = _build("--sdist", tree, place / "made", time)
-        archive = packed_alike(made, folder / made.name, time)
-        with tarfile.open(archive) as packed:
-            packed.extractall(place / "sources", filter="data")
-        (sources,) = (place / "sources").iterdir()
-        (wheel,) = _build("--wheel", sources, place / "wheel", time)
+    timestamp = int(_run_git("show", "--no-patch", "--format=%ct", f"{commit}^{{commit}}").strip())
+    with tempfile.TemporaryDirectory() as temporary:
+        work_dir = Path(temporary)
+        tree = _extract(_run_git("archive", "--format=tar", f"{commit}^{{commit}}"), work_dir / "tree")
+        if repository_url:
+            name = _run_git("rev-parse", f"{commit}^{{commit}}").decode("ascii").strip()
+            (tree / "README.md").write_text(
+                make_links_absolute((tree / "README.md").read_text("utf-8"), repository_url, name), "utf-8"
+            )
+        (sdist,) = _build("--sdist", tree, work_dir / "made", timestamp)
+        archive = repack_reproducibly(sdist, folder / sdist.name, timestamp)
+        with tarfile.open(archive) as tar:
+            tar.extractall(work_dir / "sources", filter="data")
+        (sources,) = (work_dir / "sources").iterdir()
+        (wheel,) = _build("--wheel", sources, work_dir / "wheel", timestamp)
         shutil.copyfile(wheel, folder / wheel.name)
     if (ROOT / "build" / "sbom.json").exists():
         shutil.copyfile(ROOT / "build" / "sbom.json", folder / "sbom.json")
     (folder / "SHA256SUMS").write_text(digests(folder), encoding="ascii")
 
 
-def led_home(text: str, home: str, commit: str) -> str:
-    """A page with every link to a file of the repository, and every picture, as the address of that file there."""
-    base = home.rstrip("/")
-    pictures = re.sub(r"(!\[[^\]]*\]\()(?![a-z]+:|#)([^)]*)\)", rf"\g<1>{base}/raw/{commit}/\g<2>)", text)
-    return re.sub(r"(\]\()(?![a-z]+:|#)([^)]*)\)", rf"\g<1>{base}/blob/{commit}/\g<2>)", pictures)
+def make_links_absolute(text: str, repository_url: str, commit: str) -> str:
+    """Rewrite relative links and images as URLs of the files at `commit`."""
+    base = repository_url.rstrip("/")
+    with_image_urls = re.sub(r"(!\[[^\]]*\]\()(?![a-z]+:|#)([^)]*)\)", rf"\g<1>{base}/raw/{commit}/\g<2>)", text)
+    return re.sub(r"(\]\()(?![a-z]+:|#)([^)]*)\)", rf"\g<1>{base}/blob/{commit}/\g<2>)", with_image_urls)
 
 
 def digests(folder: Path) -> str:
-    """The digest and the name of each file of a folder, as sha256sum writes them."""
+    """List the directory's checksums in sha256sum format."""
     files = sorted(path for path in folder.iterdir() if path.name not in {"SHA256SUMS", "SHA256SUMS.sig"})
     return "".join(f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.name}\n" for path in files)
 
 
-def _git(*words: str) -> bytes:
-    return subprocess.run(["git", "-C", str(ROOT), *words], check=True, capture_output=True).stdout  # noqa: S607
+def _run_git(*args: str) -> bytes:
+    return subprocess.run(["git", "-C", str(ROOT), *args], check=True, capture_output=True).stdout  # noqa: S607
 
 
-def _unpacked(archive: bytes, folder: Path) -> Path:
-    with tarfile.open(fileobj=io.BytesIO(archive)) as packed:
-        packed.extractall(folder, filter="data")
+def _extract(archive: bytes, folder: Path) -> Path:
+    with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
+        tar.extractall(folder, filter="data")
     return folder
 
 
-def _build(kind: str, sources: Path, folder: Path, time: int) -> list[Path]:
-    words = (kind, "--no-isolation", "--skip-dependency-check", "--outdir", str(folder), str(sources))
+def _build(kind: str, sources: Path, folder: Path, timestamp: int) -> list[Path]:
+    args = (kind, "--no-isolation", "--skip-dependency-check", "--outdir", str(folder), str(sources))
     subprocess.run(
-        [sys.executable, "-I", "-m", "build", *words],
+        [sys.executable, "-I", "-m", "build", *args],
         check=True,
         stdout=subprocess.DEVNULL,
         cwd=folder.parent,
-        env={**os.environ, "SOURCE_DATE_EPOCH": str(time)},
+        env={**os.environ, "SOURCE_DATE_EPOCH": str(timestamp)},
     )
     return list(folder.iterdir())
 
 
-def packed_alike(archive: Path, target: Path, time: int) -> Path:
-    """Pack an archive again with its files in order and nothing in it that differs from machine to machine."""
-    # The order is another one, and each step back in what is compressed would begin again at its start.
+def repack_reproducibly(archive: Path, target: Path, timestamp: int) -> Path:
+    """Repack an archive with sorted members and no machine-specific metadata."""
+    # Decompress first: members are read out of order, and each backward seek in gzip restarts from the beginning.
     plain = io.BytesIO(gzip.decompress(archive.read_bytes()))
     with tarfile.open(fileobj=plain) as old, target.open("wb") as raw:
         members = sorted((info for info in old if info.isfile()), key=lambda info: info.name)
         with (
-            gzip.GzipFile(filename="", fileobj=raw, mode="wb", mtime=time) as compressed,
+            gzip.GzipFile(filename="", fileobj=raw, mode="wb", mtime=timestamp) as compressed,
             tarfile.open(fileobj=compressed, mode="w", format=tarfile.PAX_FORMAT) as new,
         ):
             for info in members:
                 member = tarfile.TarInfo(info.name)
-                member.size, member.mtime = info.size, time
+                member.size, member.mtime = info.size, timestamp
                 member.mode = 0o755 if info.mode & 0o100 else 0o644
                 new.addfile(member, old.extractfile(info))
     return target

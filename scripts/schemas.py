@@ -1,9 +1,7 @@
-"""Makes the schemas of the JSON reports, docs/*.schema.json, from the structs that the reports are made of.
+"""Generate docs/*.schema.json from the JSON report structs: schemas.py DIRECTORY
 
-schemas.py FOLDER   write them there
-
-A struct is an object whose description is its docstring; that of a member is the string below the field. An object may
-have further members: new ones come without a new version.
+Class and field docstrings become descriptions. Objects allow additional properties, because fields may be added
+without a new schema version.
 """
 
 from __future__ import annotations
@@ -55,68 +53,71 @@ _WIDTH: Final = 120
 
 
 def schemas() -> dict[str, str]:
-    """The text of each schema by the name of its file."""
-    return {name: f"{_text(_document(root))}\n" for name, root in ROOTS.items()}
+    """Return the text of each schema, keyed by file name."""
+    return {name: f"{_format_json(_build_document(root))}\n" for name, root in ROOTS.items()}
 
 
 def main(folder: Path) -> None:
-    """Write them into a folder."""
+    """Write the schemas to `folder`."""
     for name, text in schemas().items():
         (folder / name).write_text(text, encoding="utf-8", newline="\n")
 
 
-def _document(root: type[Struct]) -> Schema:
+def _build_document(root: type[Struct]) -> Schema:
     objects: dict[str, type[Struct]] = {}
-    schema = _object(root, objects)
+    schema = _build_object(root, objects)
     definitions: Schema = {}
-    while waiting := sorted(set(objects) - set(definitions)):
-        for name in waiting:
-            definitions[name] = _object(objects[name], objects)
+    while pending := sorted(set(objects) - set(definitions)):
+        for name in pending:
+            definitions[name] = _build_object(objects[name], objects)
     title = schema["properties"]["schema"]["const"]
     return {"$schema": _DIALECT, "title": title} | schema | {"$defs": dict(sorted(definitions.items()))}
 
 
-def _object(struct: type[Struct], objects: dict[str, type[Struct]]) -> Schema:
-    """One struct. What it refers to is put among `objects`, by name."""
-    found: Any = types.type_info(struct)
-    told = dict(_member_descriptions(struct))
-    members = {field.encode_name: _schema(field.type, objects) | told.get(field.name, {}) for field in found.fields}
-    if found.tag_field is not None:
-        members = {found.tag_field: {"const": found.tag}} | members
-    optional = {field.encode_name for field in found.fields if not field.required and field.default is NODEFAULT}
+def _build_object(struct: type[Struct], objects: dict[str, type[Struct]]) -> Schema:
+    """Build a struct's schema, and add the structs that it references to `objects`."""
+    type_info: Any = types.type_info(struct)
+    descriptions = dict(_iter_field_descriptions(struct))
+    members = {
+        field.encode_name: _build_schema(field.type, objects) | descriptions.get(field.name, {})
+        for field in type_info.fields
+    }
+    if type_info.tag_field is not None:
+        members = {type_info.tag_field: {"const": type_info.tag}} | members
+    optional = {field.encode_name for field in type_info.fields if not field.required and field.default is NODEFAULT}
     return {
         "type": "object",
-        "description": _one_line(struct.__doc__ or ""),
+        "description": _collapse_whitespace(struct.__doc__ or ""),
         "required": [name for name in members if name not in optional],
         "properties": members,
     }
 
 
-def _schema(found: types.Type, objects: dict[str, type[Struct]]) -> Schema:
-    match found:
+def _build_schema(type_info: types.Type, objects: dict[str, type[Struct]]) -> Schema:
+    match type_info:
         case types.Metadata():
-            return _schema(found.type, objects) | (found.extra_json_schema or {})
+            return _build_schema(type_info.type, objects) | (type_info.extra_json_schema or {})
         case types.StructType():
-            name = re.sub(r"(?<=[a-z])(?=[A-Z])", "_", found.cls.__name__.removesuffix("Json")).lower()
-            if objects.setdefault(name, found.cls) is not found.cls:
-                raise ValueError(f"two structs would be called {name}")
+            name = re.sub(r"(?<=[a-z])(?=[A-Z])", "_", type_info.cls.__name__.removesuffix("Json")).lower()
+            if objects.setdefault(name, type_info.cls) is not type_info.cls:
+                raise ValueError(f"duplicate schema definition name: {name}")
             return {"$ref": f"#/$defs/{name}"}
         case types.EnumType():
-            return {"enum": [enum.value for enum in found.cls]}
+            return {"enum": [enum.value for enum in type_info.cls]}
         case types.LiteralType(values=(value,)):
             return {"const": value}
         case types.ListType():
-            return {"type": "array", "items": _schema(found.item_type, objects)}
+            return {"type": "array", "items": _build_schema(type_info.item_type, objects)}
         case types.UnionType():
-            return _union([_schema(each, objects) for each in found.types])
+            return _build_union([_build_schema(member, objects) for member in type_info.types])
         case types.StrType(pattern=str() as pattern):
             return {"type": "string", "pattern": pattern}
         case _:
-            return {"type": _SIMPLE[type(found)]}
+            return {"type": _SIMPLE[type(type_info)]}
 
 
-def _union(parts: list[Schema]) -> Schema:
-    """One of several types: a list of names where that says it, `null` among the values of an enumeration, else all."""
+def _build_union(parts: list[Schema]) -> Schema:
+    """Build a union as a list of types or a nullable enum if possible, otherwise as `oneOf`."""
     merged: Schema = {}
     for part in parts:
         merged |= part
@@ -128,35 +129,38 @@ def _union(parts: list[Schema]) -> Schema:
     return {"oneOf": parts}
 
 
-def _member_descriptions(struct: type[Struct]) -> Iterator[tuple[str, Schema]]:
-    """The strings below the fields of a struct and of what it extends."""
-    for each in struct.__mro__:
-        if not issubclass(each, Struct) or each is Struct:
+def _iter_field_descriptions(struct: type[Struct]) -> Iterator[tuple[str, Schema]]:
+    """Yield the field docstrings of a struct and its base classes."""
+    for base in struct.__mro__:
+        if not issubclass(base, Struct) or base is Struct:
             continue
-        found: Any = ast.parse(textwrap.dedent(inspect.getsource(each))).body[0]
-        for field, below in pairwise(found.body):
-            match field, below:
+        class_node: Any = ast.parse(textwrap.dedent(inspect.getsource(base))).body[0]
+        for field, next_node in pairwise(class_node.body):
+            match field, next_node:
                 case ast.AnnAssign(target=ast.Name(id=name)), ast.Expr(value=ast.Constant(value=str(text))):
-                    yield name, {"description": _one_line(text)}
+                    yield name, {"description": _collapse_whitespace(text)}
 
 
-def _one_line(text: str) -> str:
+def _collapse_whitespace(text: str) -> str:
     return " ".join(text.split())
 
 
-def _text(value: Any, indent: str = "", lead: int = 0) -> str:
-    """JSON with as much on a line as there is room for; `lead` characters stand before it, and a comma may follow."""
+def _format_json(value: Any, indent: str = "", column: int = 0) -> str:
+    """Format JSON on one line if it fits after `column` characters with a trailing comma. Otherwise, wrap it."""
     line = json.dumps(value, ensure_ascii=False)
-    if not isinstance(value, dict | list) or lead + len(line) < _WIDTH:
+    if not isinstance(value, dict | list) or column + len(line) < _WIDTH:
         return line
     inner = f"{indent}  "
     if isinstance(value, list):
-        parts = [f"{inner}{_text(each, inner, len(inner))}" for each in value]
+        parts = [f"{inner}{_format_json(member, inner, len(inner))}" for member in value]
     else:
         names = [f"{inner}{json.dumps(name)}: " for name in value]
-        parts = [f"{name}{_text(each, inner, len(name))}" for name, each in zip(names, value.values(), strict=True)]
-    opened, closed = "[]" if isinstance(value, list) else "{}"
-    return "\n".join([opened, ",\n".join(parts), f"{indent}{closed}"])
+        parts = [
+            f"{name}{_format_json(member, inner, len(name))}"
+            for name, member in zip(names, value.values(), strict=True)
+        ]
+    opening, closing = "[]" if isinstance(value, list) else "{}"
+    return "\n".join([opening, ",\n".join(parts), f"{indent}{closing}"])
 
 
 if __name__ == "__main__":

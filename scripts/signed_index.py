@@ -1,6 +1,6 @@
-"""A signed index for the screenshots: an OCI registry that is a value, a release in it, and two keys that sign it.
+"""Screenshot fixture: a release in an in-memory OCI registry, signed by two keys.
 
-One of the keys is in the policy; the other is a stranger's. Both are fixed, so that the picture stays what it is.
+The policy trusts only one of the keys. Both are fixed so that the screenshot is reproducible.
 """
 
 from __future__ import annotations
@@ -31,8 +31,8 @@ _SIMPLE: Final = "application/vnd.dev.cosign.simplesigning.v1+json"
 _BUNDLE: Final = "application/vnd.dev.sigstore.bundle.v0.3+json"
 _IN_TOTO: Final = "application/vnd.in-toto+json"
 _EMPTY: Final = "application/vnd.oci.empty.v1+json"
-_OWN: Final = ec.derive_private_key(20_261_129, ec.SECP256R1())
-_STRANGER: Final = ec.derive_private_key(20_261_130, ec.SECP256R1())
+_TRUSTED_KEY: Final = ec.derive_private_key(20_261_129, ec.SECP256R1())
+_UNTRUSTED_KEY: Final = ec.derive_private_key(20_261_130, ec.SECP256R1())
 _LOCK: Final = """\
 # This file is maintained automatically by "tofu init".
 # Manual edits may be lost in future updates.
@@ -57,7 +57,7 @@ signing_key "{fingerprint}" {{
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SignedIndex:
-    """A lock file beside its policy, and the registry."""
+    """A lock file with a policy in the same directory, and the registry that serves its provider."""
 
     lock_file: Path
     world: World
@@ -65,50 +65,50 @@ class SignedIndex:
 
 class _Registry:
     def __init__(self) -> None:
-        self.answers: dict[str, Response] = {}
+        self.responses: dict[str, Response] = {}
 
     def blob(self, body: bytes, media_type: str) -> dict[str, Any]:
-        digest = _digest(body)
-        self.answers[f"{_REPOSITORY}/blobs/{digest}"] = Response.from_bytes(body)
+        digest = _compute_digest(body)
+        self.responses[f"{_REPOSITORY}/blobs/{digest}"] = Response.from_bytes(body)
         return {"mediaType": media_type, "digest": digest, "size": len(body)}
 
     def manifest(self, document: Mapping[str, Any], media_type: str, *tags: str) -> dict[str, Any]:
         body = json.dumps({"schemaVersion": 2, "mediaType": media_type, **document}).encode()
-        digest = _digest(body)
-        named = (("Content-Type", media_type), ("Docker-Content-Digest", digest))
+        digest = _compute_digest(body)
+        headers = (("Content-Type", media_type), ("Docker-Content-Digest", digest))
         for reference in (digest, *tags):
-            self.answers[f"{_REPOSITORY}/manifests/{reference}"] = Response(headers=named, body=body)
+            self.responses[f"{_REPOSITORY}/manifests/{reference}"] = Response(headers=headers, body=body)
         return {"mediaType": media_type, "digest": digest, "size": len(body)}
 
 
 def signed_index(folder: Path, packages: Mapping[str, DemoPackage]) -> SignedIndex:
-    """Write a lock file, the policy and its key into a folder; `packages` are those of the release, by platform."""
+    """Write a lock file, a policy and its public key. `packages` is keyed by platform."""
     registry = _Registry()
     empty = registry.blob(b"{}", _EMPTY)
     entries = []
     for platform, package in packages.items():
         layer = registry.blob(package.archive, "archive/zip")
-        described = registry.manifest({"artifactType": _TARGET, "config": empty, "layers": [layer]}, _MANIFEST)
-        named = dict(zip(("os", "architecture"), platform.split("_"), strict=True))
-        entries.append({**described, "artifactType": _TARGET, "platform": named})
+        descriptor = registry.manifest({"artifactType": _TARGET, "config": empty, "layers": [layer]}, _MANIFEST)
+        target = dict(zip(("os", "architecture"), platform.split("_"), strict=True))
+        entries.append({**descriptor, "artifactType": _TARGET, "platform": target})
     provider = {"artifactType": "application/vnd.opentofu.provider", "manifests": entries}
     index = registry.manifest(provider, _INDEX, _VERSION)
-    _sign_in_the_old_layout(registry, index["digest"])
-    _sign_in_the_new_layout(registry, index, empty)
-    registry.answers[f"{_REPOSITORY}/tags/list"] = Response.from_json({"tags": [_VERSION]})
+    _add_legacy_signature(registry, index["digest"])
+    _add_signature_bundle(registry, index, empty)
+    registry.responses[f"{_REPOSITORY}/tags/list"] = Response.from_json({"tags": [_VERSION]})
     linux = packages["linux_amd64"]
     folder.mkdir(parents=True)
     lock_file = folder / ".terraform.lock.hcl"
     lock_file.write_text(_LOCK.format(h1=linux.h1, zh=linux.zh), encoding="utf-8")
-    pem = _OWN.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
+    pem = _TRUSTED_KEY.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
     (folder / "acme.pub").write_bytes(pem)
-    policy = _POLICY.format(fingerprint=_digest(_spki(_OWN)))
+    policy = _POLICY.format(fingerprint=_compute_digest(_encode_spki(_TRUSTED_KEY)))
     (folder / ".lockwarden.hcl").write_text(policy, encoding="utf-8")
-    return SignedIndex(lock_file=lock_file, world=World.from_sites([(HOST, registry.answers)]))
+    return SignedIndex(lock_file=lock_file, world=World.from_sites([(HOST, registry.responses)]))
 
 
-def _sign_in_the_old_layout(registry: _Registry, digest: str) -> None:
-    said = {
+def _add_legacy_signature(registry: _Registry, digest: str) -> None:
+    claims = {
         "critical": {
             "identity": {"docker-reference": f"{HOST}/providers/acme/widget"},
             "image": {"docker-manifest-digest": digest},
@@ -116,15 +116,15 @@ def _sign_in_the_old_layout(registry: _Registry, digest: str) -> None:
         },
         "optional": {"build": "4711"},
     }
-    payload = json.dumps(said).encode()
+    payload = json.dumps(claims).encode()
     layer = registry.blob(payload, _SIMPLE)
-    signature = {"dev.cosignproject.cosign/signature": _signed(_OWN, payload)}
+    signature = {"dev.cosignproject.cosign/signature": _sign(_TRUSTED_KEY, payload)}
     image = {"config": registry.blob(b"{}", "application/vnd.oci.image.config.v1+json")}
     image["layers"] = [{**layer, "annotations": signature}]  # type: ignore[assignment]
     registry.manifest(image, _MANIFEST, f"{digest.replace(':', '-')}.sig")
 
 
-def _sign_in_the_new_layout(registry: _Registry, index: dict[str, Any], empty: dict[str, Any]) -> None:
+def _add_signature_bundle(registry: _Registry, index: dict[str, Any], empty: dict[str, Any]) -> None:
     statement = json.dumps(
         {
             "_type": "https://in-toto.io/Statement/v1",
@@ -133,14 +133,14 @@ def _sign_in_the_new_layout(registry: _Registry, index: dict[str, Any], empty: d
             "predicate": {},
         }
     ).encode()
-    over = b"DSSEv1 %d %s %d %s" % (len(_IN_TOTO), _IN_TOTO.encode(), len(statement), statement)
+    signed_bytes = b"DSSEv1 %d %s %d %s" % (len(_IN_TOTO), _IN_TOTO.encode(), len(statement), statement)
     bundle = {
         "mediaType": _BUNDLE,
-        "verificationMaterial": {"publicKey": {"hint": _b64(hashlib.sha256(_spki(_STRANGER)).digest())}},
+        "verificationMaterial": {"publicKey": {"hint": _b64(hashlib.sha256(_encode_spki(_UNTRUSTED_KEY)).digest())}},
         "dsseEnvelope": {
             "payload": _b64(statement),
             "payloadType": _IN_TOTO,
-            "signatures": [{"sig": _signed(_STRANGER, over)}],
+            "signatures": [{"sig": _sign(_UNTRUSTED_KEY, signed_bytes)}],
         },
     }
     layer = registry.blob(json.dumps(bundle).encode(), _BUNDLE)
@@ -149,15 +149,15 @@ def _sign_in_the_new_layout(registry: _Registry, index: dict[str, Any], empty: d
     registry.manifest({"manifests": [referrer]}, _INDEX, index["digest"].replace(":", "-"))
 
 
-def _signed(key: ec.EllipticCurvePrivateKey, data: bytes) -> str:
+def _sign(key: ec.EllipticCurvePrivateKey, data: bytes) -> str:
     return _b64(key.sign(data, ec.ECDSA(hashes.SHA256())))
 
 
-def _spki(key: ec.EllipticCurvePrivateKey) -> bytes:
+def _encode_spki(key: ec.EllipticCurvePrivateKey) -> bytes:
     return key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 
 
-def _digest(body: bytes) -> str:
+def _compute_digest(body: bytes) -> str:
     return f"sha256:{hashlib.sha256(body).hexdigest()}"
 
 

@@ -1,7 +1,6 @@
-"""Lays out the pages of the documentation for the site: python scripts/site_pages.py build/site-pages
+"""Collect the pages of the documentation site: python scripts/site_pages.py build/site-pages
 
-The texts lie where a reader of the repository looks for them, in its root and in docs/, and lead to each other there.
-On the site all are in one folder, and what is no page of it is text.
+Pages from the repository root and docs/ are copied to one directory, and their links are rewritten to match.
 """
 
 from __future__ import annotations
@@ -13,23 +12,23 @@ from pathlib import Path
 from typing import Final
 
 ROOT: Final = Path(__file__).parents[1]
-AT_THE_ROOT: Final = {
+ROOT_PAGES: Final = {
     "README.md": "index.md",
     "CHANGELOG.md": "changelog.md",
     "CONTRIBUTING.md": "contributing.md",
     "SECURITY.md": "security.md",
 }
-"""Pages that lie beside docs/, by what they are called on the site."""
+"""Maps each page in the repository root to its name on the site."""
 _COPIED: Final = frozenset({".md", ".json", ".svg", ".png", ".html"})
 _LINK: Final = re.compile(r"(?P<begin>\]\()(?P<to>[^)#\s]*)(?P<rest>#[^)]*)?\)")
 
 
-def lay_out(folder: Path) -> None:
-    """Make the folder anew with every page, picture and schema."""
+def collect_pages(folder: Path) -> None:
+    """Delete and recreate `folder` with all pages, images and schemas."""
     shutil.rmtree(folder, ignore_errors=True)
     shutil.copytree(ROOT / "screenshots", folder / "screenshots")
-    for name, called in AT_THE_ROOT.items():
-        _write(folder / called, (ROOT / name).read_text(encoding="utf-8"), at_root=True)
+    for name, site_name in ROOT_PAGES.items():
+        _write(folder / site_name, (ROOT / name).read_text(encoding="utf-8"), at_root=True)
     for path in sorted((ROOT / "docs").iterdir()):
         if path.suffix == ".md":
             _write(folder / path.name, path.read_text(encoding="utf-8"), at_root=False)
@@ -37,30 +36,30 @@ def lay_out(folder: Path) -> None:
             shutil.copyfile(path, folder / path.name)
 
 
-def on_the_site(text: str, *, at_root: bool) -> str:
-    """A page with its links as they have to be on the site; those that lead to the sources are words."""
+def rewrite_links(text: str, *, at_root: bool) -> str:
+    """Rewrite a page's links for the site."""
 
-    def led(link: re.Match[str]) -> str:
-        return f"{link['begin']}{_target(link['to'], at_root=at_root)}{link['rest'] or ''})"
+    def rewrite_link(link: re.Match[str]) -> str:
+        return f"{link['begin']}{_map_target(link['to'], at_root=at_root)}{link['rest'] or ''})"
 
-    return _without_sources(_LINK.sub(led, text))
-
-
-def _target(to: str, *, at_root: bool) -> str:
-    if not to or "://" in to:
-        return to
-    path = to if at_root else to.removeprefix("../") if to.startswith("../") else f"docs/{to}"
-    return AT_THE_ROOT.get(path, path.removeprefix("docs/"))
+    return _remove_source_links(_LINK.sub(rewrite_link, text))
 
 
-def _without_sources(text: str) -> str:
-    """A link to what is neither a page nor a picture, such as a folder of the sources, is its text alone."""
+def _map_target(target: str, *, at_root: bool) -> str:
+    if not target or "://" in target:
+        return target
+    path = target if at_root else target.removeprefix("../") if target.startswith("../") else f"docs/{target}"
+    return ROOT_PAGES.get(path, path.removeprefix("docs/"))
+
+
+def _remove_source_links(text: str) -> str:
+    """Replace links to source files with their text, because the site does not include those files."""
     return re.sub(r"\[([^\]]*)\]\((?!#|[a-z]+://)(?:fuzz|tests|benchmarks|scripts|core|tui|cli)/[^)]*\)", r"\1", text)
 
 
 def _write(path: Path, text: str, *, at_root: bool) -> None:
-    path.write_text(on_the_site(text, at_root=at_root), encoding="utf-8")
+    path.write_text(rewrite_links(text, at_root=at_root), encoding="utf-8")
 
 
 if __name__ == "__main__":
-    lay_out(Path(sys.argv[1]))
+    collect_pages(Path(sys.argv[1]))

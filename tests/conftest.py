@@ -1,4 +1,4 @@
-"""Fixtures for all tests: a clean environment, a certificate authority, keys, the demo world, its HTTPS server."""
+"""Shared fixtures: a clean environment, a certificate authority, keys, and the demo world with its HTTPS server."""
 
 from __future__ import annotations
 
@@ -26,40 +26,40 @@ from lockwarden.cli.shared.process_tuning import block_unneeded_imports
 from lockwarden.demo.builder import RECORD, DemoWorld, build_demo
 from lockwarden.demo.keys import KeyMaker
 
-_UNWANTED = ("TF_", "TOFU_", "OPENTOFU_", "LOCKWARDEN_", "SSL_CERT_", "GNUPG", "XDG_")
-_UNWANTED_NAMES = frozenset({"NO_COLOR", "FORCE_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "COLORFGBG", "COLUMNS", "LINES"})
+_UNSET_PREFIXES = ("TF_", "TOFU_", "OPENTOFU_", "LOCKWARDEN_", "SSL_CERT_", "GNUPG", "XDG_")
+_UNSET_NAMES = frozenset({"NO_COLOR", "FORCE_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "COLORFGBG", "COLUMNS", "LINES"})
 
-# How long something takes says nothing on a busy machine.
-_TIMELESS = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])
-# The common run says the same of the same tree every time; what is new is looked for in thorough ones.
-settings.register_profile("quick", _TIMELESS, max_examples=30, derandomize=True, database=None)
-settings.register_profile("thorough", _TIMELESS, max_examples=3_000)
+# Timing is unreliable on a busy machine.
+_NO_DEADLINE = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])
+# The default run is deterministic. Only thorough runs try new examples.
+settings.register_profile("quick", _NO_DEADLINE, max_examples=30, derandomize=True, database=None)
+settings.register_profile("thorough", _NO_DEADLINE, max_examples=3_000)
 settings.load_profile("thorough" if THOROUGH else "quick")
 
 
-_ALLOCATIONS = (50_000, 20, 20)
-"""After so many the collector looks for garbage; with Python's own numbers that is a sixth of the time of all tests."""
-_HUNG = None if THOROUGH else 600
-"""Seconds after which a test waits for something that will not come; the longest takes some seconds."""
+_GC_THRESHOLDS = (50_000, 20, 20)
+"""With Python's default thresholds, garbage collection takes a sixth of the suite's time."""
+_TIMEOUT_SECONDS = None if THOROUGH else 600
+"""A test that runs this long is considered hung. The slowest tests take seconds."""
 _STDERR: list[int] = []
-_LONGEST_VALUE = 60
-_LONGEST_ID = 500
+_MAX_VALUE_LENGTH = 60
+_MAX_ID_LENGTH = 500
 
 
 def pytest_configure() -> None:
-    """Have one folder for what is unpacked, made before there are workers, who share it; and be quick."""
+    """Create the shared test data directory before the workers start, and tune the process for speed."""
     begin_session()
-    _STDERR.append(os.dup(2))  # while tests run, pytest keeps what comes there
-    gc.set_threshold(*_ALLOCATIONS)
-    gc.disable()  # until the tests are collected, of which nothing goes
+    _STDERR.append(os.dup(2))  # pytest captures stderr while tests run
+    gc.set_threshold(*_GC_THRESHOLDS)
+    gc.disable()  # objects created during test collection stay alive
     block_unneeded_imports()
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol() -> Generator[None, object, object]:
-    """End a worker whose test hangs, with what it was doing; the others go on, and the test has failed."""
-    if _HUNG:
-        faulthandler.dump_traceback_later(_HUNG, exit=True, file=_STDERR[0])
+    """If a test hangs, print its traceback and exit the worker. The test fails and other workers continue."""
+    if _TIMEOUT_SECONDS:
+        faulthandler.dump_traceback_later(_TIMEOUT_SECONDS, exit=True, file=_STDERR[0])
     try:
         return (yield)
     finally:
@@ -67,35 +67,35 @@ def pytest_runtest_protocol() -> Generator[None, object, object]:
 
 
 def pytest_make_parametrize_id(val: object) -> str | None:
-    """Name a long text by its beginning and its length. Values that then have the same name get a number by pytest."""
-    if isinstance(val, str | bytes) and len(ascii(val)) > _LONGEST_VALUE:
-        start = ascii(val[:_LONGEST_VALUE]).lstrip("b").strip("'\"")
-        return f"{start[:_LONGEST_VALUE]}... ({len(val)})"
+    """Shorten a long parameter to its prefix and length. Pytest numbers any duplicate IDs."""
+    if isinstance(val, str | bytes) and len(ascii(val)) > _MAX_VALUE_LENGTH:
+        start = ascii(val[:_MAX_VALUE_LENGTH]).lstrip("b").strip("'\"")
+        return f"{start[:_MAX_VALUE_LENGTH]}... ({len(val)})"
     return None
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Leave what is thorough to thorough runs, and refuse names that no report could show."""
+    """Deselect thorough tests in a default run, and reject test IDs that are too long for reports."""
     if not THOROUGH:
-        left_out = [item for item in items if item.get_closest_marker("thorough")]
+        deselected = [item for item in items if item.get_closest_marker("thorough")]
         items[:] = [item for item in items if not item.get_closest_marker("thorough")]
-        config.hook.pytest_deselected(items=left_out)
+        config.hook.pytest_deselected(items=deselected)
         # Snapshots of the deselected cases would otherwise fail the run as unused.
         config.option.warn_unused_snapshots = True
-    # A long value that is no text needs an id of its own.
-    if long := next((item.nodeid for item in items if len(item.nodeid) > _LONGEST_ID), None):
-        raise pytest.UsageError(f"the id of a test has {len(long)} characters, give it one: {long[:200]}")
+    # Long parameters other than strings and bytes need an explicit ID.
+    if long_id := next((item.nodeid for item in items if len(item.nodeid) > _MAX_ID_LENGTH), None):
+        raise pytest.UsageError(f"test ID is too long ({len(long_id)} characters), set an explicit ID: {long_id[:200]}")
 
 
 def pytest_collection_finish() -> None:
-    """Spare the garbage collector the thousands of tests that it would otherwise look through again and again."""
+    """Freeze the collected tests so that the garbage collector does not rescan them."""
     gc.freeze()
     gc.enable()
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_sessionfinish() -> None:
-    """Look for garbage once more and leave alone what is no garbage: pytest looks through all of it five times."""
+    """Collect garbage and freeze the remaining objects, which pytest would otherwise scan five times at exit."""
     for _ in range(2):
         gc.collect()
     gc.freeze()
@@ -103,10 +103,10 @@ def pytest_sessionfinish() -> None:
 
 @pytest.fixture(scope="session", autouse=True)
 def clean_environment(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Take away every variable that could change a result, and give the session a home of its own."""
+    """Unset variables that could affect results, and use a temporary home directory."""
     with pytest.MonkeyPatch.context() as patch:
         for name in tuple(os.environ):
-            if name.startswith(_UNWANTED) or name.upper().endswith("_PROXY") or name in _UNWANTED_NAMES:
+            if name.startswith(_UNSET_PREFIXES) or name.upper().endswith("_PROXY") or name in _UNSET_NAMES:
                 patch.delenv(name)
         home = tmp_path_factory.mktemp("home")
         patch.setenv("HOME", str(home))
@@ -115,8 +115,8 @@ def clean_environment(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None
 
 
 @pytest.fixture(scope="session", autouse=True)
-def heard_signals() -> None:
-    """Let programs that tests start hear signals, which they would not where this process was told to ignore them."""
+def restore_signals() -> None:
+    """Restore ignored signals, which subprocesses would otherwise ignore too."""
     for number, handler in (
         (signal.SIGINT, signal.default_int_handler),
         (signal.SIGTERM, signal.SIG_DFL),
@@ -127,10 +127,10 @@ def heard_signals() -> None:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def one_second_reader() -> Iterator[None]:
-    """Let the commands that run in this process share python-hcl2's parser; keeping its tables has tests of its own."""
+def share_second_reader() -> Iterator[None]:
+    """Share one python-hcl2 parser among in-process commands. The parser table cache is tested separately."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("lockwarden.core.audit.process_runtime.SecondReader", lambda make: SECOND_READER)
+        patch.setattr("lockwarden.core.audit.process_runtime.SecondReader", lambda build_environment: SECOND_READER)
         yield
 
 
@@ -142,51 +142,51 @@ def authority(tmp_path_factory: pytest.TempPathFactory) -> Authority:
 
 @pytest.fixture(scope="session")
 def key_maker() -> Iterator[KeyMaker]:
-    """Real gpg keys for releases that a test makes itself."""
+    """Create real GPG keys for test releases."""
     with KeyMaker() as maker:
         yield maker
 
 
 @pytest.fixture(scope="session")
 def demo_world(tmp_path_factory: pytest.TempPathFactory) -> DemoWorld:
-    """The demo's world, signed once for all workers. Tests that write into its folder copy it first."""
+    """The demo world, signed once for all workers. Copy its directory before writing to it."""
     folder = tmp_path_factory.mktemp("demo")
 
-    def record() -> bytes:
+    def build_record() -> bytes:
         build_demo(folder, now=datetime.now(UTC))
         return (folder / RECORD).read_bytes()
 
-    (folder / RECORD).write_bytes(shared(tmp_path_factory, "demo-record", record))
+    (folder / RECORD).write_bytes(shared(tmp_path_factory, "demo-record", build_record))
     return build_demo(folder, now=datetime.now(UTC))
 
 
 @pytest.fixture
 def https_server(authority: Authority, demo_world: DemoWorld) -> Iterator[HttpsServer]:
-    """The demo world over real HTTPS, with a journal of its own; `serve` makes it serve something else."""
+    """Serve the demo world over HTTPS with a fresh request log. Call `serve` to replace the content."""
     with serving(of_world(demo_world.world), context=authority.server_context) as server:
         yield server
 
 
 @pytest.fixture
 def proxy(https_server: HttpsServer, authority: Authority) -> Iterator[Proxy]:
-    """A proxy that leads every host name of the tests to the HTTPS server and refuses everything else.
+    """A proxy that forwards the test hosts to the HTTPS server and rejects all others.
 
-    Commands that run in this process do without both where the server gives a whole answer.
+    In-process commands skip the network when the server returns a complete response.
     """
     with (
-        proxying(https_server.address, hosts=NAMES) as running,
-        known(Way(proxy=running, server=https_server, ca_file=str(authority.ca_file))),
+        proxying(https_server.address, hosts=NAMES) as proxy_server,
+        known(Way(proxy=proxy_server, server=https_server, ca_file=str(authority.ca_file))),
     ):
-        yield running
+        yield proxy_server
 
 
 @pytest.fixture
 def program_environment(authority: Authority, proxy: Proxy, tmp_path: Path) -> Callable[..., dict[str, str]]:
-    """Makes the environment for a program that shall reach the HTTPS server; keywords are further variables."""
+    """Build the environment for a subprocess that uses the HTTPS server. Keyword arguments add variables."""
 
-    def make(**extra: str) -> dict[str, str]:
+    def build_environment(**extra: str) -> dict[str, str]:
         home = tmp_path / "home"
         home.mkdir(exist_ok=True)
         return environment(home, proxy_url=proxy.url, ca_file=authority.ca_file, extra=extra)
 
-    return make
+    return build_environment

@@ -74,7 +74,7 @@ def test_archive_is_independent_of_time_owner_and_order(tmp_path: Path) -> None:
                 member.mtime, member.uname, member.uid = time, owner, time % 1000
                 with (tmp_path / "file").open("rb") as content:
                     made.addfile(member, content)
-        packed.append(release.packed_alike(archive, tmp_path / "again", 1_700_000_000).read_bytes())
+        packed.append(release.repack_reproducibly(archive, tmp_path / "again", 1_700_000_000).read_bytes())
     assert packed[0] == packed[1]
 
 
@@ -90,7 +90,7 @@ def test_version_matches_the_changelog() -> None:
 
 def test_packaged_readme_has_absolute_links() -> None:
     text = "![A](screenshots/a.svg) [b](docs/b.md#c) [d](#keys) [e](https://example.test/) [f](LICENSE)"
-    assert release.led_home(text, "https://example.test/lockwarden/", "0f") == (
+    assert release.make_links_absolute(text, "https://example.test/lockwarden/", "0f") == (
         "![A](https://example.test/lockwarden/raw/0f/screenshots/a.svg) "
         "[b](https://example.test/lockwarden/blob/0f/docs/b.md#c) [d](#keys) [e](https://example.test/) "
         "[f](https://example.test/lockwarden/blob/0f/LICENSE)"
@@ -104,26 +104,26 @@ def test_links_are_rewritten_for_the_site() -> None:
     below = (
         "[a](ci.md) [b](../README.md#keys) ![c](../screenshots/c.svg) [d](../fuzz/README.md) [e](report.schema.json)"
     )
-    assert site_pages.on_the_site(at_root, at_root=True) == (
+    assert site_pages.rewrite_links(at_root, at_root=True) == (
         "[a](ci.md#modules) [b](contributing.md) ![c](screenshots/c.svg) [d](https://example.test/x.md) [e](#f)"
     )
-    assert site_pages.on_the_site(below, at_root=False) == (
+    assert site_pages.rewrite_links(below, at_root=False) == (
         "[a](ci.md) [b](index.md#keys) ![c](screenshots/c.svg) d [e](report.schema.json)"
     )
 
 
 def test_sbom_rejects_mismatched_package_lists() -> None:
     one = {"components": [{"name": "A_b", "version": "1", "externalReferences": ["digest"]}]}
-    assert sbom.joined(one, {"components": [{"name": "a-b", "version": "1"}]})["components"] == [
+    assert sbom.merge_sboms(one, {"components": [{"name": "a-b", "version": "1"}]})["components"] == [
         {"name": "a-b", "version": "1", "externalReferences": ["digest"]}
     ]
     with pytest.raises(ValueError, match="a-b==2"):
-        sbom.joined(one, {"components": [{"name": "a-b", "version": "2"}]})
+        sbom.merge_sboms(one, {"components": [{"name": "a-b", "version": "2"}]})
 
 
 def test_sbom_ignores_a_version_pinned_for_another_platform() -> None:
     older, newer = ({"name": "a", "version": version, "externalReferences": [version]} for version in "12")
     pins = {"components": [older, newer]}
-    assert sbom.joined(pins, {"components": [{"name": "a", "version": "2"}]}) == {"components": [newer]}
+    assert sbom.merge_sboms(pins, {"components": [{"name": "a", "version": "2"}]}) == {"components": [newer]}
     with pytest.raises(ValueError, match="a==1"):
-        sbom.joined(pins, {"components": []})
+        sbom.merge_sboms(pins, {"components": []})

@@ -37,7 +37,7 @@ def served(three_providers: ThreeProviders, https_server: HttpsServer) -> HttpsS
 
 @pytest.fixture
 def lockwarden(program_environment: Callable[..., dict[str, str]], tmp_path: Path) -> Lockwarden:
-    """The installed command with its own home, temporary folder and the way to the tests' servers."""
+    """The installed command, with isolated home and temporary directories and a proxy to the test servers."""
     temporary = tmp_path / "temporary"
     temporary.mkdir()
     return Lockwarden(environment=program_environment(TMPDIR=str(temporary)), temporary=temporary)
@@ -45,22 +45,22 @@ def lockwarden(program_environment: Callable[..., dict[str, str]], tmp_path: Pat
 
 @pytest.fixture
 def backfilled(authority: Authority, tmp_path: Path) -> Iterator[RegistryRun]:
-    """The command in a folder for a registry's metadata, and a server for what that names."""
+    """The command in a registry metadata directory, and a server for the packages listed there."""
     with registry_run(tmp_path, authority) as run:
         yield run
 
 
 @pytest.fixture(scope="session")
 def lock_file_of(tmp_path_factory: pytest.TempPathFactory) -> MakeLockFile:
-    """Gives a lock file that a real program writes, by its name; each is made once a session, for all workers.
+    """Cache lock files written by a real client, by name, across all workers in a session.
 
-    The packages of the three providers are the same for all of them, and only their hashes are in the lock files.
+    Sharing is safe because lock files contain only hashes, and every worker has identical packages.
     """
 
-    def made_once(name: str, make: Callable[[], bytes]) -> bytes:
+    def get_or_create(name: str, make: Callable[[], bytes]) -> bytes:
         return shared(tmp_path_factory, f"lock-file-{name}", make)
 
-    return made_once
+    return get_or_create
 
 
 @pytest.fixture
@@ -71,21 +71,21 @@ def workspace(
     tmp_path: Path,
     lock_file_of: MakeLockFile,
 ) -> Workspace:
-    """A folder that requires the three providers, locked for linux_amd64 by the real terraform."""
-    made = Workspace.make(tmp_path / "configuration", lockwarden.environment, three_providers.required)
+    """A configuration that requires the three providers, locked for linux_amd64 by Terraform."""
+    configuration = Workspace.make(tmp_path / "configuration", lockwarden.environment, three_providers.required)
 
-    def locked() -> bytes:
-        made.run("providers", "lock", "-platform=linux_amd64")
+    def create_lock_file() -> bytes:
+        configuration.run("providers", "lock", "-platform=linux_amd64")
         served.journal.clear()
-        return made.lock_file.read_bytes()
+        return configuration.lock_file.read_bytes()
 
-    made.lock_file.write_bytes(lock_file_of("linux_amd64", locked))
-    return made
+    configuration.lock_file.write_bytes(lock_file_of("linux_amd64", create_lock_file))
+    return configuration
 
 
 @pytest.fixture
 def stalled(served: HttpsServer, three_providers: ThreeProviders) -> threading.Event:
-    """Set once a package is under way of which only the beginning ever comes."""
+    """Make package downloads stall after their first bytes. The event is set when one starts."""
     event = threading.Event()
     world = three_providers.world()
 
@@ -93,8 +93,8 @@ def stalled(served: HttpsServer, three_providers: ThreeProviders) -> threading.E
         response = world.respond(host, path)
         if path.endswith(".zip"):
             event.set()
-            stated = Response(headers=(("Content-Length", str(len(response.body))),), body=response.body)
-            raise Broken(Breakage.STALL, response=stated, after=1000)
+            with_length = Response(headers=(("Content-Length", str(len(response.body))),), body=response.body)
+            raise Broken(Breakage.STALL, response=with_length, after=1000)
         return response
 
     served.serve(respond)
@@ -103,27 +103,27 @@ def stalled(served: HttpsServer, three_providers: ThreeProviders) -> threading.E
 
 @pytest.fixture(scope="session")
 def registry(tmp_path_factory: pytest.TempPathFactory, three_providers: ThreeProviders) -> Iterator[Registry]:
-    """A real OCI registry with the three providers that anyone may use."""
-    with running_registry(tmp_path_factory.mktemp("registry")) as running:
-        yield filled(running, three_providers)
+    """A real OCI registry that serves the three providers without authentication."""
+    with running_registry(tmp_path_factory.mktemp("registry")) as oci_registry:
+        yield filled(oci_registry, three_providers)
 
 
 @pytest.fixture(scope="session")
 def password_registry(tmp_path_factory: pytest.TempPathFactory, three_providers: ThreeProviders) -> Iterator[Registry]:
-    """A real OCI registry with the three providers that asks for a user name and a password."""
-    with running_registry(tmp_path_factory.mktemp("password-registry"), password=True) as running:
-        yield filled(running, three_providers)
+    """A real OCI registry that serves the three providers and requires a username and password."""
+    with running_registry(tmp_path_factory.mktemp("password-registry"), password=True) as oci_registry:
+        yield filled(oci_registry, three_providers)
 
 
 @pytest.fixture
 def folder(tmp_path: Path, three_providers: ThreeProviders) -> Path:
-    """A folder with a lock file of OpenTofu's that locks the zh of every package and the h1 of linux_amd64."""
+    """A directory with an OpenTofu lock file that has every zh hash and the h1 hash for linux_amd64."""
     return written(tmp_path / "configuration", three_providers.releases, known=True)
 
 
 @pytest.fixture
 def everything(https_server: HttpsServer, three_providers: ThreeProviders, password_registry: Registry) -> HttpsServer:
-    """The registry of providers, the network mirror and an OCI registry with a password, each under its name."""
+    """Serve the provider registry, the network mirror and a password-protected OCI registry on separate hosts."""
     world = three_providers.world()
 
     def respond(host: str, path: str, headers: Mapping[str, str]) -> Response:
@@ -135,7 +135,7 @@ def everything(https_server: HttpsServer, three_providers: ThreeProviders, passw
 
 @pytest.fixture
 def home(lockwarden: Lockwarden) -> Path:
-    """The home folder of the installed command."""
+    """The home directory of the installed command."""
     return Path(lockwarden.environment["HOME"])
 
 
