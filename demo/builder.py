@@ -65,7 +65,6 @@ def build_demo(directory: Path, *, now: datetime) -> DemoWorld:
 
 
 def build_servers(scenarios: Iterable[DemoScenario]) -> World:
-    """Build the registries and network mirror for the scenarios."""
     scenarios = tuple(scenarios)
     mirrored = [scenario.mirrored for scenario in scenarios if scenario.mirrored is not None]
     overrides = ((scenario.release.host, scenario.overrides) for scenario in scenarios)

@@ -76,5 +76,4 @@ class World:
         return Response.from_status(404, text="not found\n") if response is None else response
 
     def with_responses(self, host: str, responses: Mapping[str, Response]) -> Self:
-        """Return a copy with some of one host's responses replaced."""
         return type(self).from_sites([*self.sites.items(), (host, responses)])

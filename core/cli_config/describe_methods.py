@@ -27,7 +27,6 @@ def describe_method(method: Method) -> str:
 
 
 def describe_selection(method: Method) -> str:
-    """Describe which providers a method applies to."""
     included = _format_patterns(method.include) or "all providers"
     excluded = f" except {_format_patterns(method.exclude)}" if method.exclude else ""
     fallback = ""

@@ -20,7 +20,6 @@ _MAX_LISTED_HUNKS: Final = 12
 
 
 def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
-    """Render the sides, each conflicting provider and the diff."""
     result = resolved_file.resolution
     yield f"{resolved_file.path}: {describe_conflict(result.conflict)}"
     for side in result.conflict.sides:
@@ -55,7 +54,6 @@ def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
 
 
 def describe_conflict(conflict: ConflictedLockFile) -> str:
-    """Describe the kind of conflict and its line ranges."""
     if conflict.kind is not ConflictKind.MARKERS:
         return conflict.kind.label
     ranges = [f"{hunk.first}-{hunk.last}" for hunk in conflict.hunks]

@@ -240,7 +240,6 @@ class Cursor:
             self.advance()
 
     def at(self, mark: str) -> bool:
-        """Check whether the current token is this punctuation mark."""
         return self.token.kind is TokenKind.MARK and self.source == mark
 
     @property

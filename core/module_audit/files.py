@@ -89,7 +89,6 @@ class ModuleFilesOnDisk:
         save_acceptance(acceptance)
 
     def pin(self, calls: Sequence[ListedCall]) -> PinPlan:
-        """Prepare the configuration edits that pin `calls`."""
         from lockwarden.core.module_audit.pin import pin_calls
 
         return pin_calls(calls)

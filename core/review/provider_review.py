@@ -53,7 +53,6 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def approved_count(self) -> int:
-        """Number of findings covered by an approval."""
         return sum(row.verdict.is_finding and not row.is_blocking for row in self.rows)
 
     @cached_property

@@ -49,7 +49,6 @@ def is_severe_signature(signing: OtherSigning) -> bool:
 
 
 def render_signature_row(signing: OtherSigning, width: int) -> Content:
-    """Render a signature's signer, scheme, state and provider."""
     signature = signing.signature
     name = (
         "unknown key" if signature.state is EvidenceState.NO_KNOWN_KEY else signature.signer.label or "unknown signer"

@@ -44,7 +44,6 @@ class DecisionActions:
             self._app.show_message(JUST_CHANGED)
 
     def accept(self, review: Review, state: ReviewState) -> None:
-        """Accept the suggestions for the selected provider."""
         provider = transitions.get_selected_provider(state, review)
         if provider is not None:
             self._accept(review, state, (provider,), f"{format_provider_name(provider.address)}: ")

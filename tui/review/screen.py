@@ -218,7 +218,6 @@ class ReviewScreen(BaseScreen):
             self.state = self._panes.sync_selection(self.state, review)
 
     def action_accept(self) -> None:
-        """Accept the suggestions for the selected provider."""
         self._sync_selection()
         self._decision_actions.accept(self.review, self.state)
 
@@ -369,7 +368,6 @@ class ReviewScreen(BaseScreen):
         open_bases(self, self.review.lock_file)
 
     def action_changes_only(self) -> None:
-        """Toggle between changed providers and all providers."""
         self.state = transitions.toggle_changes_only(self.state, self.review)
 
     def action_record(self) -> None:

@@ -63,7 +63,6 @@ def build_error_placeholder(error: LockwardenError) -> Placeholder:
 
 
 def build_empty_placeholder(lock_file: LockFile) -> Placeholder:
-    """Describe a lock file without providers."""
     command = lock_file.client.command
     return Placeholder(
         kind=PlaceholderKind.EMPTY,

@@ -59,7 +59,6 @@ class Session(Struct, frozen=True, kw_only=True):
 
     @property
     def unwritten(self) -> bool:
-        """Whether there are unsaved decisions."""
         return count_unsaved_decisions(self) > 0
 
     @property

@@ -67,7 +67,6 @@ class FilterLine(Vertical):
         yield Static(id="filter-problem", markup=False)
 
     def on_mount(self) -> None:
-        """Disable cursor blinking."""
         self._input.cursor_blink = False
 
     def open(self) -> None:

@@ -47,7 +47,6 @@ def bypasses_proxy(proxies: Mapping[str, str], url: httpx.URL) -> bool:
 
 
 def uses_proxy(proxies: Mapping[str, str], url: httpx.URL) -> bool:
-    """Return whether a request for the URL goes through a proxy."""
     return not bypasses_proxy(proxies, url) and select_proxy(proxies, url.scheme) is not None
 
 

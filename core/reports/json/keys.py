@@ -168,7 +168,6 @@ class KeysJson(Struct, frozen=True, kw_only=True):
 def render_keys_json(
     result: RunResult, uses: Iterable[KeyUse], exit_code: ExitCode, unknown: Iterable[UnknownIssuer] = ()
 ) -> str:
-    """Render a run's signing keys and their signatures as JSON."""
     document = KeysJson(
         exit_code=exit_code,
         sources=[SourceJson.from_source(source) for source in result.sources],

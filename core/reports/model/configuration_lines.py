@@ -26,7 +26,6 @@ def describe_configuration(used: UsedConfiguration, *, short: bool = False) -> s
 
 
 def describe_used_file(file: UsedFile, *, short: bool = False) -> str:
-    """Format a file's path, commit and digest."""
     at = f" at {file.revision[:_COMMIT_DIGITS]}" if file.revision else ""
     return f"{file.path}{at} ({file.digest[:_SHORT_DIGEST] if short else file.digest})"
 

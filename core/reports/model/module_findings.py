@@ -45,7 +45,6 @@ class LocatedModuleFinding(Struct, frozen=True, kw_only=True):
 
 
 def collect_module_findings(review: ModuleReview) -> tuple[LocatedModuleFinding, ...]:
-    """Return the findings of all configurations and module lock files."""
     findings = [located for listing in review.listings for located in collect_listing_findings(listing)]
     return sort_module_findings(
         (*(located for lock in review.locks for located in iter_module_lock_findings(lock)), *findings)
