@@ -15,6 +15,7 @@ from lockwarden.core.policy.model import PolicyRequirement
 from lockwarden.core.review.checks.requirements import (
     ApprovalLookup,
     check_allowed_address,
+    get_no_approval,
     is_signed_with,
     meets_signed_rule,
 )
@@ -26,7 +27,7 @@ from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.hashes import H1
-from lockwarden.core.values.signature_schemes import SignatureScheme
+from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES, SignatureScheme
 
 
 def restrict_rows(
@@ -61,12 +62,26 @@ def _restrict(row: HashRow, restriction: Restriction) -> HashRow:
     )
 
 
+def find_unapprovable_violations(
+    hash_: Hash, evidence: Evidence, requirements: Sequence[PolicyRequirement]
+) -> Iterator[str]:
+    """Yield the policy violations that would remain after recording and signing an approval of the hash."""
+    strict = [replace(block, signed=False, signatures=block.signatures - DOCUMENT_SCHEMES) for block in requirements]
+    return _check_requirements(hash_, evidence, strict, get_no_approval)
+
+
 def _find_violations(
     hash_: Hash, evidence: Evidence, requirements: Sequence[PolicyRequirement], approved: ApprovalLookup
 ) -> Iterator[str]:
-    yield from (problem.message for problem in check_allowed_address(evidence.audit.address, requirements))
     if evidence.trusted_keys and not evidence.confirms(hash_) and approved(hash_) is None:
         yield f"{min(evidence.trusted_keys.values())} requires a signature by a pinned key"
+    yield from _check_requirements(hash_, evidence, requirements, approved)
+
+
+def _check_requirements(
+    hash_: Hash, evidence: Evidence, requirements: Sequence[PolicyRequirement], approved: ApprovalLookup
+) -> Iterator[str]:
+    yield from (problem.message for problem in check_allowed_address(evidence.audit.address, requirements))
     for requirement in () if evidence.is_manifest(hash_) else requirements:
         if requirement.origin and not evidence.has_authority:
             yield f"{requirement.rule} requires confirmation by the origin registry"

@@ -21,7 +21,7 @@ from lockwarden.core.review.changes.other_versions import (
 from lockwarden.core.review.changes.registry_moves import check_implicit_migration
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
 from lockwarden.core.review.checks.install_rules import check_required_platforms
-from lockwarden.core.review.checks.mirror_checks import check_mirror_only, check_pinned_signers
+from lockwarden.core.review.checks.mirror_checks import check_manifest_only, check_mirror_only, check_pinned_signers
 from lockwarden.core.review.checks.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
@@ -106,6 +106,7 @@ def _evaluate_with_policy(
             *find_contradictions(evidence, find_approval),
             *source_problems,
             *check_pinned_signers(applied_policy.audit, context.policy),
+            *check_manifest_only(entry, evidence),
             *check_mirror_only(entry, evidence, requirements),
         )
         problems = report_withheld(problems, rows, entry, evidence)

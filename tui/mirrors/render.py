@@ -66,7 +66,9 @@ def render_rows(packages: Sequence[MirrorPackage], selected: frozenset[int], wid
         indicator = _INDICATORS[package.status]
         name = shorten_start(format_release(package), name_width)
         style = QUIET if package.status is MirrorStatus.MISSING else ""
-        state = "approved" if package.approved else "locked" if package.locked else "adds h1" * (index in selected)
+        missing = {hash_.scheme for hash_ in package.required_hashes - package.provider.entry.hash_set}
+        addition = f"adds {missing.pop() if len(missing) == 1 else len(missing)}" if index in selected else ""
+        state = "approved" if package.approved else "locked" if package.locked else addition
         yield Content.assemble(
             "[x] " if index in selected else "[ ] " if is_selectable(package) else "    ",
             (f"{indicator.glyph} {package.status:<12} ", indicator.style),

@@ -16,6 +16,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 from lockwarden.tui.mirrors.render import render_mismatches
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
@@ -107,7 +108,7 @@ def _list_consequences(
     review: Review, packages: Sequence[MirrorPackage], selected: Sequence[MirrorPackage], *, save_source: bool
 ) -> Iterator[str]:
     added = sum(len(change.add) for change in review.changes.values())
-    yield f"· Adds {format_count(added, 'h1 hash', 'h1 hashes')}" if added else "· Their hashes are already locked"
+    yield f"· Adds {format_count(added, 'hash', 'hashes')}" if added else "· Their hashes are already locked"
     recorded = sum(package.status.needs_reason and not package.approved for package in selected)
     if recorded:
         yield f"· Records your reason for {format_count(recorded, 'package')} that the origin does not confirm"
@@ -125,8 +126,13 @@ def _list_consequences(
     ]
     if platforms := sorted({str(platform) for gap in gaps for platform in gap}):
         yield f"▲ The mirror lacks {format_count(sum(map(bool, gaps)), 'provider')} for {', '.join(platforms)}"
-    if recorded and review.context.editable_approvals.serial:
-        yield "▲ Sign the approvals again with the `approve-sign` command"
+    needs_signature = any(
+        requirement.signatures & DOCUMENT_SCHEMES
+        for package in selected
+        for requirement in review.context.policy.requirements_for(package.provider.address)
+    )
+    if recorded and (needs_signature or review.context.editable_approvals.serial):
+        yield "▲ Sign the approvals afterwards with the `approve-sign` command"
     if recorded or (save_source and review.context.has_base):
         yield "▲ Checks against a base revision ignore these edits until they are merged"
 

@@ -45,6 +45,18 @@ def check_mirror_only(
         )
 
 
+def check_manifest_only(entry: LockedProvider, evidence: Evidence) -> Iterator[Problem]:
+    """Fail an entry that would pass on a recognised manifest alone, with nothing confirmed by any source."""
+    hashes = [hash_ for hash_ in entry.hash_set if hash_.usable]
+    if hashes and all(map(evidence.is_manifest, hashes)):
+        yield Problem(
+            code=ProblemCode.INSTALL_FAILS,
+            severity=Severity.ERROR,
+            message="only the checksum of manifest.json is locked, which cannot match a package",
+            hint="restore this provider's hashes from Git, or lock them from the origin registry",
+        )
+
+
 def check_pinned_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
     """Warn about OCI mirrors that lack a signature by a pinned cosign key or identity, unless a rule requires one."""
     address = audit.address

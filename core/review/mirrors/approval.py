@@ -13,15 +13,12 @@ from lockwarden.core.review.review import Review
 
 
 def lock_packages(review: Review, packages: Iterable[MirrorPackage]) -> Review:
-    """Return the review with the decision to add each package's `h1`, and no other decision.
-
-    A mismatch's `zh` is never locked: the origin's signed checksums would disown it.
-    """
+    """Return the review with the decision to add each package's required hashes, and no other decision."""
     additions = (
         (HashKey.from_hash(package.provider.address, row.hash), Decision.ADD)
         for package in packages
         for row in package.rows
-        if package.on_mirror and row.hash in package.on_mirror.h1s
+        if row.hash in package.required_hashes
     )
     return review.with_decisions(Decisions().decide(additions))
 

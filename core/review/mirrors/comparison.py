@@ -5,13 +5,16 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
+from lockwarden.core.review.addition_rules import find_unapprovable_violations
 from lockwarden.core.review.context import ReviewContext, build_evidence
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.disowned import is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import by_popularity
 
 
@@ -44,6 +47,8 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
     on_mirror: PackageFacts | None = None
     at_origin: PackageFacts | None = None
     """None unless the origin's package was downloaded."""
+    required_hashes: frozenset[Hash] = frozenset()
+    """The hashes to lock so that `init` accepts the package."""
     approved: bool = False
     """Whether valid approvals already cover all of the package's hashes."""
 
@@ -54,8 +59,8 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
 
     @property
     def locked(self) -> bool:
-        """Whether the lock file has the `h1` that `init` records for this package."""
-        return self.on_mirror is not None and self.on_mirror.h1_directory in self.provider.entry.hash_set
+        """Whether the lock file has all the required hashes."""
+        return bool(self.required_hashes) and self.required_hashes <= self.provider.entry.hash_set
 
 
 def find_mismatching_providers(review: Review, location: str) -> dict[ProviderAddress, Severity]:
@@ -119,6 +124,12 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
         violations = [row.restriction for row in provider.rows if row.violates_policy and row.hash in package.hashes]
         if status is MirrorStatus.IDENTICAL and violations and violations[0]:
             status, detail = MirrorStatus.REJECTED, violations[0].reason
+        # OpenTofu matches an OCI package by its zh. Everywhere else the h1 is enough.
+        required = package.hashes if mirror.source.kind is SourceKind.OCI_MIRROR else package.h1s
+        hint = package.hint
+        if status.needs_reason and (obstacle := next(_find_obstacles(required, evidence, context), None)):
+            reason, hint = obstacle
+            status, detail = MirrorStatus.REJECTED, f"{detail}; {reason}"
         original = origin.package(package.platform)
         approvals = [
             (context.proposed or context).find_approval(provider.entry, hash_, frozenset({package.platform}))
@@ -129,7 +140,8 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
             platforms=(package.platform,),
             status=status,
             detail=detail,
-            hint=package.hint,
+            hint=hint,
+            required_hashes=required,
             on_mirror=package,
             at_origin=original if original is not None and original.hashes else None,
             approved=status.needs_reason and all(approvals),
@@ -138,6 +150,21 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
         platforms = tuple(sorted(missing, key=by_popularity))
         detail = f"the mirror has no package for {', '.join(map(str, platforms))}"
         yield MirrorPackage(provider=provider, platforms=platforms, status=MirrorStatus.MISSING, detail=detail)
+
+
+def _find_obstacles(hashes: frozenset[Hash], evidence: Evidence, context: ReviewContext) -> Iterator[tuple[str, str]]:
+    """Yield each reason why `check` would reject the hashes despite an approval, with a hint."""
+    requirements = [
+        block for layer in context.policy.layers for block in layer.requirements_for(evidence.audit.address)
+    ]
+    for hash_ in sorted(hashes):
+        for violation in find_unapprovable_violations(hash_, evidence, requirements):
+            yield violation, "an approval cannot override this rule. Mirror the origin's package, or change the policy"
+        if not evidence.confirms(hash_) and is_disowned(hash_, evidence):
+            yield (
+                f"`init` needs its {hash_.scheme}, which the origin disowns",
+                "mirror the origin's archive, or go back and trust the whole mirror",
+            )
 
 
 def _classify(package: PackageFacts, origin: SourceResult, evidence: Evidence) -> tuple[MirrorStatus, str]:

@@ -10,7 +10,7 @@ from fakes.releases import DIRECT, MIRROR, absent, audit, mirror, origin, releas
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.evidence.source_answers import Outcome, SourceKind, SourceResult
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
@@ -23,6 +23,7 @@ from lockwarden.core.review.mirrors.comparison import (
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
 
@@ -34,8 +35,10 @@ FAITHFUL, REBUILT = mirror(WIDGET, LINUX), mirror(WIDGET, LINUX, build="rebuilt"
 NOW = datetime(2026, 6, 1, tzinfo=UTC)
 
 
-def build_review(*results: SourceResult, context: ReviewContext = EMPTY_CONTEXT) -> Review:
-    lock_file = parse((HEADER + block(ADDRESS, "1.0.0", signed(WIDGET))).encode(), path=".terraform.lock.hcl")
+def build_review(
+    *results: SourceResult, context: ReviewContext = EMPTY_CONTEXT, hashes: tuple[Hash, ...] = ()
+) -> Review:
+    lock_file = parse((HEADER + block(ADDRESS, "1.0.0", hashes or signed(WIDGET))).encode(), path=".terraform.lock.hcl")
     settings = ClientSettings.from_environment({}, client=Client.TERRAFORM)
     review = Review.start(lock_file, settings=settings, platforms=[Platform.parse(LINUX)], context=context)
     return review.with_audit(audit(WIDGET, *results))
@@ -109,3 +112,37 @@ def test_hash_listed_for_another_platform_is_open_and_has_a_hint() -> None:
     listed = replace(FAITHFUL, observations=(*FAITHFUL.observations, (WIDGET.h1(MAC), listing)))
     [row] = [row for row in build_review(CHECKSUMS, listed).providers[0].rows if row.hash == WIDGET.h1(MAC)]
     assert [reason.tone for reason in row.reasons] == [Tone.OPEN, Tone.NOTE, Tone.ADVICE]
+
+
+def load_context(policy: str) -> ReviewContext:
+    return ReviewContext(policy=read_policy(policy.encode(), path="policy", folder=Path("/")))
+
+
+@pytest.mark.parametrize(
+    ("setting", "expected"),
+    [
+        ('signatures = ["gpg"]', MirrorStatus.REJECTED),
+        ('signatures = ["cosign-key"]', MirrorStatus.REJECTED),
+        ('namespaces = ["other"]', MirrorStatus.REJECTED),
+        ('signatures = ["sshsig"]', MirrorStatus.DIFFERENT),
+        ("signed = true", MirrorStatus.DIFFERENT),
+    ],
+)
+def test_mismatch_is_rejected_unless_an_approval_can_meet_the_policy(setting: str, expected: MirrorStatus) -> None:
+    context = load_context(f'require {{\n providers = ["acme/*"]\n {setting}\n}}\n')
+    assert compare_mirror(build_review(DOWNLOADED, REBUILT, context=context))[0].status is expected
+
+
+def test_oci_package_needs_its_zh() -> None:
+    """`tofu init` rejects an OCI package if only its h1 is locked."""
+    rebuilt = replace(REBUILT, source=replace(MIRROR, kind=SourceKind.OCI_MIRROR))
+    assert compare_mirror(build_review(DOWNLOADED, rebuilt))[0].status is MirrorStatus.REJECTED
+    review = build_review(absent(DIRECT), rebuilt)
+    added = lock_packages(review, compare_mirror(review)).changes[WIDGET.address].add
+    assert added == {WIDGET.h1(LINUX, build="rebuilt"), WIDGET.zh(LINUX, build="rebuilt")}
+
+
+def test_manifest_hash_alone_does_not_pass_behind_a_mirror() -> None:
+    manifest = Hash("zh:9b12af85486a96aedd8d7984b0ff811a4b42e3d88dad1a3fb4c0b580d04fa425")
+    assert build_review(FAITHFUL, hashes=(manifest,)).exit_code == 1
+    assert build_review(FAITHFUL, hashes=(manifest, WIDGET.h1(LINUX))).exit_code == 0
