@@ -24,6 +24,7 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
 from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeySeen
@@ -145,7 +146,7 @@ class PolicyController:
 
     async def _trust_mirror(self, spec: SourceSpec, review: Review) -> None:
         mismatching = find_mismatching_providers(review, spec.location)
-        names = ", ".join(map(format_provider_name, mismatching))
+        names = summarize_names([format_provider_name(address) for address in mismatching], 2)
         mismatch = f"Package mismatch: this mirror differs from the origin registry for {names}." if names else ""
         advice = expand_keys(" To approve individual packages instead, go back and press ⟨compare mirror⟩.")
         patterns = await self._host.push_screen_wait(

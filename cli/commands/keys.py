@@ -57,7 +57,9 @@ def run_keys(
     print_skipped_paths(loaded.skipped)
     result = replace(run_audits(loaded.files, options, runtime), left_out=loaded.skipped)
     audits = tuple(collect_audits(*result.reviews).values())
-    uses = collect_key_uses(audits)
+    uses = collect_key_uses(
+        review.context.merge_keys(audit) for review in result.reviews for audit in collect_audits(review).values()
+    )
     unusable = any(file.review is None for file in result.files)
     code = combine_exit_codes((select_exit_code(unusable=unusable), get_signatures_exit_code(audits)))
     if fingerprint is not None:
@@ -91,7 +93,7 @@ def _format_keys(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyU
     yield from format_other_signatures(others)
     if audits and not any(source_result.source.is_origin for audit in audits for source_result in audit.source_answers):
         yield from ("",) if others else ()
-        yield "No GPG keys found: only origin registries publish them. Add `--source direct`."
+        yield "No GPG keys found: only origin registries publish them. Add `--with-origin`."
         yield from ("", *format_context_lines(result))
         return
     yield from _format_missing_keys(audits)

@@ -11,7 +11,7 @@ from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult
 from lockwarden.core.policy.model import Policy, Rule
 from lockwarden.core.policy.pins import signers_by_document
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.key_copies import merge_key_copies
+from lockwarden.core.values.key_copies import merge_key_copies, update_key
 from lockwarden.core.values.signing_keys import KeyEvaluation, KeyValidity, SignatureState
 
 
@@ -22,6 +22,27 @@ def apply_key_expiry(policy: Policy, audit: Audit, now: datetime) -> Audit:
     if not copies and rule is None:
         return audit
     return replace(audit, source_answers=tuple(_update(result, copies, rule, now) for result in audit.source_answers))
+
+
+def merge_policy_keys(policy: Policy, audit: Audit, now: datetime) -> Audit:
+    """Return the audit with the key validity that the policy's copies establish. For display, not for verdicts."""
+    copies = [part for layer in policy.layers for key in layer.keys_for(audit.address) for part in key.validity]
+    if not copies:
+        return audit
+    note = "the validity comes from the policy's `public_key`. The registry serves an outdated copy"
+
+    def merge(evaluation: KeyEvaluation) -> KeyEvaluation:
+        keys = tuple(update_key(key, copies, now, note) for key in evaluation.keys)
+        return replace(merge_key_copies(evaluation, copies, now), keys=keys)
+
+    results = []
+    for result in audit.source_answers:
+        signatures = tuple(
+            replace(signature, judgements=tuple(map(merge, signature.judgements))) for signature in result.signatures
+        )
+        keys = tuple(update_key(key, copies, now, note) for key in result.keys)
+        results.append(replace(result, signatures=signatures, keys=keys))
+    return replace(audit, source_answers=tuple(results))
 
 
 def _update(result: SourceResult, copies: Sequence[KeyValidity], rule: Rule | None, now: datetime) -> SourceResult:

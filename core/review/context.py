@@ -21,6 +21,7 @@ from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals, D
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.applied_policy import NO_TIME, AppliedPolicy, apply_policy
+from lockwarden.core.policy.key_expiry import merge_policy_keys
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.changes.kinds import Change, ChangeContext
 from lockwarden.core.review.changes.model import BaseSide, EntryChange, diff_entry, filter_comparable_sides
@@ -116,6 +117,10 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
             and not self.history.get(entry.address)
             and all(_is_unchanged_since(side, entry) for side in self.sides)
         )
+
+    def merge_keys(self, audit: Audit) -> Audit:
+        """Return the audit for display, with its keys updated from the policy's copies."""
+        return merge_policy_keys(self.policy, audit, self.now)
 
     def apply_policy_to(self, audit: Audit) -> AppliedPolicy:
         """Apply the policy to an audit. If there are several policies, only the first is used."""

@@ -34,6 +34,21 @@ def merge_key_copies(judgement: KeyEvaluation, copies: Sequence[KeyValidity], no
     return replace(updated, state=state, detail=judgement.signature_expiry)
 
 
+def update_key(key: KeySeen, copies: Sequence[KeyValidity], now: datetime, note: str) -> KeySeen:
+    """Update a key's expiry and state from other copies, adding `note` if they change anything."""
+    others = [part for part in copies if part.primary == key.fingerprint]
+    if key.state is KeyState.REVOKED:
+        return key
+    if any(part.revoked and part.fingerprint == key.fingerprint for part in others):
+        return replace(key, state=KeyState.REVOKED, notes=(*key.notes, note))
+    validity = tuple(_find_newest(part, others, now) for part in key.validity)
+    if validity == key.validity:
+        return key
+    expires = validity[0].expires
+    state = KeyState.EXPIRED if expires is not None and expires <= now else KeyState.VALID
+    return replace(key, validity=validity, expires=expires, state=state, notes=(*key.notes, note))
+
+
 def select_current_copies(keys: Iterable[KeySeen]) -> tuple[KeySeen, ...]:
     """Return one copy of each key for display: a revoked copy if there is one, otherwise the newest."""
     current: dict[str, KeySeen] = {}

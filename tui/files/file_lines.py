@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from lockwarden.core.review.status import ReviewStatus
+from lockwarden.tui.render.checked_sources import is_mirror_only
 from lockwarden.tui.render.file_status import (
     NO_FILES,
     FileLine,
@@ -21,7 +22,7 @@ from lockwarden.tui.state.session import Session, count_unsaved_decisions, get_s
 class FileLineCache:
     """Caches by session identity, which is safe because sessions are immutable."""
 
-    _statuses: dict[Path, tuple[Session, bool, ReviewStatus, int]] = field(default_factory=dict)
+    _statuses: dict[Path, tuple[Session, bool, ReviewStatus, int, bool]] = field(default_factory=dict)
     _lines: dict[Path, tuple[Session, bool, object, FileLine]] = field(default_factory=dict)
     _width_key: tuple[object, object] = (None, None)
     _counts_width: int = 0
@@ -67,8 +68,10 @@ class FileLineCache:
                     running,
                     get_session_status(session, running=running),
                     count_unsaved_decisions(session),
+                    is_mirror_only(session.review),
                 )
                 self._statuses[path] = cached
             statuses.append(cached)
-        unwritten = sum(decisions for _, _, _, decisions in statuses)
-        return summarize_files(files, (status for _, _, status, _ in statuses), unwritten)
+        unwritten = sum(decisions for _, _, _, decisions, _ in statuses)
+        mirror_only = any(mirrored for _, _, _, _, mirrored in statuses)
+        return summarize_files(files, (status for _, _, status, _, _ in statuses), unwritten, mirror_only=mirror_only)

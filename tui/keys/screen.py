@@ -223,7 +223,7 @@ def _build_items(review: Review | None) -> dict[str, _Item]:
     audits = [provider.audit for provider in review.providers if provider.audit is not None]
     policy = review.context.policy
     uses = sorted(
-        collect_key_uses(audits),
+        collect_key_uses(map(review.context.merge_keys, audits)),
         key=lambda use: (
             not is_distrusted(policy, use),
             not any(signing.is_issuer for signing in use.signings),

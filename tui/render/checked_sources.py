@@ -20,9 +20,15 @@ def list_sources(specs: Sequence[SourceSpec], reviews: Iterable[Review | None]) 
     return tuple(sources.values())
 
 
-def format_status_label(status: ReviewStatus, review: Review) -> str:
+def is_mirror_only(review: Review | None) -> bool:
+    """Return whether any provider's hashes were confirmed only by an untrusted mirror."""
+    return review is not None and any(
+        problem.code is ProblemCode.MIRROR_ONLY for provider in review.providers for problem in provider.problems
+    )
+
+
+def format_status_label(status: ReviewStatus, *, mirror_only: bool, short: bool = False) -> str:
     """Return the status label, qualified if a pass rests on an untrusted mirror."""
-    problems = (problem for provider in review.providers for problem in provider.problems)
-    if status is ReviewStatus.GOOD and any(problem.code is ProblemCode.MIRROR_ONLY for problem in problems):
-        return f"{status.label} (mirror only; origin, signatures unchecked)"
-    return status.label
+    if status is not ReviewStatus.GOOD or not mirror_only:
+        return status.label
+    return "Mirror only" if short else f"{status.label} (mirror only; origin, signatures unchecked)"

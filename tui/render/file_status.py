@@ -9,6 +9,7 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.review.status import ReviewStatus
+from lockwarden.tui.render.checked_sources import is_mirror_only
 from lockwarden.tui.render.counts import build_counts
 from lockwarden.tui.render.styles import Indicator
 from lockwarden.tui.render.text import measure_width
@@ -31,6 +32,7 @@ class FileLine(Struct, frozen=True, kw_only=True):
     """Whether the file differs from the base revision."""
     drifts: int = 0
     """The number of providers locked differently than in most files, ignoring platform-only differences."""
+    mirror_only: bool = False
     reason: str = ""
     """Why the file cannot be read. May contain untrusted text."""
 
@@ -50,6 +52,7 @@ def build_file_line(files: Files, path: Path) -> FileLine:
         counts=tuple(by_indicator.items()),
         unwritten=count_unsaved_decisions(session),
         changed=session.changed,
+        mirror_only=is_mirror_only(session.review),
         drifts=files.drift_counts.get(session.review.lock_file.path, 0),
     )
 
@@ -80,6 +83,8 @@ class FilesSummary(Struct, frozen=True, kw_only=True):
     """The number of files that differ from the base revision."""
     drifting: int
     """The number of files with drift, ignoring platform-only differences."""
+    mirror_only: bool = False
+    """Whether any file's result rests on an untrusted mirror."""
 
 
 NO_FILES: Final = FilesSummary(
@@ -87,7 +92,9 @@ NO_FILES: Final = FilesSummary(
 )
 
 
-def summarize_files(files: Files, statuses: Iterable[ReviewStatus], unwritten: int) -> FilesSummary:
+def summarize_files(
+    files: Files, statuses: Iterable[ReviewStatus], unwritten: int, *, mirror_only: bool
+) -> FilesSummary:
     counts = Counter(statuses)
     return FilesSummary(
         worst=next((status for status in ReviewStatus if counts[status]), ReviewStatus.READING),
@@ -95,6 +102,7 @@ def summarize_files(files: Files, statuses: Iterable[ReviewStatus], unwritten: i
         unwritten=unwritten,
         changed=sum(session.changed for session in files.sessions.values()),
         drifting=len(files.drift_counts),
+        mirror_only=mirror_only,
     )
 
 

@@ -14,6 +14,7 @@ from lockwarden.core.review.checks.drift import Drift, DriftVariant
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.values import Hash
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.tui.render.checked_sources import format_status_label, is_mirror_only
 from lockwarden.tui.render.counts import build_counts
 from lockwarden.tui.render.file_status import STATUS_WIDTH, FileLine, FilesSummary
 from lockwarden.tui.render.hints import expand_keys
@@ -65,7 +66,11 @@ def choose_file_columns(
     status_width = STATUS_WIDTH
     if max_counts_width is not None:
         status_width = max(
-            (len(status.label) for status in summary.status_counts if status is not ReviewStatus.UNREADABLE),
+            (
+                len(format_status_label(status, mirror_only=summary.mirror_only, short=True))
+                for status in summary.status_counts
+                if status is not ReviewStatus.UNREADABLE
+            ),
             default=status_width,
         )
     used = 2 + sum(size + _GAP for size in (status_width, changed, unwritten, drift) if size)
@@ -89,7 +94,9 @@ def render_file_line(line: FileLine, columns: Columns, width: int, name: str = "
     style = "bold" if line.status.is_blocking else ""
     path = Content.styled(shorten_middle(name or abbreviate_lock_path(line.path), columns.path), style)
     head = Content.assemble((indicator.glyph, indicator.style), " ", _pad(path, columns.path), " " * _GAP)
-    status_label = Content.styled(line.status.label, indicator.style)
+    status_label = Content.styled(
+        format_status_label(line.status, mirror_only=line.mirror_only, short=True), indicator.style
+    )
     if line.reason:
         reason = shorten(f": {line.reason}", width - head.cell_length - status_label.cell_length)
         return head + status_label + Content(reason)
@@ -142,7 +149,8 @@ def render_summary(
 ) -> Content:
     """Render the overall status and clickable counts. The active `status_filter` is shown in reverse video."""
     worst = summary.worst
-    parts = [Content.styled(worst.label, f"bold {STYLES[STATUS_INDICATORS[worst].color]}".strip())]
+    label = format_status_label(worst, mirror_only=summary.mirror_only)
+    parts = [Content.styled(label, f"bold {STYLES[STATUS_INDICATORS[worst].color]}".strip())]
     for status, number in summary.status_counts.items():
         text = f"{STATUS_INDICATORS[status].glyph} {number:,} {_STATUS_LABELS[status]}"
         parts.append(
@@ -199,7 +207,8 @@ def render_file(files: Files, width: int) -> Content:
     if session.review is None:
         return join_lines(*wrap_hanging(Content(""), path, width), Content("Not read yet"))
     status = get_session_status(session, running=files.progress.running)
-    status_label = Content.styled(status.label, f"bold {STATUS_INDICATORS[status].style}".strip())
+    label = format_status_label(status, mirror_only=is_mirror_only(session.review))
+    status_label = Content.styled(label, f"bold {STATUS_INDICATORS[status].style}".strip())
     counts = [
         _render_clickable(
             count.text, count.indicator.style, {META_FILTER: count.filter} if count.filter else {}, active=False

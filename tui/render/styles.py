@@ -19,6 +19,7 @@ from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Severity
+from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.signing_keys import KeyState
 
 DASH: Final = "\N{EN DASH}"
@@ -119,8 +120,10 @@ REMOVED: Final = Indicator("\N{MINUS SIGN}", ColorRole.MUTED)
 def describe_source_result(provider: ProviderReview, result: SourceResult) -> tuple[Indicator, str]:
     """Return the indicator and label of a source's result. The label is empty on success."""
     if result.outcome is Outcome.ANSWERED:
-        source_problems = (problem for problem in provider.problems if problem.source == result.source.id)
+        source_problems = [problem for problem in provider.problems if problem.source == result.source.id]
         worst = next((problem for problem in source_problems if problem.severity is Severity.ERROR), None)
+        if worst is None and any(problem.code is ProblemCode.OTHER_BYTES for problem in source_problems):
+            return SEVERITIES[Severity.WARNING], describe_problem_code(ProblemCode.OTHER_BYTES).title
         return (
             (Indicator("✗", ColorRole.ERROR), describe_problem_code(worst.code).title)
             if worst

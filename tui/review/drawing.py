@@ -15,7 +15,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render import styles
 from lockwarden.tui.render.changes import render_bump
-from lockwarden.tui.render.checked_sources import format_status_label, list_sources
+from lockwarden.tui.render.checked_sources import format_status_label, is_mirror_only, list_sources
 from lockwarden.tui.render.counts import build_counts, build_unsaved_count
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.reasons import (
@@ -90,7 +90,10 @@ class ReviewRenderer:
         status = session.review.get_status(running=session.progress.running)
         counts = (*build_unsaved_count(count_unsaved_decisions(session)), *build_counts(session.review))
         status_text = StatusText(
-            format_status_label(status, session.review), styles.STATUS_INDICATORS[status].color, counts, state.filter
+            format_status_label(status, mirror_only=is_mirror_only(session.review)),
+            styles.STATUS_INDICATORS[status].color,
+            counts,
+            state.filter,
         )
         self._screen.query_one(StatusLine).answer = status_text
         self._draw_filter(session.review, state)
@@ -142,7 +145,7 @@ class ReviewRenderer:
             return
         summary.progress = session.progress.get_provider(provider.address)
         summary.provider = provider
-        summary.policy = review.context.policy
+        summary.review_context = review.context
         rows = transitions.get_visible_rows(state, provider)
         keys = build_hash_keys(provider, rows)
         decisions = [

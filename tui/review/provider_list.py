@@ -11,6 +11,7 @@ from textual.content import Content
 from textual.message import Message
 
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ProviderAddress
@@ -75,6 +76,7 @@ class ProviderList(LineList[ProviderAddress]):
         self._providers: dict[ProviderAddress, ProviderReview] = {}
         self._removed: dict[ProviderAddress, LockedProvider] = {}
         self._progress = Progress()
+        self._names: ProviderNames = {}
         self._max_name_width = 0
 
     def show(self, listing: ProviderListing, progress: Progress, selected: ProviderAddress | None) -> None:
@@ -83,7 +85,9 @@ class ProviderList(LineList[ProviderAddress]):
         providers = {provider.address: provider for provider in listing.providers}
         removed = {provider.address: provider for provider in listing.removed}
         if providers.keys() != self._providers.keys() or removed.keys() != self._removed.keys():
-            self._max_name_width = max((measure_width(address.short) for address in (*providers, *removed)), default=0)
+            self._names = abbreviate_addresses((*providers, *removed))
+            self._max_name_width = max((measure_width(self._get_name(address)) for address in self._names), default=0)
+            self._row_cache.clear()
             self._removed_row_cache.clear()
         self._providers, self._removed = providers, removed
         retitle(self, Content(listing.title), Content(listing.subtitle))
@@ -115,6 +119,9 @@ class ProviderList(LineList[ProviderAddress]):
     def handle_entry_click(self, key: ProviderAddress) -> None:
         self.post_selection(key, opened=True)
 
+    def _get_name(self, address: ProviderAddress) -> str:
+        return min(self._names[address], address.short, key=len)
+
     def _draw(self, provider: ProviderReview, activity: str, width: int) -> Content:
         indicator = get_provider_indicator(provider)
         text = activity or ("not audited" if provider.is_pending else "")
@@ -143,8 +150,9 @@ class ProviderList(LineList[ProviderAddress]):
         version = shorten(version, max(6, width // 3))
         if self.entry_height == 1:
             name_width = min(34, width // 2 - 2, self._max_name_width)
-            return _lay_out_single_line(indicator, address, version, name_style, format_status, width, name_width)
-        name = shorten_provider_name(address, width - len(version) - 3)
+            name = shorten_provider_name(address, name_width, self._get_name(address))
+            return _lay_out_single_line(indicator, name, version, name_style, format_status, width, name_width)
+        name = shorten_provider_name(address, width - len(version) - 3, self._get_name(address))
         gap = " " * (width - 2 - Content(name).cell_length - len(version))
         first = Content.assemble(
             (indicator.glyph, indicator.style), " ", (name, name_style), gap, (version, STYLES[ColorRole.MUTED])
@@ -156,14 +164,14 @@ class ProviderList(LineList[ProviderAddress]):
 
 def _lay_out_single_line(
     indicator: Indicator,
-    address: ProviderAddress,
+    label: str,
     version: str,
     name_style: str,
     format_status: Callable[[int], str],
     width: int,
     name_width: int,
 ) -> Content:
-    name = Content.styled(shorten_provider_name(address, name_width), name_style)
+    name = Content.styled(label, name_style)
     head = Content.assemble(
         (indicator.glyph, indicator.style),
         " ",
@@ -173,8 +181,9 @@ def _lay_out_single_line(
     return head + render_plain(format_status(max(1, width - head.cell_length)), indicator.style)
 
 
-def shorten_provider_name(address: ProviderAddress, width: int) -> str:
+def shorten_provider_name(address: ProviderAddress, width: int, abbreviation: str = "") -> str:
     """Fit an address in `width` cells, dropping the host if necessary. The hash pane shows the full address."""
-    if measure_width(address.short) <= width:
-        return escape_controls(address.short)
+    name = abbreviation or address.short
+    if measure_width(name) <= width:
+        return escape_controls(name)
     return shorten_start(f"…/{address.namespace}/{address.type}", width)

@@ -8,7 +8,7 @@ from textual.widget import Widget
 
 from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.policy.model import NO_POLICY, Policy
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_key_trust
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
@@ -49,7 +49,7 @@ class ProviderSummary(Widget):
     """The selected provider at a glance."""
 
     provider: reactive[ProviderReview | None] = reactive(None)
-    policy: reactive[Policy] = reactive(NO_POLICY)
+    review_context: reactive[ReviewContext] = reactive(EMPTY_CONTEXT)
     progress: reactive[ProviderProgress] = reactive(ProviderProgress())
 
     def watch_provider(self) -> None:
@@ -77,7 +77,8 @@ class ProviderSummary(Widget):
 
     def _render_key(self, audit: Audit, width: int) -> Content:
         """Render as much as fits of the main key's ID, state, user ID and trust. A trusted key is preferred."""
-        trusts = {key: get_key_trust(self.policy, audit.address, key.fingerprint) for key in get_signing_keys(audit)}
+        policy, audit = self.review_context.policy, self.review_context.merge_keys(audit)
+        trusts = {key: get_key_trust(policy, audit.address, key.fingerprint) for key in get_signing_keys(audit)}
         keys = sorted(trusts, key=lambda key: not trusts[key])
         if not keys or width < 8:
             return Content("")
@@ -130,15 +131,6 @@ def _render_authentication(provider: ProviderReview, audit: Audit) -> Content:
 
 def _render_sources(provider: ProviderReview, audit: Audit, width: int) -> Content:
     """Render each source's result and, if it fits, the number of platforms hashed."""
-    parts = []
-    for source_result in audit.source_answers:
-        indicator, label = describe_source_result(provider, source_result)
-        parts.append(
-            Content.assemble(
-                render_plain(f"{format_source_label(source_result.source.id)} "),
-                (f"{indicator.glyph} {label}".rstrip(), indicator.style),
-            )
-        )
     hashed = {
         package.platform
         for result in audit.source_answers
@@ -148,8 +140,28 @@ def _render_sources(provider: ProviderReview, audit: Audit, width: int) -> Conte
     published: set[object] = set()
     for source_result in audit.source_answers:
         published |= source_result.platforms or frozenset()
-    statuses = join_spaced(*parts)
+    statuses = _render_source_statuses(provider, audit, width)
     platforms = render_plain(f"{len(hashed)} of {format_count(len(published), 'platform')} hashed", _QUIET)
     if published and statuses.cell_length + platforms.cell_length + 2 <= width:
         return join_spaced(statuses, platforms)
     return statuses.truncate(width, ellipsis=True)
+
+
+def _render_source_statuses(provider: ProviderReview, audit: Audit, width: int) -> Content:
+    """Shorten the longest source names until the results fit."""
+    statuses = [
+        (format_source_label(result.source.id), *describe_source_result(provider, result))
+        for result in audit.source_answers
+    ]
+    name_width = max((measure_width(name) for name, _, _ in statuses), default=0)
+    while True:
+        line = join_spaced(
+            *(
+                render_plain(f"{shorten(name, name_width)} ")
+                + Content.styled(f"{indicator.glyph} {label}".rstrip(), indicator.style)
+                for name, indicator, label in statuses
+            )
+        )
+        if line.cell_length <= width or name_width <= len("origin"):
+            return line
+        name_width -= 1

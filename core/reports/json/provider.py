@@ -230,7 +230,7 @@ def _rank_hash(row: HashRow) -> tuple[bool, bool, bool]:
 
 
 def _convert_keys(review: Review, provider: ProviderReview) -> Iterator[KeyJson]:
-    for use in () if provider.audit is None else collect_key_uses([provider.audit]):
+    for use in () if provider.audit is None else collect_key_uses([review.context.merge_keys(provider.audit)]):
         yield KeyJson.from_model(use, get_key_trust(review.context.policy, provider.address, use.key.fingerprint))
 
 

@@ -1,7 +1,7 @@
 """Shorten provider names and long lists of paths."""
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from lockwarden.core.reports.model.result import RunResult
@@ -25,7 +25,11 @@ def abbreviate_providers(result: RunResult) -> ProviderNames:
     """Omit a default registry's host, unless the run or its base has the same provider on another host."""
     lock_files = [review.lock_file for review in result.reviews]
     lock_files += [side.lock_file for review in result.reviews for side in review.context.sides if side.lock_file]
-    addresses = {entry.address for lock_file in lock_files for entry in lock_file.entries}
+    return abbreviate_addresses({entry.address for lock_file in lock_files for entry in lock_file.entries})
+
+
+def abbreviate_addresses(addresses: Iterable[ProviderAddress]) -> ProviderNames:
+    """Omit a default registry's host from each address that is unambiguous without it."""
     short_names = {address: f"{address.namespace}/{address.type}" for address in addresses}
     uses = Counter(short_names.values())
     return {

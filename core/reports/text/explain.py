@@ -112,7 +112,7 @@ def _describe_sources(provider: ProviderReview) -> Iterator[str]:
 def _describe_keys(review: Review, provider: ProviderReview) -> Iterator[str]:
     """Describe each published key, its signatures and its trust, then signatures by unknown keys."""
     audits = [] if provider.audit is None else [provider.audit]
-    for use in collect_key_uses(audits):
+    for use in collect_key_uses(map(review.context.merge_keys, audits)):
         yield summarize_key(use.key)
         trust = get_key_trust(review.context.policy, provider.address, use.key.fingerprint)
         yield f"  {describe_key_trust(trust) or 'no keys are pinned for this provider'}"

@@ -10,6 +10,7 @@ from lockwarden.core.reports.text.keys import summarize_key, summarize_other_sig
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, format_token_hosts
 from lockwarden.core.review.signers.other_signatures import collect_other_signings
@@ -27,7 +28,7 @@ def build_hash_table(review: Review, provider: ProviderReview) -> Item:
     details: list[str] = []
     if audit is not None:
         details += (line for result in audit.source_answers for line in format_source_result(result, provider.address))
-        details += (f"key {summarize_key(use.key)}" for use in collect_key_uses([audit]))
+        details += (f"key {summarize_key(use.key)}" for use in collect_key_uses([review.context.merge_keys(audit)]))
         details += (
             f"signature: {summarize_other_signature(signing)}"
             for signing in collect_other_signings(review.context, audit)
@@ -62,11 +63,12 @@ def _format_chains(result: SourceResult) -> Iterator[str]:
 
 def _build_cells(review: Review, provider: ProviderReview, row: HashRow) -> tuple[str, ...]:
     disposition = row.disposition
+    indirect = ", ".join(f"via {key_id}" for key_id in find_archive_signers(row, provider.rows))
     return (
         "waiting" if provider.is_pending else row.verdict.value,
         row.label,
         row.hash.text,
-        _format_signers(disposition) or _NO,
+        _format_signers(disposition) or indirect or _NO,
         _YES if disposition.reported_by_registry else _NO,
         _YES if disposition.verified_locally else _NO,
         review.get_decision(provider, row).value,

@@ -26,6 +26,7 @@ def format_keys(uses: Iterable[KeyUse], trust: Callable[[KeyUse], KeyTrust] = _g
         yield f"Key {format_fingerprint(key.fingerprint)}"
         yield f"  ID {key.key_id}, {key.algorithm}, {_format_lifetime(key)}, {key.state.label} now"
         yield from (f"  user ID (unverified): {user_id}" for user_id in key.user_ids)
+        yield from (f"  note: {note}" for note in key.notes)
         if trust_label := describe_key_trust(trust(use)):
             yield f"  {trust_label}"
         yield from (f"  {line}" for line in _format_signings(use))

@@ -172,7 +172,11 @@ def _describe_signers(review: Review, provider: ProviderReview) -> str:
         )
     # The signature covers the release, which is not the same as covering every hash in this entry.
     covered = any(row.locked and row.disposition.signed_by_fingerprints for row in provider.rows)
-    prefix = "signed by" if covered and provider.exit_code is ExitCode.OK else "release signed by"
+    prefix = (
+        "signed by"
+        if covered and provider.exit_code is ExitCode.OK and not provider.approved_count
+        else "release signed by"
+    )
     return f"{prefix} {' and '.join(dict.fromkeys(signers))}"
 
 

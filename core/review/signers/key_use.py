@@ -157,6 +157,7 @@ def _find_covered_hashes(
         for hash_, observation in result.observations
         if isinstance(observation, SignedBy)
         and observation.vouches
+        and evaluation.state is not SignatureState.REVOKED
         and observation.document == signature.document
         and observation.fingerprint == evaluation.fingerprint
     )

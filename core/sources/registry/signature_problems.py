@@ -147,7 +147,7 @@ def _report_expiry(checksums: SignedSums, evaluation: KeyEvaluation, source: str
     else:
         return build_expiry_warning(evaluation, source=source)
     severity = Severity.WARNING if checksums.signers else Severity.ERROR
-    message = f"{describe_expiry(evaluation)} {consequence}"
+    message = f"{describe_expiry(evaluation)}. {consequence}"
     return Problem(code=code, severity=severity, message=message, hint=hint, source=source)
 
 

@@ -188,4 +188,12 @@ def test_tui_names_what_was_checked(project: Path, lockwarden: Lockwarden) -> No
         terminal.wait_for(b"mirror only; origin, signatures unchecked", seconds=PATIENCE)
     save_sources(project)
     with lockwarden.in_terminal(folder=project) as terminal:
-        terminal.wait_for(f"direct, {MIRROR_HOST}".encode(), seconds=PATIENCE)
+        terminal.wait_for(f"origin, {MIRROR_HOST}".encode(), seconds=PATIENCE)
+
+
+@pytest.mark.usefixtures("served")
+def test_file_list_labels_mirror_only_results(project: Path, lockwarden: Lockwarden) -> None:
+    (project / "copy").mkdir()
+    (project / "copy/.terraform.lock.hcl").write_bytes((project / ".terraform.lock.hcl").read_bytes())
+    with lockwarden.in_terminal("-r", "--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
+        terminal.wait_for(b"Mirror only", seconds=PATIENCE)

@@ -12,8 +12,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.expired_keys import build_expiry_warning
 from lockwarden.core.policy.applied_policy import apply_policy
+from lockwarden.core.policy.key_expiry import merge_policy_keys
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.policy.read import read_policy
+from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.key_copies import merge_key_copies, select_current_copies
 from lockwarden.core.values.signing_keys import KeyState, KeyValidity, SignatureState
@@ -108,3 +110,23 @@ def test_public_key_must_contain_the_pinned_key(copy: KeyValidity | None) -> Non
     with pytest.raises(PolicyError) as raised:
         load_policy(PIN, copy)
     assert [diagnostic.line for diagnostic in raised.value.diagnostics] == [2]
+
+
+@pytest.mark.parametrize(
+    ("served_state", "copy", "state", "expires"),
+    [
+        (KeyState.EXPIRED, RENEWED, KeyState.VALID, RENEWED.expires),
+        (KeyState.EXPIRED, OUTDATED, KeyState.EXPIRED, OUTDATED.expires),
+        (KeyState.EXPIRED, replace(RENEWED, expires=NOW), KeyState.EXPIRED, NOW),
+        (KeyState.EXPIRED, replace(OUTDATED, revoked=True), KeyState.REVOKED, OUTDATED.expires),
+        (KeyState.REVOKED, RENEWED, KeyState.REVOKED, OUTDATED.expires),
+    ],
+)
+def test_displayed_key_reflects_the_policys_copy(
+    served_state: KeyState, copy: KeyValidity, state: KeyState, expires: datetime
+) -> None:
+    keys = (replace(EXPIRED.keys[0], state=served_state, expires=OUTDATED.expires),)
+    served = audit(replace(answer(ORIGIN), keys=keys, signatures=(signed_sums("", EXPIRED).signature,)))
+    (use,) = collect_key_uses([merge_policy_keys(load_policy(PIN, copy), served, NOW)])
+    assert (use.key.state, use.key.expires) == (state, expires)
+    assert merge_policy_keys(load_policy(REQUIRE, None), served, NOW) is served
