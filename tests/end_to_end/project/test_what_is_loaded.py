@@ -21,7 +21,6 @@ HEAVY = (
     "httpx",
     "isal",
     "lark",
-    "msgspec",
     "pygments",
     "regex",
 )
