@@ -82,7 +82,7 @@ def test_decision_cycle_skips_ineligible_hashes() -> None:
 
     assert seen == [
         (((SUSPECT, Decision.DROP), (confirmed, Decision.DROP)), "drop: 2 hashes"),
-        (((confirmed, Decision.KEEP),), "keep: 1 hash; 1 skipped: keep flagged hashes one at a time"),
+        (((confirmed, Decision.KEEP),), "keep: 1 hash; 1 skipped: findings must be kept individually"),
         (((SUSPECT, Decision.UNDECIDED),), "undecided: 1 hash; 1 skipped: “undecided” does not apply"),
         (((SUSPECT, Decision.DROP), (confirmed, Decision.DROP)), "drop: 2 hashes"),
     ]
