@@ -41,6 +41,7 @@ FILES: Final[Definitions] = (
 )
 VARIABLES: Final[Definitions] = (
     ("LOCKWARDEN_POLICY", "Default for `--policy`."),
+    ("LOCKWARDEN_ALLOW_REMOVAL", "Default for `--allow-removal`, separated by spaces."),
     ("LOCKWARDEN_EVIDENCE_SIGNERS", "Default for `--evidence-signers`."),
     ("LOCKWARDEN_CLIENT_CERT, LOCKWARDEN_CLIENT_KEY", "Client certificate and key for mutual TLS."),
     ("VISUAL, EDITOR", "Editor that the TUI opens lock files in."),
@@ -65,6 +66,7 @@ VARIABLES: Final[Definitions] = (
     ("NETRC", "Path of the netrc file. Default: ~/.netrc."),
     ("TF_CLI_CONFIG_FILE, TERRAFORM_CONFIG", "Path of the Terraform or OpenTofu CLI configuration file."),
     ("TF_TOKEN_*", "API token for a host, as in Terraform and OpenTofu."),
+    ("TF_VAR_*", "Makes a root variable unknown in module sources. The value is not read."),
     ("TF_DATA_DIR", "Directory to use instead of `.terraform`."),
     ("TF_PLUGIN_CACHE_DIR", "Terraform and OpenTofu plugin cache. Shown by `lockwarden config`."),
     (

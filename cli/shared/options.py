@@ -253,7 +253,7 @@ def _build_report_options(formats: Sequence[str], example: str) -> tuple[Callabl
 
 def recursive_option(command: _Command) -> _Command:
     option = click.option(
-        "-r", "--recursive", is_flag=True, help="Include lock files in subdirectories, except those ignored by Git."
+        "-r", "--recursive", is_flag=True, help="Include subdirectories, except files ignored by Git."
     )
     return option(command)
 

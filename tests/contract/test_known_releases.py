@@ -87,6 +87,13 @@ def test_the_newest_releases_stay_and_a_huge_one_is_not_kept(tmp_path: Path, mon
     assert set(known(tmp_path)) == set(versions[1:])
 
 
+def test_previous_signer_is_kept_when_hashes_are_added(tmp_path: Path) -> None:
+    cache = releases(tmp_path)
+    cache.add(ADDRESS, ONE, {zh("one")}, now=MONDAY, signers=["A" * 40])
+    cache.add(ADDRESS, ONE, HASHES, now=MONDAY, signers=["B" * 40])
+    assert [state.signers for state in cache.list_states(ADDRESS, ONE)] == [{"A" * 40}, {"B" * 40}]
+
+
 def test_where_nothing_can_be_written_nothing_is_kept(tmp_path: Path) -> None:
     (tmp_path / "releases").write_text("in the way")
     releases(tmp_path).add(ADDRESS, ONE, HASHES, now=MONDAY)
@@ -97,11 +104,11 @@ def test_a_release_that_was_made_anew_is_known_as_it_was_before_with_who_had_sig
     kept = releases(tmp_path)
     assert kept.list_states(ADDRESS, ONE) == ()
     for day, hashes in enumerate(({zh("one")}, {zh("one"), h1("one")}, {zh("two")}, {zh("two"), h1("two")})):
-        kept.add(ADDRESS, ONE, hashes, now=MONDAY + day, signers=[f"{day}" * 40])
+        kept.add(ADDRESS, ONE, hashes, now=MONDAY + day, signers=[f"{day // 2}" * 40])
     states = kept.list_states(ADDRESS, ONE)
     assert [(state.hashes, state.on.timestamp() - MONDAY, state.signers) for state in states] == [
-        ({zh("one"), h1("one")}, 1, {"1" * 40}),
-        ({zh("two"), h1("two")}, 3, {"3" * 40}),
+        ({zh("one"), h1("one")}, 1, {"0" * 40}),
+        ({zh("two"), h1("two")}, 3, {"1" * 40}),
     ]
     assert known(tmp_path) == {ONE: {zh("two"), h1("two")}}
     for day in range(9):

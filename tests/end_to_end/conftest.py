@@ -139,7 +139,7 @@ def home(lockwarden: Lockwarden) -> Path:
     return Path(lockwarden.environment["HOME"])
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def refusing_address() -> Iterator[str]:
     """A reserved loopback HOST:PORT that refuses connections."""
     with socket.socket() as reserved:

@@ -25,8 +25,6 @@ ROOT: Final = Path(__file__).parents[2]
 PAGES: Final = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", *(ROOT / "docs").glob("*.md")])
 WILDCARD: Final = "…"
 """Matches any text within a line, or any number of lines if it stands alone."""
-UNREACHABLE_PROXY: Final = "http://127.0.0.1:9"
-"""Makes accidental network access fail."""
 LOCKED: Final = ("acme/widget", "acme/gauge")
 """One healthy demo provider and one with planted hashes."""
 _BLOCK: Final = re.compile(r"^( *)```(?:console|sh)\n(?P<lines>.*?)^ *```", re.DOTALL | re.MULTILINE)
@@ -82,13 +80,14 @@ class ExampleEnvironment:
         return shutil.copytree(self.repository, folder, symlinks=True)
 
 
-def create_environment(folder: Path, demo: DemoWorld) -> ExampleEnvironment:
+def create_environment(folder: Path, demo: DemoWorld, refusing_address: str) -> ExampleEnvironment:
     """Create a home directory and a repository with lock files, modules, packages and clones."""
     home, temporary = folder / "home" / "me", folder / "temporary"
     home.mkdir(parents=True)
     temporary.mkdir()
     extra = {"TMPDIR": str(temporary), "COLUMNS": "120"}
-    variables = environment(home, proxy_url=UNREACHABLE_PROXY, ca_file=Path(), extra=extra)
+    # The proxy makes accidental network access fail.
+    variables = environment(home, proxy_url=f"http://{refusing_address}", ca_file=Path(), extra=extra)
     # Use the defaults: configuration in the home directory, and the system's certificates.
     for name in ("TF_CLI_CONFIG_FILE", "SSL_CERT_FILE"):
         del variables[name]
@@ -134,10 +133,12 @@ def _oci_registry(demo: DemoWorld) -> Site:
 
 def _repository(folder: Path, demo: DemoWorld) -> Path:
     entries = [scenario.lock for scenario in demo.scenarios if scenario.address.endswith(LOCKED)]
+    requirements = "".join(f'    {name.partition("/")[2]} = {{ source = "{name}" }}\n' for name in LOCKED)
     for place in (".", "infra", "infra/prod", "infra/test"):
         (folder / place / "modules/m").mkdir(parents=True)
         (folder / place / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries), encoding="utf-8")
         (folder / place / "main.tf").write_text('module "m" {\n  source = "./modules/m"\n}\n')
+        (folder / place / "versions.tf").write_text(f"terraform {{\n  required_providers {{\n{requirements}  }}\n}}\n")
         (folder / place / "modules/m/main.tf").write_text("")
     (package, *_) = sorted(demo.filesystem_mirror.rglob("*widget*linux_amd64.zip"))
     shutil.copyfile(package, folder / package.name)

@@ -29,6 +29,7 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "dynamic module source",
         "`source` or `version` is an expression that is only known at run time.",
         "Use literal strings for `source` and `version`.",
+        severity_note="A note if the value comes from a variable that `-var` or `-var-file` could override.",
     ),
     ProblemCode.MODULE_MISSING: ProblemDescription(
         "module directory missing",

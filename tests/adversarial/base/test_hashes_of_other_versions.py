@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import replace
 
 from adversarial.committed import BASE, Commit, message
@@ -52,11 +51,9 @@ def test_what_is_advised_for_hashes_of_another_version_mends_the_entry(
     scene.lock(replace(entry(old), version="1.1.0"))
     done = scene.check(*BASE, expected=1)
     (problem,) = (each for each in done.provider("widget")["problems"] if each["code"] == "hashes-of-another-version")
-    assert "`hashes`" in problem["hint"]
-    assert "`lockwarden lock`" in problem["hint"]
-    lock_file = scene.folder / ".terraform.lock.hcl"
-    lock_file.write_text(re.sub(r"\n  hashes = \[.*?\]", "", lock_file.read_text(), flags=re.DOTALL))
-    assert scene.run("lock", "--platform", "all").code == 0
+    assert "`lockwarden fix`" in problem["hint"]
+    result = scene.run("fix")
+    assert result.code == 0, result.out + result.err
     done = scene.check(*BASE, expected=0)
     assert {row["verdict"] for row in done.provider("widget")["hashes"]} == {"confirmed"}
 

@@ -234,7 +234,8 @@ def test_what_could_not_be_checked_ends_the_job_unless_it_may_go_on(change: Pull
     done, _, outputs = run(runner, arguments="--offline", base="HEAD")
     assert done.returncode == 3
     assert outputs == "exit-code=3\n"
-    assert "module" not in done.stdout  # which are looked at where that is asked for
+    assert "[module-" not in done.stdout  # Module checks are opt-in.
+    assert "s3cret" not in done.stdout
     runner.outputs.unlink()
     done = runner.run(steps()[1], paths="infra\n", arguments="--offline", fail_open="true")
     assert done.returncode == 0

@@ -88,8 +88,10 @@ def test_sample_wildcards(sample: str, printed: str, same: bool) -> None:
 
 
 @pytest.fixture(scope="module")
-def documented(demo_world: DemoWorld, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ExampleEnvironment]:
-    """Share one environment and cache between all examples. No socket is opened."""
+def documented(
+    demo_world: DemoWorld, tmp_path_factory: pytest.TempPathFactory, refusing_address: str
+) -> Iterator[ExampleEnvironment]:
+    """Share one environment and cache between all examples. No connection is opened."""
     transport, runtime = WorldTransport(world(demo_world)), process_runtime.build_process_runtime
 
     def here(*given: Any) -> Runtime:
@@ -101,7 +103,7 @@ def documented(demo_world: DemoWorld, tmp_path_factory: pytest.TempPathFactory) 
         )  # loaded before the other, so that it keeps nothing
         patch.setattr(process_runtime, "build_process_runtime", here)
         patch.setattr("lockwarden.cli.interactive.demo.build_demo", lambda folder, *, now: demo_world)
-        yield create_environment(tmp_path_factory.mktemp("documentation"), demo_world)
+        yield create_environment(tmp_path_factory.mktemp("documentation"), demo_world, refusing_address)
 
 
 NOT_RUN: Final[Mapping[str, str]] = {

@@ -24,26 +24,32 @@ from lockwarden.core.values.severity import Severity
 AMD, ARM = (zh("linux_amd64"), h1("linux_amd64")), (zh("darwin_arm64"), h1("darwin_arm64"))
 STRANGE = h1("nobody made this")
 NOW = audit(origin_with(LINUX, DARWIN))
-TEXT = HEADER + between(entry_text(*AMD, STRANGE), entry_text(*ARM, constraints="~> 1.2"))
+TEXT = HEADER + between(entry_text(*AMD, STRANGE, zh("darwin_arm64")), entry_text(*ARM, constraints="~> 1.2"))
 
 
 def test_text_shows_sides_result_omissions_and_diff() -> None:
     made = replace(resolved_of(TEXT, NOW), review=review([*AMD, *ARM], NOW))
     told = list(render_resolution_text(made))
     assert told[:9] == [
-        f"{PATH}: conflict markers at lines 3-23",
+        f"{PATH}: conflict markers at lines 3-24",
         "  ours (HEAD): 1 provider",
         "  theirs (topic): 1 provider",
         "  1 provider in conflict, 0 identical",
         "",
         "registry.example.test/acme/widget",
-        "  ours 1.2.3, line 5: ✗ 1 unexplained, ✓ 2 confirmed",
-        "  theirs 1.2.3 (~> 1.2), line 15: ✓ 2 confirmed",
+        "  ours 1.2.3, line 5: ✗ 1 unexplained, ✓ 3 confirmed",
+        "  theirs 1.2.3 (~> 1.2), line 16: ✓ 2 confirmed",
         "  → 1.2.3, the only version: 4 confirmed hashes",
     ]
     assert told[9] == f"    omitted: ✗ unexplained {STRANGE} (line 8, platform unknown), from ours"
     assert "  -<<<<<<< HEAD" in told
     assert told[-1] == "After resolving: Passed: 4 confirmed"
+
+
+def test_possibly_replaced_release_is_not_resolved() -> None:
+    conflict = resolved_of(HEADER + between(entry_text(*AMD, STRANGE), entry_text(*ARM)), NOW)
+    assert any("may have been replaced" in line for line in render_resolution_text(conflict))
+    assert ResolvedFileJson.from_file(conflict, written=False).exit_code == 1
 
 
 def test_text_names_unresolved_providers() -> None:

@@ -67,7 +67,7 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
             (silent(ORIGIN, Stage.SUMS), has(MIRROR)),
             FAILS,
             "direct",
-            "SHA256SUMS from direct: it answered 500",
+            "SHA256SUMS from registry.example.test: it answered 500",
         ),
         # What failed belongs to the packages of other platforms, and the client asks for none of it.
         (
@@ -100,7 +100,7 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
             (silent(ORIGIN, Stage.SUMS), answer(MIRROR, outcome=Outcome.NOT_ASKED, platforms=None)),
             FAILS,
             "direct",
-            "SHA256SUMS from direct: it answered 500",
+            "SHA256SUMS from registry.example.test: it answered 500",
         ),
         (
             (

@@ -92,6 +92,8 @@ PURE_PACKAGES: Final = (
 )
 NOT_FILE_ACCESS: Final = {
     "core/modules/model/reading.py": ("self._files.", "_ModuleWalker("),
+    "core/modules/model/terragrunt_calls.py": ("exists",),
+    "core/tfconfig/expressions.py": ("resolve",),
     "core/tfconfig/reading.py": ("_ModuleWalker(",),
     "core/signing/ssh/ssh_signature.py": ("reader.read_bytes",),
     "core/signing/ssh/ssh_wire.py": ("self.read_bytes",),

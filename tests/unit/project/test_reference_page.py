@@ -27,7 +27,7 @@ SET_FOR_GIT: Final = frozenset(
     }
 )
 """Variables that Lockwarden sets for Git."""
-NO_VARIABLES: Final = SET_FOR_GIT | {"TF_TOKEN_", "GIT_AUTHOR_IDENT"}
+NO_VARIABLES: Final = SET_FOR_GIT | {"TF_TOKEN_", "TF_VAR_", "GIT_AUTHOR_IDENT"}
 """Variable prefixes and Git's own value names."""
 OF_WINDOWS: Final = frozenset({"APPDATA", "PATHEXT", "USERPROFILE"})
 """Variables used only on unsupported systems."""
