@@ -37,7 +37,7 @@ def test_what_nobody_accepted_as_something_else_is_pinned(held: LockComparison |
 @table(
     ("change", "why"),
     [
-        ({"classification": replace(CALL.classification, pinning=Pinning.LOCAL)}, "calling package"),
+        ({"classification": replace(CALL.classification, pinning=Pinning.LOCAL)}, "local module"),
         ({"classification": replace(CALL.classification, pinning=Pinning.IMMUTABLE)}, "already pinned"),
         ({"classification": replace(CALL.classification, pinning=Pinning.UNKNOWN)}, "a name"),
         ({"classification": replace(CALL.classification, pinning=Pinning.REFUSED)}, "a name"),
@@ -48,7 +48,7 @@ def test_what_nobody_accepted_as_something_else_is_pinned(held: LockComparison |
         ({"resolution": replace(TODAY, pinned="")}, "cannot be pinned"),
         (
             {"resolution": replace(TODAY, pinned=""), "classification": replace(CALL.classification, kind="registry")},
-            "registry version",
+            "registry module",
         ),
         ({"call": ModuleCall(name="m", path="main.tf", line=2, source="x")}, "not a literal"),
     ],

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from fakes.lock_files import every_verdict
-from fakes.releases import DIRECT, MIRROR
+from fakes.releases import MIRROR
 from fakes.sessions import audited, begun, review_of
 from textual.content import Content
 
@@ -31,7 +31,7 @@ def test_every_standing_has_a_glyph_of_its_own() -> None:
 def test_sources_stand_beside_each_other_with_a_line_for_each_platform() -> None:
     text = text_of("edge")
 
-    assert f"                {DIRECT.id}" in text
+    assert "                origin" in text
     assert MIRROR.id in text
     (row,) = [line for line in text.split("\n") if line.startswith("linux_amd64 ")]
     assert "✓ accepted" in row
@@ -41,7 +41,7 @@ def test_sources_stand_beside_each_other_with_a_line_for_each_platform() -> None
 def test_where_there_is_no_room_for_columns_each_cell_has_a_line() -> None:
     text = text_of("edge", 40)
 
-    assert f"✓ linux_amd64 from {DIRECT.id}: accepted" in text
+    assert "✓ linux_amd64 from origin: accepted" in text
 
 
 def test_cells_with_the_same_reason_share_one_hint() -> None:
