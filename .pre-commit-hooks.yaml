@@ -26,5 +26,6 @@
   language: python
   files: \.(hcl|(tf|tofu)(\.json)?)$
   pass_filenames: false
+  verbose: true  # pre-commit does not notice new files, so show the output even on success.
   require_serial: true
   minimum_pre_commit_version: 3.2.0

@@ -26,7 +26,7 @@ from lockwarden.core.review.repair_rules import (
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress
-from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.platforms import current_platform
 
 
@@ -109,7 +109,8 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
     _reject_errors(provider, FIXED_BY_HASHES)
     added = [LockedHash(hash=row.hash, line=0) for row in rows if row.computed or row.hash.scheme != H1]
     after = replace(draft, hashes=(*draft.hashes, *added))
-    covered = find_h1_platforms(releases.review(after, target.context))
+    completed = releases.review(after, target.context)
+    covered = find_h1_platforms(completed)
     is_new = previous is None or previous.entry.version != draft.version or not draft.protects
     if is_new:
         _require_responses(provider)
@@ -123,7 +124,7 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
     before = target.lock_file.provider(draft.address)
     if before and not added and not plan.removed and before.constraints == after.constraints:
         return None
-    notes = tuple(_describe_lost_platforms(previous, covered)) if previous and is_new else ()
+    notes = tuple(_describe_lost_platforms(previous, completed)) if previous and is_new else ()
     replaces = None if before else _find_superseded_entry(draft.address, target, releases)
     return EntryFix(before=before, after=after, removed=plan.removed, notes=notes, replaces=replaces)
 
@@ -139,11 +140,21 @@ def _find_superseded_entry(address: ProviderAddress, target: FixTarget, releases
     return None
 
 
-def _describe_lost_platforms(previous: ProviderReview, covered: frozenset[Platform]) -> Iterator[str]:
+def _describe_lost_platforms(previous: ProviderReview, completed: ProviderReview) -> Iterator[str]:
+    covered = find_h1_platforms(completed)
+    if _has_zh(previous.entry) and not _has_zh(completed.entry):
+        yield (
+            f"the entry no longer has zh hashes, so `init` will work only on {', '.join(sorted(map(str, covered)))}. "
+            "Add your other platforms, or add the origin registry's signed checksums"
+        )
     for platform in sorted(find_h1_platforms(previous) - covered):
         yield f"{platform} is no longer locked, because this version has no authenticated package for it"
     if _count_unknown_h1(previous):
         yield "some old h1 hashes match no available package. Check that all your platforms are still locked"
+
+
+def _has_zh(entry: LockedProvider) -> bool:
+    return any(hash_.scheme == ZH for hash_ in entry.hash_set)
 
 
 def _count_unknown_h1(provider: ProviderReview) -> int:

@@ -58,7 +58,7 @@ def load_targets(
     for path in files:
         load(path)
     for root in tuple(find_unlocked_roots(paths, map(str, files), finder, checker)) if recursive else ():
-        if not root.is_ignored:
+        if not root.is_ignored and not root.may_be_child:
             errors = [error for error in errors if Path(error.path) not in root.file.parents]  # The tree is not empty.
             load(root.file.with_name(LOCK_FILE_NAME))
     targets = list(by_real_path.values())

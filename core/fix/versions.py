@@ -10,6 +10,7 @@ from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.constraints import VersionConstraints
 
 _MODULES_HINT: Final = "if modules are missing, install them with `terraform get` or `tofu get` and try again"
+_UNIT_HINT: Final = "run `terragrunt init -upgrade` in the unit to select the versions, then check the lock file"
 
 
 async def select_version(
@@ -45,4 +46,7 @@ def build_incomplete_error(requirements: ConfigurationRequirements) -> FixIncomp
     if not requirements.has_configuration:
         return FixIncompleteError("there is no configuration to read the version constraints from")
     reason = next(iter(requirements.gaps), "a version constraint is invalid or not a constant")
-    return FixIncompleteError(f"some provider requirements could not be read ({reason})", hint=_MODULES_HINT)
+    return FixIncompleteError(
+        f"some provider requirements could not be read ({reason})",
+        hint=_UNIT_HINT if requirements.is_unit else _MODULES_HINT,
+    )

@@ -14,7 +14,7 @@ from lockwarden.core.evidence.source_answers import Problem, format_source
 from lockwarden.core.modules.rules.review import ModuleReview
 from lockwarden.core.reports.model.configuration_lines import describe_configuration
 from lockwarden.core.reports.model.failures import GroupedFindings, group_findings
-from lockwarden.core.reports.model.findings import Finding, collect_run_findings
+from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.headline import format_headline
 from lockwarden.core.reports.model.limits import truncate_lines, truncate_text
 from lockwarden.core.reports.model.module_findings import (
@@ -27,6 +27,7 @@ from lockwarden.core.reports.model.module_findings import (
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
+from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.printable import escape_ci_commands, escape_controls
@@ -65,7 +66,7 @@ def render_junit(result: RunResult) -> str:
     root = ET.Element("testsuites", {"name": "lockwarden"})
     case_count = sum(1 + len(file.review.providers) for file in result.files if file.review is not None)
     max_length = max(_MIN_CASE_LENGTH, _MAX_SIZE // max(1, case_count))
-    grouped = group_findings(collect_run_findings(result), result.files)
+    grouped = group_findings(collect_findings_with_coverage(result), result.files)
     for file in (*result.files, *result.unlocked_roots):
         _add_suite(root, file, grouped, result.configuration, max_length)
     if result.modules is not None:

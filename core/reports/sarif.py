@@ -19,7 +19,7 @@ from lockwarden.core.modules.rules.review import map_module_paths
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.model.failures import AffectedProvider, group_findings, list_affected_paths
-from lockwarden.core.reports.model.findings import Finding, LocatedFinding, collect_run_findings, format_release
+from lockwarden.core.reports.model.findings import Finding, LocatedFinding, format_release
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS
 from lockwarden.core.reports.model.headline import describe_skipped_entries
 from lockwarden.core.reports.model.incomplete_sources import OpenRequest, iter_open_requests
@@ -33,6 +33,7 @@ from lockwarden.core.reports.model.module_findings import (
 from lockwarden.core.reports.model.pending import group_by_key
 from lockwarden.core.reports.model.policy_lines import group_paths_by_context
 from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
+from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ProblemCode, Severity
@@ -137,7 +138,7 @@ MAX_SIZE: Final = 6_000_000
 def render_sarif(result: RunResult, *, version: str) -> str:
     """Render an ASCII SARIF log with one run."""
     module_findings = () if result.modules is None else collect_module_findings(result.modules)
-    lock_findings: Sequence[Located] = group_findings(collect_run_findings(result), result.files).findings
+    lock_findings: Sequence[Located] = group_findings(collect_findings_with_coverage(result), result.files).findings
     findings = _truncate_results(
         merge_findings(_sort_by_severity((*lock_findings, *module_findings)) if module_findings else lock_findings)
     )

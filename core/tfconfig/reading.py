@@ -122,6 +122,7 @@ class _ModuleWalker:
             has_configuration=True,
             directories=frozenset(self._directories - {root}),
             has_state=root_module.has_state or self._is_unit,
+            is_unit=self._is_unit,
             configures_providers=root_module.configures_providers,
         )
 
@@ -165,6 +166,8 @@ class _ModuleWalker:
                 source = self._format_path(local) if local else redact_source(unit.source.value)
                 gaps.append(f"the Terragrunt source {source} is not in the repository")
         self._is_unit = bool(unit.source or unit.gaps) or any(map(is_configuration, entries))
+        if not self._is_unit and not unit.includes and self._has_subdirectories(entries):
+            return root, entries  # A parent configuration generates files in the units that include it.
         entries = source_entries | entries
         for file in unit.generated:
             name = None if file.name is None else os.path.normpath(file.name)
@@ -174,6 +177,10 @@ class _ModuleWalker:
             elif file.overwrites or (source_entries and name not in entries):
                 entries[name] = file
         return directory, entries
+
+    def _has_subdirectories(self, entries: _Entries) -> bool:
+        paths = (path for name, path in entries.items() if isinstance(path, Path) and not name.startswith("."))
+        return any(self._list_entries(path, [])[1] for path in paths)
 
     def _read_child(self, directory: Path) -> tuple[Path, Module | None]:
         key = self._within, directory, self._client

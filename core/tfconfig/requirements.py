@@ -57,6 +57,7 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     """The directories of the called modules and of Terragrunt's source and includes."""
     has_state: bool = False
     """Whether the root has a backend or is a Terragrunt unit."""
+    is_unit: bool = False
     configures_providers: bool = False
 
     @property
@@ -210,7 +211,9 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         has_state=any(
             body.get_blocks(name) or body.get_values(name) for body in settings for name in ("backend", "cloud")
         ),
-        configures_providers=any(block.type == "provider" and not file.test for file, block in blocks),
+        configures_providers=any(
+            block.type == "provider" and not file.test and not block.body.get_values("alias") for file, block in blocks
+        ),
     )
 
 

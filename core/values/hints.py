@@ -99,9 +99,19 @@ def _concatenate(*parts: str) -> Hint:
     return hint
 
 
-def suggest_fix(purpose: str) -> Hint:
+def suggest_fix(purpose: str, arguments: str = "") -> Hint:
     """Recommend `fix`. `purpose` completes "run … to"."""
-    return Hint(f"run `lockwarden fix` to {purpose}", Action.FIX, purpose=purpose)
+    command = f"lockwarden fix {arguments}".rstrip()
+    return Hint(f"run `{command}` to {purpose}", Action.FIX, purpose=purpose)
+
+
+def add_fix_arguments(hint: str, arguments: str) -> str:
+    """Add shell-quoted arguments to each `fix` command that the hint recommends."""
+    if not isinstance(hint, Hint):
+        return hint
+    if hint.parts:
+        return _concatenate(*(add_fix_arguments(part, arguments) for part in hint.parts))
+    return suggest_fix(hint.arguments["purpose"], arguments) if hint.action is Action.FIX else hint
 
 
 def join_hints(hints: Iterable[str]) -> str:

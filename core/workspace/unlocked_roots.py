@@ -33,6 +33,8 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
     required: ConfigurationRequirements
     is_ignored: bool
     """Whether Git ignores the lock file, or would if it existed."""
+    may_be_child: bool
+    """Modules that Terragrunt fetches from another repository often have an empty `backend` block."""
 
 
 def find_unlocked_roots(
@@ -51,14 +53,35 @@ def find_unlocked_roots(
     tops = {file: top for file, top in tops.items() if file.parent.resolve() not in checker.called}
     ignored = _find_ignored([*tops, *(file.with_name(LOCK_FILE_NAME) for file in tops)], finder)
     candidates = {file: checker.read(file.parent, client) for file in tops if file not in ignored}
+    roots = []
     for file, required in candidates.items():
         lock_path = file.with_name(LOCK_FILE_NAME)
-        is_library = not _LIBRARY_DIRECTORIES.isdisjoint(file.relative_to(tops[file]).parts)
+        is_library = _is_in_library(file, tops[file])
         is_root = required.has_state or (
             not is_library and (required.configures_providers or os.path.lexists(lock_path))
         )
         if is_root and (required.requirements or required.gaps) and file.parent.resolve() not in checker.called:
-            yield UnlockedRoot(file=file, required=required, is_ignored=lock_path in ignored)
+            roots.append(
+                UnlockedRoot(
+                    file=file,
+                    required=required,
+                    is_ignored=lock_path in ignored,
+                    may_be_child=is_library and not required.is_unit,
+                )
+            )
+    # The caller of a module may be outside `paths`.
+    searched = {top.resolve() for top in set(tops.values())}
+    for repository in set(filter(None, (find_git_root(root.file) for root in roots))) - searched:
+        for file in _walk_configurations(repository, {directory.resolve() for directory in checker.roots}):
+            checker.read(file.parent, client)
+    yield from (root for root in roots if root.file.parent.resolve() not in checker.called)
+
+
+def _is_in_library(file: Path, top: Path) -> bool:
+    """Naming `examples` or `tests` as `top` selects the roots inside. Naming `modules` does not."""
+    directory = file.parent.resolve()
+    from_repository = Path(os.path.relpath(directory, find_git_root(file) or top.resolve().parent))
+    return "modules" in from_repository.parts or not _LIBRARY_DIRECTORIES.isdisjoint(file.relative_to(top).parts)
 
 
 def check_unlocked_roots(
@@ -82,13 +105,15 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
     # A root with unknown requirements may use any provider.
     rule = next((block.rule for block in blocks if block in matching or root.required.gaps), None)
     state = "is ignored by Git" if root.is_ignored else "is missing"
+    init_command = "`terragrunt init`" if root.required.is_unit else "`terraform init` or `tofu init`"
+    command = "`lockwarden fix`" if root.required.is_complete else init_command
     problem = FileProblem(
         code=ProblemCode.LOCK_FILE_MISSING,
         severity=Severity.WARNING if rule is None else Severity.ERROR,
         message=f"the lock file of this root module {state}, so `init` in a fresh checkout will accept any package"
         + ("" if rule is None else f" (a lock file is required by {rule})"),
         hint=Hint(
-            f"run `lockwarden fix` in the directory and commit {LOCK_FILE_NAME}. Git must not ignore it",
+            f"run {command} in the directory and commit {LOCK_FILE_NAME}. Git must not ignore it",
             Action.CREATE_LOCK_FILE,
         ),
     )

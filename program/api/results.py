@@ -7,9 +7,10 @@ from lockwarden.core.archives.oddities import Oddity
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.fix import model as fixing
-from lockwarden.core.reports.model.findings import LocatedFinding, collect_run_findings
+from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding, collect_module_findings
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 
@@ -154,7 +155,7 @@ def convert_result(run: RunResult, notices: tuple[str, ...]) -> CheckResult:
     """Build the public result of a run."""
     findings = [
         _convert_finding(located, None if located.provider is None else located.provider.address)
-        for located in collect_run_findings(run)
+        for located in collect_findings_with_coverage(run)
     ]
     if run.modules is not None:
         findings.extend(_convert_finding(located, None) for located in collect_module_findings(run.modules))

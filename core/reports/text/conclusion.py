@@ -92,7 +92,7 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
     confirmed = sum(provider.counts.get(Verdict.CONFIRMED, 0) for provider in providers) - manifests
     text = ("" if confirmed == total else f"{confirmed:,} of ") + format_count(total, "hash", "hashes")
     if len(result.reviews) > 1:
-        checked_files = sum(bool(review.providers) or not review.skipped for review in result.reviews)
+        checked_files = sum(bool(review.providers) for review in result.reviews)
         text += f" in {format_count(checked_files, 'lock file')}"
     sources = " and ".join(confirming)
     if not sources:

@@ -8,7 +8,8 @@ from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import format_source
-from lockwarden.core.reports.model.findings import Finding
+from lockwarden.core.reports.model.findings import Finding, LocatedFinding, collect_run_findings
+from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -19,6 +20,23 @@ _CODES: Final = {
     Installability.ANYTHING: ProblemCode.ACCEPTS_ANY_PACKAGE,
     Installability.NEEDS_WRITING: ProblemCode.H1_MISSING,
 }
+
+
+def collect_findings_with_coverage(result: RunResult) -> list[LocatedFinding]:
+    """Return the findings of a run and its coverage warnings, most severe first."""
+    findings = (*collect_run_findings(result), *_iter_coverage_warnings(result))
+    return sorted(findings, key=lambda located: located.finding.severity is Severity.NOTE)
+
+
+def _iter_coverage_warnings(result: RunResult) -> Iterator[LocatedFinding]:
+    for file in result.files:
+        if file.review is None:
+            continue
+        for provider in file.review.providers:
+            reported = {problem.code for problem in provider.problems} - {ProblemCode.INSTALL_FAILS}
+            for finding in iter_coverage_findings(file.review, provider):
+                if finding.code not in reported:
+                    yield LocatedFinding(file=file, provider=provider, finding=finding)
 
 
 def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator[Finding]:
@@ -48,7 +66,13 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
         target = f"{platform} from {', '.join(sources)}" if len(audit.source_answers) > 1 else platform
         message = f"{'unusable ' if code is ProblemCode.INSTALL_FAILS else ''}on {target}: {reason}"
         yield Finding(
-            code=code, severity=Severity.WARNING, message=message, hint=hint, line=entry.line, subject=str(platform)
+            code=code,
+            severity=Severity.WARNING,
+            message=message,
+            lines=(f"→ {hint}",) if hint else (),
+            hint=hint,
+            line=entry.line,
+            subject=str(platform),
         )
 
 

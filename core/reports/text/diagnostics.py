@@ -2,25 +2,28 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
+from pathlib import Path
 from typing import Final
 
 from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.reports.model.findings import Finding, LocatedFinding, collect_run_findings
+from lockwarden.core.reports.model.findings import Finding, LocatedFinding
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.text.coverage import iter_coverage_findings
+from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.hints import add_fix_arguments
 
 _MAX_EXAMPLES: Final = 3
 _ROOT_MESSAGES: Final = {
@@ -60,7 +63,7 @@ def _is_unrelated_note(located: LocatedFinding) -> bool:
 
 def _iter_keyed_findings(result: RunResult) -> Iterator[tuple[Hashable, LocatedFinding]]:
     """Yield each finding with a key that is equal for findings that belong in one diagnostic."""
-    for located in (*collect_run_findings(result), *_iter_coverage_warnings(result)):
+    for located in collect_findings_with_coverage(result):
         finding, provider = located.finding, located.provider
         if finding.severity is Severity.NOTE and (finding.is_change or finding.code is ProblemCode.PROVIDER_REMOVED):
             continue  # shown in the overview
@@ -90,15 +93,15 @@ def _iter_keyed_findings(result: RunResult) -> Iterator[tuple[Hashable, LocatedF
             yield (provider.address, provider.entry.version, finding.code, finding.severity, content), located
 
 
-def _iter_coverage_warnings(result: RunResult) -> Iterator[LocatedFinding]:
-    for file in result.files:
-        if file.review is not None:
-            for provider in file.review.providers:
-                for finding in iter_coverage_findings(file.review, provider):
-                    if finding.code not in {problem.code for problem in provider.problems} - {
-                        ProblemCode.INSTALL_FAILS
-                    }:
-                        yield LocatedFinding(file=file, provider=provider, finding=finding)
+def _format_fix_arguments(group: Sequence[LocatedFinding]) -> str:
+    """Return the arguments that select the group's lock files from the current directory."""
+    files = [Path(located.file.path) for located in group]
+    paths = sorted({str(file.parent if file.name == LOCK_FILE_NAME else file) for file in files})
+    options = []
+    if len(paths) > _MAX_EXAMPLES:
+        options, paths = ["-r"], [os.path.relpath(os.path.commonpath([file.parent.resolve() for file in files]))]
+    paths = [] if paths == ["."] else [f"./{path}" if path.startswith("-") else path for path in paths]
+    return shlex.join([*options, *paths])
 
 
 def _iter_module_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:
@@ -158,13 +161,14 @@ class _DiagnosticBuilder:
         if omitted := len(locations) - len(locations[:limit]):
             files = format_count(len({location.path for location in locations}), "file")
             notes.append(f"{len(locations)} locations in {files} ({omitted} more with `-v`)")
+        hints = (finding.hint,) if finding.hint else self._iter_hash_hints(hashes[0]) if hashes else ()
         return ReportDiagnostic(
             severity=finding.severity,
             code=finding.code,
             message=message,
             locations=tuple(_drop_repeated_source(locations[:limit], finding.severity)),
             notes=tuple(dict.fromkeys(notes)),
-            hints=(finding.hint,) if finding.hint else tuple(self._iter_hash_hints(hashes[0])) if hashes else (),
+            hints=tuple(add_fix_arguments(hint, _format_fix_arguments(group)) for hint in hints),
             from_loading=first.file.unreadable,
         )
 

@@ -37,12 +37,12 @@ def check_configuration(
         entry = lock_file.entry(address)
         if entry is None:
             cause, code = requirements[0], ProblemCode.PROVIDER_NOT_LOCKED
-            message, hint = _describe_missing_entry(address, cause, lock_file, client)
+            message, hint = _describe_missing_entry(address, cause, lock_file, client, required)
             reported.update(iter_equivalent_addresses(address))
         elif violation := _find_violation(entry, requirements, is_complete=is_complete):
             (cause, reason), code = violation, ProblemCode.VERSION_NOT_ALLOWED
             message = f"{address} is locked at {entry.version}, but {reason}"
-            hint = suggest_fix("lock a matching version, or change the constraint")
+            hint = suggest_locking(required, "lock a matching version, or change the constraint", upgrade=True)
             reported.add(address)
         else:
             continue
@@ -67,13 +67,26 @@ def check_configuration(
         yield _report_incomplete(required, format_path)
 
 
+def suggest_locking(required: ConfigurationRequirements, purpose: str, *, upgrade: bool = False) -> str:
+    """Recommend a command that can select a version. `fix` can only if it knows all requirements."""
+    if required.is_complete:
+        return suggest_fix(purpose)
+    if required.is_unit:
+        return f"run `terragrunt init{' -upgrade' if upgrade else ''}` in the unit to {purpose}"
+    return "install any missing modules with `terraform get` or `tofu get`, then " + suggest_fix(purpose)
+
+
 def _describe_missing_entry(
-    address: ProviderAddress, cause: ProviderRequirement, lock_file: LockFile, client: Client
+    address: ProviderAddress,
+    cause: ProviderRequirement,
+    lock_file: LockFile,
+    client: Client,
+    required: ConfigurationRequirements,
 ) -> tuple[str, str]:
     # An empty file does not show which client, and so which default registry, is in use.
     name = f"{address.namespace}/{address.type}" if cause.has_implicit_host and not lock_file.providers else address
     message = f"{name} is required but has no entry in the lock file"
-    hint: str = suggest_fix("add the entry")
+    hint = suggest_locking(required, "add the entry")
     if cause.has_implicit_host and any(map(lock_file.entry, iter_equivalent_addresses(address))):
         message += f". {CLIENT_NAMES[client]} does not use the entry for {client.other.default_registry}"
     elif cause.is_implied and (

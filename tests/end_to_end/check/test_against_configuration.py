@@ -67,6 +67,21 @@ def test_rejected_platform_fails_only_if_named(lockwarden: Lockwarden, release: 
     assert lockwarden.run("check", "--platform=auto", f"--platform={PLATFORM}", folder=root).code == 1
 
 
+@pytest.mark.parametrize("code", ["install-fails", "h1-missing"])
+def test_platform_warning_reaches_sarif_and_junit(
+    lockwarden: Lockwarden, release: Release, tmp_path: Path, code: str
+) -> None:
+    package = release.packages[PLATFORM]
+    other = release.packages[min(release.packages.keys() - {PLATFORM})]
+    locked = package.zh if code == "h1-missing" else other.h1
+    root = commit(tmp_path, {LOCK_FILE: render_entry(release).replace(str(package.h1), str(locked))})
+    output = lockwarden.run("check", "--format=sarif", "--report=junit:junit", folder=root, expected=0).out
+    assert (code, "warning") in [
+        (result["ruleId"], result["level"]) for result in json.loads(output)["runs"][0]["results"]
+    ]
+    assert PLATFORM in ET.parse(root / "junit").findtext(".//testcase/system-out", "")
+
+
 def test_roots_without_a_lock_file_are_grouped(lockwarden: Lockwarden, release: Release, tmp_path: Path) -> None:
     files = {f"{name}/main.tf": render_root(release) for name in ("locked", "missing", "ignored", "source", "build")}
     files |= {f"{name}/{LOCK_FILE}": render_entry(release) for name in ("locked", "ignored")}

@@ -1,5 +1,7 @@
 """`fix` repairs damaged entries and leaves evidence of tampering in place."""
 
+import re
+import shlex
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
@@ -258,7 +260,9 @@ def test_upgrade_from_a_mirror_follows_the_policy(project: Project, source: str)
     policy.write_text('require {\n  providers = ["*/*/*"]\n  signed = true\n}\n')
     assert "fix-refused" in project.assert_unchanged(*UPGRADE, "--source", source)
     policy.unlink()
-    project.assert_fixed(drop_zh(project.render("new")), *UPGRADE, "--source", source)
+    output = project.assert_fixed(drop_zh(project.render("new")), *UPGRADE, "--source", source)
+    assert "[mirror-only]" in output
+    assert f"only on {DARWIN}, {LINUX}" in output
 
 
 @pytest.mark.parametrize("arguments", [("--upgrade", "gadget"), ("missing",), ("main.tf",), ("..",)])
@@ -274,6 +278,33 @@ def test_recursive_fix_creates_lock_files_for_roots_only(project: Project) -> No
     (project.directory / ".terraform-version").write_text("1.15.0\n")
     project.assert_fixed(project.render("old", constraints="1.0.0", platforms=[LINUX]), "-r")
     assert not (project.directory / "child" / LOCK_FILE).exists()
+
+
+@pytest.mark.parametrize("paths", [(), ("lib", "modules")])
+def test_recursive_fix_skips_modules_that_resemble_roots(project: Project, paths: tuple[str, ...]) -> None:
+    project.require("", 'module "called" {\n  source = "./lib/called"\n}\n')
+    for name, block in {
+        "lib/called": 'provider "widget" {}\n',
+        "lib/proxy": 'provider "widget" {\n  alias = "west"\n}\n',
+        "modules/legacy": 'provider "widget" {}\n',
+        "modules/for_terragrunt": 'terraform {\n  backend "s3" {}\n}\n',
+    }.items():
+        (project.directory / name).mkdir(parents=True)
+        (project.directory / name / "main.tf").write_text(render_configuration({"acme/widget": ""}) + block)
+    project.commit()
+    project.run("fix", "-r", *paths, expected=2 if paths else 0)
+    assert list(project.directory.rglob(LOCK_FILE)) == [project.lock_file]
+
+
+@pytest.mark.parametrize("count", [1, 4])
+def test_suggested_command_fixes_other_directories(project: Project, count: int) -> None:
+    lock_files = [project.directory / f"my roots/{number}" / LOCK_FILE for number in range(count)]
+    for path in lock_files:
+        path.parent.mkdir(parents=True)
+        path.write_text(project.render("old", PLANTED_ZH))
+    (command,) = re.findall(r"`lockwarden (fix.*?)`", project.run("check", "-r", expected=1).out)
+    project.run(*shlex.split(command))
+    assert {path.read_text() for path in lock_files} == {project.render("old")}
 
 
 def test_upgrade_of_100_roots_fetches_each_file_once(project: Project) -> None:

@@ -99,6 +99,13 @@ def test_generated_requirement_is_located_in_its_block(tmp_path: Path) -> None:
     assert requirement.parse_constraints() is None
 
 
+def test_parent_configuration_generates_nothing_beside_itself(tmp_path: Path) -> None:
+    child = "include {\n  path = find_in_parent_folders()\n}\n"
+    required = read(tmp_path, {UNIT: generate('provider "cloud" {}\n'), "live/app/eu/db/terragrunt.hcl": child})
+    assert not required.requirements
+    assert not required.is_complete
+
+
 def test_unmerged_include_is_ignored(tmp_path: Path) -> None:
     unit = INCLUDE.replace("}", '  merge_strategy = "no_merge"\n}')
     assert summarize(read(tmp_path, {"root.hcl": SOURCE, UNIT: unit, "live/app/a.tf": RESOURCE})) == ["hashicorp/cloud"]

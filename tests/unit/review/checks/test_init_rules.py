@@ -85,6 +85,13 @@ def test_allowed_removal_settles_only_unknown_cases(
     assert [problem.code for problem in problems] == [code]
 
 
+@pytest.mark.parametrize(("is_unit", "command"), [(True, "terragrunt init -upgrade"), (False, "terraform get")])
+def test_incomplete_requirements_need_the_client(is_unit: bool, command: str) -> None:
+    required = replace(require("2.0", gaps=("remote",)), is_unit=is_unit)
+    file = replace(lock_file(), providers=(lock("1.2.0"),))
+    assert f"`{command}`" in next(check_configuration(file, required, Client.TERRAFORM, str)).hint
+
+
 BOTH = origin_with(LINUX, DARWIN)
 NAMED = RequiredPlatforms(frozenset({LINUX, DARWIN}))
 DOWN = answer(MIRROR, outcome=Outcome.NO_ANSWER, platforms=None)
