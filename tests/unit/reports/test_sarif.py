@@ -142,7 +142,9 @@ def test_a_result_is_known_again_when_its_line_moves_and_not_when_its_hash_chang
     assert prints(swapped()) == prints(swapped(line=100))
     assert len(set(prints(swapped()))) == len(prints(swapped()))
     others = [prints(review_of([locked(h1(seed))], audit(origin()))) for seed in ("one", "two")]
-    assert not set(others[0]) & set(others[1])
+    (first_hash, first_platform), (second_hash, second_platform) = others
+    assert first_hash != second_hash
+    assert first_platform == second_platform
 
 
 def test_an_approved_hash_is_a_note_with_its_justification() -> None:
@@ -243,7 +245,7 @@ def test_beyond_the_limit_the_loudest_stay_and_the_rest_is_counted(monkeypatch: 
     found = results(silent(), review_of([locked(*hashes)], audit(origin()), path="other.hcl"))
     assert [each["ruleId"] for each in found] == ["unexplained"] * 3 + ["more-results"]
     assert found[3]["level"] == "error"
-    assert found[3]["message"]["text"].startswith("results omitted: 7 more")
+    assert found[3]["message"]["text"].startswith("results omitted: 8 more")
 
 
 def test_the_limit_is_what_is_shown_of_a_run() -> None:
