@@ -106,16 +106,14 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
     rule = next((block.rule for block in blocks if block in matching or root.required.gaps), None)
     state = "is ignored by Git" if root.is_ignored else "is missing"
     init_command = "`terragrunt init`" if root.required.is_unit else "`terraform init` or `tofu init`"
-    command = "`lockwarden fix`" if root.required.is_complete else init_command
+    next_step = f"in the directory and commit {LOCK_FILE_NAME}. Git must not ignore it"
+    fix_hint = Hint(f"run `lockwarden fix` {next_step}", Action.CREATE_LOCK_FILE)
     problem = FileProblem(
         code=ProblemCode.LOCK_FILE_MISSING,
         severity=Severity.WARNING if rule is None else Severity.ERROR,
         message=f"the lock file of this root module {state}, so `init` in a fresh checkout will accept any package"
         + ("" if rule is None else f" (a lock file is required by {rule})"),
-        hint=Hint(
-            f"run {command} in the directory and commit {LOCK_FILE_NAME}. Git must not ignore it",
-            Action.CREATE_LOCK_FILE,
-        ),
+        hint=fix_hint if root.required.is_complete else f"run {init_command} {next_step}",
     )
     return FileResult(path=str(root.file), problems=(problem,), checked="no lock file")
 
