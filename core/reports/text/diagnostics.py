@@ -20,7 +20,7 @@ from lockwarden.core.reports.model.pending import collect_failures, identify_rea
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
-from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hints import add_fix_arguments
@@ -42,7 +42,7 @@ _HASH_MESSAGES: Final = {
 def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool) -> list[ReportDiagnostic]:
     """Return the diagnostics of a run, most severe first."""
     groups: defaultdict[Hashable, list[LocatedFinding]] = defaultdict(list)
-    for key, located in _iter_keyed_findings(result):
+    for key, located in _iter_keyed_findings(result, verbose=verbose):
         if verbose or not _is_unrelated_note(located):
             groups[key].append(located)
     builder = _DiagnosticBuilder(result, names, verbose=verbose)
@@ -61,7 +61,17 @@ def _is_unrelated_note(located: LocatedFinding) -> bool:
     return unchanged and located.finding.severity is Severity.NOTE
 
 
-def _iter_keyed_findings(result: RunResult) -> Iterator[tuple[Hashable, LocatedFinding]]:
+def _omit_rejected_observations(finding: Finding) -> Finding:
+    """If a whole source is unusable, drop what it said about this hash, so that its hashes share one diagnostic."""
+    unusable = {ReasonKind.SOURCE_FAILED, ReasonKind.SOURCE_NOT_QUERIED, ReasonKind.CHECKSUMS_UNUSABLE}
+    if not any(reason.kind in unusable for reason in finding.reasons):
+        return finding
+    return replace(
+        finding, reasons=tuple(reason for reason in finding.reasons if reason.kind is not ReasonKind.OBSERVATION)
+    )
+
+
+def _iter_keyed_findings(result: RunResult, *, verbose: bool) -> Iterator[tuple[Hashable, LocatedFinding]]:
     """Yield each finding with a key that is equal for findings that belong in one diagnostic."""
     for located in collect_findings_with_coverage(result):
         finding, provider = located.finding, located.provider
@@ -83,7 +93,8 @@ def _iter_keyed_findings(result: RunResult) -> Iterator[tuple[Hashable, LocatedF
             if causes and set(causes) <= collect_causes(provider.problems).intersection(failures):
                 yield (causes[0], failures[causes[0]].severity), located
             else:
-                yield identify_reasons(finding.reasons), located
+                finding = finding if verbose else _omit_rejected_observations(finding)
+                yield identify_reasons(finding.reasons), replace(located, finding=finding)
         elif finding.code in {ProblemCode.MIRROR_ONLY, ProblemCode.ORIGIN_REQUIRED}:
             yield (finding.code, finding.message, finding.hint), located
         elif finding.cause in failures:

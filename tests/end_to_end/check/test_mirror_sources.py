@@ -197,3 +197,10 @@ def test_file_list_labels_mirror_only_results(project: Path, lockwarden: Lockwar
     (project / "copy/.terraform.lock.hcl").write_bytes((project / ".terraform.lock.hcl").read_bytes())
     with lockwarden.in_terminal("-r", "--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
         terminal.wait_for(b"Mirror only", seconds=PATIENCE)
+
+
+@pytest.mark.usefixtures("requests")
+def test_untrusted_bundle_is_reported_once(project: Path, lockwarden: Lockwarden) -> None:
+    lockwarden.run("bundle", "--output", "../bundle.zip", folder=project)
+    ended = lockwarden.run("check", "--evidence", "../bundle.zip", "--source", MIRROR, folder=project)
+    assert ended.out.count("warning[unchecked]") == 1
