@@ -1,7 +1,6 @@
 """Find the lock files to repair or create, and read their configurations."""
 
 import os
-import shutil
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -16,6 +15,7 @@ from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
 from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
+from lockwarden.core.system.processes import find_program
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
 from lockwarden.core.values import Client, ProviderAddress, Severity
 from lockwarden.core.values.errors import InputError, LockFileError, LockFileInvalidError
@@ -114,7 +114,7 @@ def _choose_client(directory: Path, finder: ContextFinder, clients: set[Client])
     clues = (
         *({client for client in Client if os.path.lexists(parent / f".{client}-version")} for parent in parents),
         clients,
-        {client for client in Client if shutil.which(client.command, path=finder.environ.get("PATH", ""))},
+        {client for client in Client if find_program(client.command, finder.environ)},
     )
     return next((min(clue) for clue in clues if len(clue) == 1), Client.TERRAFORM)
 

@@ -1,9 +1,7 @@
 """Decide whether an entry can be repaired without erasing evidence of tampering."""
 
-from __future__ import annotations
-
 from collections.abc import Set as AbstractSet
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -11,13 +9,11 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.hints import suggest_fix
-
-if TYPE_CHECKING:
-    from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 
 FIXED_BY_HASHES: Final = frozenset(
     {

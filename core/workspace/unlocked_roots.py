@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.reports.model.result import FileProblem, FileResult
+from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.terragrunt import UNIT_FILE
@@ -120,7 +121,7 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
 
 def _walk_configurations(top: Path, locked: Collection[Path]) -> Iterator[Path]:
     """Yield one configuration file per directory that is not locked."""
-    for directory, children, names in os.walk(top) if os.path.isdir(top) else ():  # noqa: PTH112 - never raises
+    for directory, children, names in walk_directory(top):
         children[:] = sorted(name for name in children if not name.startswith(".") and name != "node_modules")
         if Path(directory) not in locked:
             files = [name for name in names if name == UNIT_FILE or (is_configuration(name) and not is_test(name))]

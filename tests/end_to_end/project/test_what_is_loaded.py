@@ -77,7 +77,6 @@ UNUSED = {
         "cli_config.parser.json_grammar",
         "cli_config.parser.methods",
         "cli_config.credentials.oci_credentials",
-        "tfconfig",
         "signing.ssh.ssh_signature",
         "workspace.baseline.policies",
         "workspace.files.tracked_lock_files",

@@ -120,9 +120,9 @@ def test_the_same_content_in_another_tar_is_refused() -> None:
 
 
 def test_a_document_that_is_missing_changed_or_meant_by_nobody_is_refused() -> None:
-    assert "missing" in refused(encode_bundle(RECORD, {}))
+    assert "do not match the bundle's index" in refused(encode_bundle(RECORD, {}))
     other = hashlib.sha256(b"other").hexdigest()
-    assert "unreferenced" in refused(encode_bundle(RECORD, {**DOCUMENTS, other: b"other"}))
+    assert "do not match the bundle's index" in refused(encode_bundle(RECORD, {**DOCUMENTS, other: b"other"}))
     assert "digest mismatch" in refused(encode_bundle(RECORD, {DIGEST: b"other"}))
 
 

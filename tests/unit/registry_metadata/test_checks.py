@@ -95,7 +95,7 @@ FILE = "terraform-provider-widget_1.1.0_linux_amd64.zip"
             "metadata-repeated",
             "same h1",
         ),
-        (lambda document: first(document)["targets"].reverse(), "metadata-order", "order"),
+        (lambda document: first(document)["targets"].reverse(), "metadata-order", "not sorted"),
         (
             of_version(shasums_url="https://dl.example.test/else/1.1.0/SHA256SUMS"),
             "metadata-release",
