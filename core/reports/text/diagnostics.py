@@ -104,13 +104,21 @@ def _iter_keyed_findings(result: RunResult, *, verbose: bool) -> Iterator[tuple[
             yield (provider.address, provider.entry.version, finding.code, finding.severity, content), located
 
 
+def find_common_directories(files: Sequence[Path]) -> list[str]:
+    """Return directories that contain all files. Absolute, relative and `..` paths are grouped separately."""
+    groups: defaultdict[Hashable, list[Path]] = defaultdict(list)
+    for file in files:
+        groups[file.anchor, file.parts.count("..")].append(file.parent)
+    return sorted({os.path.commonpath(directories) or "." for directories in groups.values()})
+
+
 def _format_fix_arguments(group: Sequence[LocatedFinding]) -> str:
     """Return the arguments that select the group's lock files from the current directory."""
     files = [Path(located.file.path) for located in group]
     paths = sorted({str(file.parent if file.name == LOCK_FILE_NAME else file) for file in files})
     options = []
     if len(paths) > _MAX_EXAMPLES:
-        options, paths = ["-r"], [os.path.relpath(os.path.commonpath([file.parent.resolve() for file in files]))]
+        options, paths = ["-r"], find_common_directories(files)
     paths = [] if paths == ["."] else [f"./{path}" if path.startswith("-") else path for path in paths]
     return shlex.join([*options, *paths])
 
