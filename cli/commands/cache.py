@@ -40,7 +40,7 @@ def _clear_and_show(directory: Path, key_file: Path, *, everything: bool, packag
     if remaining:
         print_diagnostic(
             f"{remaining} file{'s'[: remaining != 1]} could not be removed",
-            hint=f"check the permissions of {directory}",
+            hint=f"make {directory} writable, then run the command again",
         )
     return 2 if remaining else 0
 

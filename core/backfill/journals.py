@@ -54,7 +54,7 @@ def reject_tracked_journal(path: Path, environ: Mapping[str, str]) -> None:
     """
     if not path.is_file():
         return
-    hint = "review the journal and pass it with `--journal` if you trust it, or delete it"
+    hint = "delete the journal, or review it and pass it with `--journal` to trust it"
     try:
         repository = find_repository(path, environ)
         relative_path = None if repository is None else to_git_path(resolve_parent(path), repository.root)

@@ -165,7 +165,9 @@ def select_version(
     if is_explicit and not isinstance(choice, VersionPreference):
         locked = ", ".join(f"{version} ({side})" for side, version in by_side.items())
         raise InputError(
-            f"{address} has no merge side or locked version named “{choice}”", hint=f"choose one of: {locked}"
+            f"cannot select “{choice}” for {address}: it is not one of the conflicting versions or a side that has"
+            " this provider",
+            hint=f"choose one of: {locked}",
         )
     if len(versions) == 1:
         return versions[0], "the only version" if len(by_side) > 1 else f"only in {next(iter(by_side))}"

@@ -255,7 +255,7 @@ def _build_unknown_verdict(platform: Platform, result: SourceResult) -> ChainVer
         label=CoverageOutcome.UNKNOWN.label,
         reason=f"`init` depends on {format_source(result.source.id)}, which could not be checked: "
         f"{_describe_failure(result)}",
-        hint="check again when the source is reachable",
+        hint="run the check again when the registry or mirror is reachable",
     )
 
 

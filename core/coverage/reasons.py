@@ -98,11 +98,11 @@ def explain_mismatch(case: InstallCase) -> CoverageReason:
             f"hashes are locked only for other platforms: {_format_platforms(others)}", _suggest_lock(case)
         )
     return CoverageReason(
-        f"the package matches none of the {len(usable)} applicable locked hashes"
+        f"the package matches none of the {len(usable)} locked hashes that `init` compares it with"
         if len(usable) > 1
-        else "the package does not match the only applicable locked hash",
-        "review the verdicts of the locked hashes to see whether the release was republished or the source "
-        "serves a different package",
+        else "the package does not match the only locked hash that `init` compares it with",
+        "compare the package with the origin registry's. The release may have been republished, or this "
+        "source may serve a different package",
     )
 
 
@@ -203,7 +203,7 @@ def _suggest_recheck(case: InstallCase, expected: CoverageOutcome | None) -> str
     if case.result.outcome is Outcome.NO_ANSWER or (package is not None and package.outcome is Outcome.NO_ANSWER):
         return case.result.hint or (package is not None and package.hint) or "check again when the source is available"
     if package is not None and package.outcome is Outcome.ANSWERED:
-        return "inspect the package manually before using it"
+        return "download the package and inspect it manually before you run `init`"
     if expected in {CoverageOutcome.REFUSED, CoverageOutcome.ACCEPTS_ANYTHING}:
         return _suggest_lock(case)
     return Hint(f"check again with `--platform {case.platform}`", Action.CHECK_PLATFORM, platform=case.platform)

@@ -51,6 +51,6 @@ def open_clone(directory: Path, environ: Mapping[str, str], *, limits: GitLimits
         raise GitError(
             f"{display_path} looks like a bare repository, but Git does not recognize it as one",
             code="not-a-repository",
-            hint="check `core.bare` and `core.worktree` in its Git configuration",
+            hint="set `core.bare = true` and remove `core.worktree` in its Git configuration, or clone it again",
         )
     return git

@@ -159,6 +159,6 @@ def save_module_lock(loaded_lock: LoadedModuleLock, data: bytes) -> None:
     except OSError as error:
         raise SaveError(
             f"cannot create directory {directory}: {error.strerror}",
-            hint="check the permissions, and that no file has this name",
+            hint="make the parent directory writable, and rename any file that has this name",
         ) from error
     save_project_file(loaded_lock.path, data, expected=None if loaded_lock.lock is None else loaded_lock.lock.data)

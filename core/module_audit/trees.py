@@ -176,7 +176,10 @@ def locate_package(listed: ListedCall, listing: ModuleListing) -> PackageLocatio
             case GitRepository() | ArchiveUrl():
                 return PackageLocation(source=request)
     reason = resolution.reason if isinstance(resolution, Unresolved) else "the source has not been resolved"
-    return Unresolved(reason=f"cannot locate the package: {reason}", hint="resolve the module source again")
+    return Unresolved(
+        reason=f"cannot locate the package: {reason}",
+        hint="check that the module's `source` is reachable, then try again",
+    )
 
 
 @asynccontextmanager

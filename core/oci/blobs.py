@@ -178,7 +178,7 @@ class BlobClient:
                 f"{self._access.repository}: digest or size mismatch for blob {digest}",
                 stage=stage,
                 code=ProblemCode.DIGEST_MISMATCH,
-                hint="do not use this registry until you know why the content changed",
+                hint="do not use this registry until its administrator has explained the mismatch",
             )
         return document.body
 

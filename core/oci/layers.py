@@ -133,7 +133,7 @@ class _LayerReader:
             raise ArchiveError(
                 f"digest mismatch for layer {self._layer.digest}",
                 code=ArchiveFault.DIGEST_MISMATCH,
-                hint="do not use this registry until you know why the content changed",
+                hint="do not use this registry until its administrator has explained the mismatch",
             )
         if self._layer.diff_id is not None and self._content_hash.hexdigest() != self._layer.diff_id.value:
             raise ArchiveError(

@@ -201,5 +201,5 @@ class ManifestClient:
             f"{self._access.repository}: {detail}",
             stage=stage,
             code=ProblemCode.DIGEST_MISMATCH,
-            hint="do not use this registry until you know why the content changed",
+            hint="do not use this registry until its administrator has explained the mismatch",
         )

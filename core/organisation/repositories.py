@@ -60,7 +60,8 @@ def read_repository_list(path: Path, *, name: str) -> tuple[ListedRepository, ..
             data = file.read(MAX_BYTES + 1)
     except OSError as error:
         raise InputError(
-            f"cannot read the repository list {name}: {describe_os_error(error)}", hint="check its path and permissions"
+            f"cannot read the repository list {name}: {describe_os_error(error)}",
+            hint="correct the path, or make the file readable",
         ) from error
     if len(data) > MAX_BYTES:
         raise InputError(f"the list {name} is larger than the limit of {MAX_BYTES} bytes", hint=_SYNTAX_HINT)

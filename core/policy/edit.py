@@ -94,7 +94,7 @@ def _append_rule(policy: Policy, block: str, rule: _NewRule) -> bytes:
     except PolicyError as error:
         raise OwnFileEditError(
             f"cannot add the rule to {path}: {error.diagnostics[0].message}",
-            hint=error.hint or "check the existing rules in the file",
+            hint=error.hint or "fix or remove the policy block that causes this error, then add the rule again",
         ) from error
     keys, mirrors, sources = len(before.keys), len(before.mirrors), len(before.sources)
     existing = replace(

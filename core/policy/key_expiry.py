@@ -29,7 +29,7 @@ def merge_policy_keys(policy: Policy, audit: Audit, now: datetime) -> Audit:
     copies = [part for layer in policy.layers for key in layer.keys_for(audit.address) for part in key.validity]
     if not copies:
         return audit
-    note = "the validity comes from the policy's `public_key`. The registry serves an outdated copy"
+    note = "expiry and revocation are read from the policy's `public_key`, because the registry serves an outdated copy"
 
     def merge(evaluation: KeyEvaluation) -> KeyEvaluation:
         keys = tuple(update_key(key, copies, now, note) for key in evaluation.keys)

@@ -34,7 +34,7 @@ _HINTS: Final[Mapping[ProblemCode, str]] = {
     ProblemCode.OTHER_SIGNATURE_IDENTITY: "check that the policy's `signing_identity` block matches exactly",
     ProblemCode.OTHER_SIGNATURE_LOG: "ask the signer for a transparency log proof, or update the trusted root",
 }
-_DEFAULT_HINT: Final = "contact the signer through a channel other than the registry"
+_DEFAULT_HINT: Final = "ask the signer to confirm this signature, through a channel other than the registry"
 
 
 def report_other_signatures(audit: Audit, *, ruled: bool) -> Iterator[Problem]:

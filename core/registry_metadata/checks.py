@@ -251,10 +251,20 @@ def _check_release_urls(version: MetadataVersion) -> Iterator[tuple[ProblemCode,
             f"the URLs of {version.version} point to {len(directories)} different directories, including "
             f"{directories[1][:200]}"
         )
-        yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "check that all URLs belong to this release")
+        yield (
+            ProblemCode.METADATA_RELEASE,
+            Severity.WARNING,
+            message,
+            "correct any URL that points to another release",
+        )
     elif directories and version.version not in directories[0]:
         message = f"the URLs of {version.version} do not contain the version number: {directories[0][:200]}"
-        yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "check that all URLs belong to this release")
+        yield (
+            ProblemCode.METADATA_RELEASE,
+            Severity.WARNING,
+            message,
+            "correct any URL that points to another release",
+        )
 
 
 def _rank_platform(target: Target) -> tuple[int, int] | None:

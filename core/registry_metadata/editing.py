@@ -55,7 +55,7 @@ def fill_metadata(data: bytes, fills: Sequence[Fill], *, path: str, every_target
             if fill is not None or every_target:
                 edits += _plan_edits(data, target, fill, path)
     if pending:
-        raise MetadataEditError(f"{path} has no matching target for {len(pending)} of the new values")
+        raise MetadataEditError(f"{path} has no matching `targets` entry for {len(pending)} of the new values")
     updated = _apply_edits(data, edits)
     _verify_edits(data, updated, fills, path, canonical=canonical)
     return updated
@@ -69,7 +69,7 @@ def _plan_edits(data: bytes, target: TargetSpans, fill: Fill | None, path: str) 
     size = b"0" if fill is None else b"%d" % fill.size
     shasum = members.get("shasum")
     if shasum is None:
-        raise MetadataEditError(f"{path}:{target.line}: the target has no `shasum`")
+        raise MetadataEditError(f"{path}:{target.line}: this `targets` entry has no `shasum`")
     after = shasum
     missing: list[tuple[bytes, bytes]] = []
     if (member := members.get("h1")) is not None:

@@ -150,7 +150,7 @@ def read_journal(data: bytes, name: str) -> tuple[JournalLine, ...]:
 def _build_corruption_error(name: str, number: int, reason: str) -> MetadataError:
     return MetadataError(
         f"{name}:{number}: corrupt journal entry: {reason}",
-        hint="find out what wrote this journal line and delete it, or start a new journal. Nothing was written",
+        hint="delete this line once you know what corrupted it, or start a new journal. Nothing was written",
     )
 
 

@@ -23,5 +23,9 @@ def find_range_exclusion(row: HashRow, decision: Decision, *, key_changed: bool)
     if key_changed and decision in {Decision.KEEP, Decision.ADD}:
         return "the signing key changed, so hashes must be approved individually"
     if row.restriction is not None and decision is Decision.ADD and not row.locked:
-        return "not allowed by the policy" if row.violates_policy else "unmatched mirror package, add hashes one by one"
+        return (
+            "not allowed by the policy"
+            if row.violates_policy
+            else "the mirror's package matches no locked hash, so add hashes one by one"
+        )
     return ""

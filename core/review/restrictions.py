@@ -22,5 +22,5 @@ class Restriction(Struct, frozen=True):
     def hint(self) -> str:
         """What the user can do about the restriction."""
         if self.kind is RestrictionKind.POLICY:
-            return "use a source that meets the policy, or change the policy"
+            return "use a registry or mirror that meets the policy, or change the policy"
         return "compare the package with the origin registry's, or ask the mirror's operator whether it was replaced"

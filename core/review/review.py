@@ -161,7 +161,7 @@ class Review(Struct, frozen=True, kw_only=True):
             severity=Severity.NOTE,
             message=f"with the policy and approvals proposed in this change, the exit code would be {int(code)} "
             f"{comparison}",
-            hint="merge the policy and approval changes into the base branch for them to apply",
+            hint="merge the policy and approval changes into the base branch first, then run the check again",
         )
 
     @property

@@ -161,7 +161,10 @@ def _annotate_row(
     approval = context.find_approval(entry, row.hash, row.platforms) if row.locked else None
     expired = context.find_expired_approval(entry, row.hash, row.platforms) if row.locked else None
     if approval is not None and row.verdict is Verdict.DISOWNED:
-        text = f"the approval by {approval.by} is ignored: a disowned hash cannot be approved"
+        text = (
+            f"the approval by {approval.by} is ignored: a disowned hash cannot be approved, because the signed "
+            "checksums do not list it"
+        )
         reasons = (
             *reasons,
             Reason(kind=ReasonKind.APPROVAL_OVERRULED, tone=Tone.NOTE, text=text, evidence=(str(approval),)),

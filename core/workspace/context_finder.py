@@ -334,7 +334,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
             raise GitError(
                 f"cannot compare with a base revision: {lock_file} is not in a Git repository",
                 code="not-a-repository",
-                hint="check the lock file without a base revision, or use one inside a Git repository",
+                hint="omit the base revision, or check a lock file that is inside a Git repository",
             )
         return repository
 

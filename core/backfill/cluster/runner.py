@@ -189,7 +189,8 @@ def _validate_response(batch: _Batch, response: bytes) -> tuple[JournalLine, ...
         if reason:
             raise ToolError(
                 f"worker {line.worker} returned an invalid result for {line.url}: {reason}",
-                hint="inspect that worker. The whole batch was discarded",
+                hint="check that worker's logs and reinstall Lockwarden on it. All results in this batch were "
+                "discarded",
             )
     if pending:
         raise ToolError(

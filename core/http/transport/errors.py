@@ -257,7 +257,7 @@ def _classify_httpx_error(
             return TransportFailure(
                 code=ProblemCode.NOT_HTTP,
                 message=f"the response from {host} is not valid HTTP",
-                hint="check the host and port",
+                hint="check that this host and port belong to a web server",
                 retryable=False,
                 has_response=True,
             )

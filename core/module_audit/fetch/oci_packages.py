@@ -116,7 +116,7 @@ class OciPackages:
             raise _build_package_error(
                 source,
                 f"{operation}: digest mismatch: requested {source.digest}, got {resolved_tag.digest}",
-                hint="do not use this registry until the mismatch has been investigated",
+                hint="do not use this registry until its administrator has explained the mismatch",
             )
         return resolved_tag
 
@@ -189,7 +189,7 @@ def _build_mismatch_error(package: ResolvedPackage, actual: str) -> SourceError:
         f"{package.digest}, got {actual}",
         stage=Stage.PACKAGE,
         code=ProblemCode.DIGEST_MISMATCH,
-        hint="do not use this registry until the mismatch has been investigated",
+        hint="do not use this registry until its administrator has explained the mismatch",
     )
 
 

@@ -75,7 +75,7 @@ def _iter_findings(listed: ListedCall) -> Iterator[ModuleFinding]:
             code=ProblemCode.MODULE_UNRESOLVED,
             severity=Severity.WARNING,
             message=f"the module's nested calls were not checked: {listed.download_failure}",
-            hint="check access to the source"
+            hint="check your network connection and your credentials for the module's `source`"
             if listed.call.is_terragrunt
             else "check access to the source, or install the module first with `terraform get` or `tofu get`",
         )
@@ -218,7 +218,7 @@ def build_relock_finding(change: LockChange, current_revision: str = "") -> Modu
     if moved and after is not None and current_revision == after.revision:
         detail = ". The source has moved to the new revision"
     elif moved:
-        detail = f". The source resolves to neither revision, but to {current_revision}"
+        detail = f". The source now resolves to a third revision, {current_revision}"
     elif current_revision and after is not None and current_revision != after.revision:
         detail = ". The source still resolves to the old revision"
     else:

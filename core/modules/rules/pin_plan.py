@@ -28,7 +28,7 @@ def find_pin_blocker(listed: ListedCall) -> str:
     if classification.pinning in {Pinning.UNKNOWN, Pinning.REFUSED}:
         return classification.reason
     if not listed.is_editable:
-        return "the call is inside a downloaded module, which `init` would overwrite"
+        return "the `module` block is inside a downloaded module, which `init` would overwrite"
     if resolution is None:
         return Hint("the source has not been resolved yet", Action.QUERY_MODULES)
     if isinstance(resolution, Unresolved):

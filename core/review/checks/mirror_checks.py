@@ -75,8 +75,8 @@ def check_pinned_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
             yield Problem(
                 code=ProblemCode.SIGNER_NOT_ENFORCED,
                 severity=Severity.WARNING,
-                message=f"the index on {result.source.id} has no valid signature by the signer pinned in {rule}, "
-                "and no rule requires one",
+                message=f"the OCI index on {result.source.id} has no valid signature by the signer pinned in {rule},"
+                " but the policy does not require one",
                 hint=f'to enforce the pin, add a `require` block with `providers = ["{address}"]` and '
                 f'`signatures = ["{scheme}"]`',
                 source=result.source.id,

@@ -162,8 +162,11 @@ def _find_obstacles(hashes: frozenset[Hash], evidence: Evidence, context: Review
             yield violation, "an approval cannot override this rule. Mirror the origin's package, or change the policy"
         if not evidence.confirms(hash_) and is_disowned(hash_, evidence):
             yield (
-                f"`init` needs its {hash_.scheme}, which the origin disowns",
-                "mirror the origin's archive, or go back and trust the whole mirror",
+                (
+                    f"`init` needs the package's {hash_.scheme} hash, which is not in the origin registry's signed "
+                    "checksums"
+                ),
+                "copy the origin registry's archive to the mirror, or go back and trust the whole mirror",
             )
 
 

@@ -178,7 +178,7 @@ def _suggest_checksum_fix(evidence: Evidence) -> str:
     if hints := _collect_hints(package for package in failed if package.outcome is not Outcome.ANSWERED):
         return hints
     if evidence.zh_list is None:
-        return "resolve the problems reported for the registry's checksums, then check again"
+        return "resolve the problems reported for the SHA256SUMS file, then check again"
     return "check again when the source responds for every platform"
 
 

@@ -131,7 +131,8 @@ def find_listing_problems(archives: Sequence[MirrorArchive], source: str) -> Ite
             code=ProblemCode.MIRROR_OFFERS_NO_HASH,
             severity=Severity.WARNING,
             message=f"{source} lists no hashes for {_format_examples(without_hashes)}",
-            hint="compare with the origin registry. `init` installs these packages unauthenticated",
+            hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. `init` installs these packages "
+            "unauthenticated",
             source=source,
         )
 

@@ -214,7 +214,7 @@ class ImagePackages:
                 f"digest mismatch for layer {digest}",
                 stage=Stage.PACKAGE,
                 code=ProblemCode.IMAGE_DIGEST_MISMATCH,
-                hint="do not use this registry until you know why the content changed",
+                hint="do not use this registry until its administrator has explained the mismatch",
             )
         return Layer(
             path=blob.stored.path,

@@ -232,7 +232,7 @@ class ZipPackages:
             code=ProblemCode.DIGEST_MISMATCH,
             severity=Severity.ERROR,
             message=f"digest mismatch for {platform} on {self.source.id}: {mismatch} (computed {actual})",
-            hint="do not use this registry until you know why the content changed",
+            hint="do not use this registry until its administrator has explained the mismatch",
             source=self.source.id,
         )
 

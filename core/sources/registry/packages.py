@@ -192,7 +192,15 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         if self.facts is None:
             host = self.checksums.address.hostname.display
             message = f"the {platform} package from {host} is not a valid archive: {self.archive_error}"
-            yield (ProblemCode.PACKAGE_NOT_AN_ARCHIVE, Severity.ERROR, message, "check what the download URL serves")
+            yield (
+                ProblemCode.PACKAGE_NOT_AN_ARCHIVE,
+                Severity.ERROR,
+                message,
+                (
+                    "inspect the file at the download URL. If it is not a zip archive, report it to the registry's "
+                    "administrator"
+                ),
+            )
 
     def _check_size(self) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         claim = self.response.metadata.packages.get_claim(self.response.platform)

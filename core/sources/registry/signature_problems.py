@@ -143,7 +143,7 @@ def _report_expiry(checksums: SignedSums, evaluation: KeyEvaluation, source: str
     elif checksums.get_expiry_rejection(evaluation):
         code = ProblemCode.SIGNING_KEY_EXPIRED
         consequence = "`OPENTOFU_ENFORCE_GPG_EXPIRATION` rejects the signature"
-        hint = "ask the publisher to upload the renewed key to the registry, or unset the variable"
+        hint = "ask the publisher to upload the renewed key to the registry, or unset `OPENTOFU_ENFORCE_GPG_EXPIRATION`"
     else:
         return build_expiry_warning(evaluation, source=source)
     severity = Severity.WARNING if checksums.signers else Severity.ERROR

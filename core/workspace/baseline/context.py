@@ -171,8 +171,8 @@ def _report_proposal(proposed: bool, new_path: str, old_path: str, kind: str, ba
     yield Problem(
         code=_PROPOSED[kind],
         severity=Severity.NOTE,
-        message=f"this change {verb} {_NAMES[kind]} {name}, which has no effect on this check because the base "
-        f"revision {baseline.base} applies",
+        message=f"this change {verb} {_NAMES[kind]} {name}, which has no effect on this check. The file is read from"
+        f" the base revision {baseline.base}",
         hint="merge the change into the base branch for it to take effect",
     )
 

@@ -169,19 +169,19 @@ def test_registry_listing_identifies_the_platform() -> None:
 )
 def test_unverified_claim_does_not_identify_the_platform(claim: tuple[Hash, object]) -> None:
     said = answer(ORIGIN, claim, packages=[THIS])  # type: ignore[arg-type]
-    assert "only applicable locked hash" in cell(said, claim[0]).reason
+    assert "only locked hash" in cell(said, claim[0]).reason
 
 
 def test_rejected_package_does_not_identify_the_platform() -> None:
     stranger = answer(MIRROR, packages=[archive("x", DARWIN, client_refusal="no")])
     said = cell(both(), zh("x"), beside=(stranger,))
-    assert "only applicable locked hash" in said.reason
+    assert "only locked hash" in said.reason
 
 
 def test_unknown_hashes_do_not_suggest_relocking() -> None:
     said = cell(both(), zh("x"), h1("y"), UNKNOWN_SCHEME)
     assert "none of the 2" in said.reason
-    assert "verdicts" in said.hint
+    assert "compare the package" in said.hint
     assert "lockwarden lock" not in said.hint
 
 

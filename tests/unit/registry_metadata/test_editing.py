@@ -92,7 +92,7 @@ def test_a_file_in_another_form_keeps_every_other_byte(old: str) -> None:
         (SAMPLE, Fill(version=0, target=1, h1=EMPTY_H1, size=22), "invalid h1 hash or size"),
         (SAMPLE, Fill(version=0, target=1, h1="h1:short", size=22), "invalid h1 hash or size"),
         (SAMPLE, Fill(version=0, target=1, h1=SAMPLE_H1, size=0), "invalid h1 hash or size"),
-        (SAMPLE, Fill(version=0, target=2, h1=SAMPLE_H1, size=1), "no matching target for 1"),
+        (SAMPLE, Fill(version=0, target=2, h1=SAMPLE_H1, size=1), "no matching `targets` entry for 1"),
         (SAMPLE.replace('"shasum": "2d', '"sha": "2d'), FILL, "no `shasum`"),
     ],
 )
