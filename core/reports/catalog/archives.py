@@ -172,7 +172,7 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ARCHIVE_UNUSED_DATA: ProblemDescription(
         "unused data",
         "An archive entry has extra data after the end of its compressed stream.",
-        "Compare the package's checksum with the origin registry's, and ask the publisher what the data is.",
+        "Compare the package's checksum with the one at the origin registry, and ask the publisher what the data is.",
     ),
     ProblemCode.ARCHIVE_WRONG_DATA: ProblemDescription(
         "corrupt data",

@@ -15,19 +15,21 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PROVIDER_NOT_LOCKED: ProblemDescription(
         "provider not locked",
-        "A required provider has no entry. `init -lockfile=readonly` fails, and plain `init` accepts any package.",
+        "A required provider is missing from the lock file. `init -lockfile=readonly` fails, and plain `init` accepts "
+        "any package.",
         "Run `lockwarden fix`. If you switched between Terraform and OpenTofu, check `--client`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PROVIDER_NOT_REQUIRED: ProblemDescription(
         "unused entry",
-        "The configuration does not require a locked provider. Unless the state still needs the "
+        "The lock file lists a provider that the configuration does not require. Unless the state still needs the "
         "provider, `init -lockfile=readonly` fails.",
         "Run `terraform init` or `tofu init` and commit the lock file.",
     ),
     ProblemCode.CONSTRAINTS_STALE: ProblemDescription(
         "stale constraints",
-        "The locked version is outside the entry's own `constraints`, which suggests a manual edit or a bad merge.",
+        "The locked version does not satisfy the `constraints` recorded in the lock file. This suggests a manual edit "
+        "or a bad merge.",
         "Run `lockwarden fix`.",
     ),
     ProblemCode.REQUIREMENTS_INCOMPLETE: ProblemDescription(
@@ -38,19 +40,20 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.LOCK_FILE_MISSING: ProblemDescription(
         "lock file missing or ignored",
-        "A root module or Terragrunt unit has no lock file, or Git ignores it.",
+        "A root module or Terragrunt unit has no lock file, or its lock file is ignored by Git.",
         "Create the lock file with `lockwarden fix` and commit it.",
         severity_note="An error if the policy sets `lock_file = true`.",
     ),
     ProblemCode.REMOVAL_ALLOWED: ProblemDescription(
         "removal allowed",
-        "`--allow-removal` accepted a provider's removal, although part of the configuration could not be read.",
+        "A provider was removed from the lock file, and `--allow-removal` permits this. Part of the configuration "
+        "could not be read, so the provider may still be required.",
         "Remove `--allow-removal` once the change is merged.",
         severity=Severity.NOTE,
     ),
     ProblemCode.PLUGIN_CACHE_DAMAGED: ProblemDescription(
         "damaged plugin cache",
         "A package in the configured plugin cache differs from the package that the sources serve.",
-        "Delete the directory and run `init` again.",
+        "Delete the package's directory from the plugin cache and run `init` again.",
     ),
 }

@@ -9,7 +9,7 @@ from lockwarden.core.values import ProblemCode
 CREDENTIALS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ACCESS_REFUSED: ProblemDescription(
         "access denied",
-        "A registry that needs no credentials denied the request.",
+        "The registry denied the request, although it does not require credentials.",
         "Check whether a proxy or firewall is blocking the registry, or try from another network.",
     ),
     ProblemCode.CREDENTIALS_REQUIRED: ProblemDescription(

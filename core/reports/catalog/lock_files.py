@@ -10,7 +10,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Entries
     ProblemCode.INVALID_PROVIDER_SOURCE_ADDRESS: ProblemDescription(
         "invalid provider address",
-        "The label of a `provider` block is not a provider address that can be locked.",
+        "The label of a `provider` block is not a valid provider address for a lock file.",
         "Use `HOST/NAMESPACE/TYPE`, or remove the block.",
         severity=Severity.ERROR,
     ),
@@ -118,7 +118,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.UNSUPPORTED_EXPRESSION: ProblemDescription(
         "computed expression",
-        "A value is an expression that would have to be evaluated.",
+        "A value in the lock file is an expression, which Lockwarden does not evaluate.",
         "Replace the expression with a literal value.",
         severity=Severity.ERROR,
     ),
@@ -263,7 +263,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.CANNOT_BE_CONFIRMED: ProblemDescription(
         "ambiguous lock file syntax",
-        "Lockwarden cross-checks the file with two HCL parsers. They disagree, or only one can parse it.",
+        "Lockwarden read the file with two HCL parsers as a cross-check, and their results differ.",
         "Rewrite the file in the format that `terraform init` or `tofu init` produces.",
         severity=Severity.ERROR,
     ),

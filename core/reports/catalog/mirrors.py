@@ -10,24 +10,26 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MIRROR_ONLY: ProblemDescription(
         "origin not checked",
         "The hashes match a mirror or local directory. The origin registry and its signatures were not checked.",
-        "Run with `--with-origin`, or trust the mirror in the policy. To make this an error, set `origin = true` in a "
-        "`require` block.",
+        "Run with `--with-origin`, or trust the mirror in the policy. To turn this warning into an error, set `origin "
+        "= true` in the policy's `require` block.",
     ),
     ProblemCode.ORIGIN_REQUIRED: ProblemDescription(
         "origin required",
-        "The policy sets `origin = true`, but the hashes only match a mirror that it does not trust.",
+        "The policy sets `origin = true`, but only an untrusted mirror confirmed the hashes.",
         "Run with `--with-origin`, or trust the mirror in the policy.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SAVED_SOURCE_SKIPPED: ProblemDescription(
         "saved mirror skipped",
-        "A mirror in the policy's `sources` block is inside the working tree, so it is not used with `--base`.",
+        "A mirror in the policy's `sources` block is inside the working tree. With `--base`, it is skipped because a "
+        "pull request could modify it.",
         "Move the mirror outside the working tree.",
     ),
     ProblemCode.SIGNER_NOT_ENFORCED: ProblemDescription(
         "pinned signer not enforced",
-        "The policy pins a cosign key or identity that did not sign the OCI index, and no rule requires its signature.",
-        "Add a `require` block with `signatures` to reject such packages.",
+        "The OCI index is not signed by the cosign key or identity in the policy. This is only a warning because the "
+        "policy does not require that signature.",
+        "To require the signature, set `signatures` in a `require` block.",
     ),
     # Network mirrors
     ProblemCode.MIRROR_HASH_MALFORMED: ProblemDescription(
@@ -70,7 +72,7 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MIRROR_PLATFORM_MALFORMED: ProblemDescription(
         "invalid mirror platform",
-        "The mirror lists archives under invalid platform names, which are never requested.",
+        "The mirror lists archives under invalid platform names. Terraform and OpenTofu never request these archives.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
@@ -87,7 +89,7 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MIRROR_CONTRADICTS_ITSELF: ProblemDescription(
         "incomplete mirror",
-        "The mirror's index lists the version, but its archive list is missing, so `init` fails.",
+        "The mirror's index lists the version, but the matching `VERSION.json` file is missing, so `init` fails.",
         "Ask the mirror operator to sync this version again.",
     ),
     ProblemCode.REGISTRY_INSTEAD_OF_MIRROR: ProblemDescription(
@@ -104,7 +106,7 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.TWIN_FOLDERS: ProblemDescription(
         "duplicate provider directories",
         "Several directories match one provider because their names differ only in case or Unicode form.",
-        "Remove the duplicate directories, so that the same directory is always used.",
+        "Keep one of the directories and remove the others.",
     ),
     ProblemCode.SEVERAL_COPIES: ProblemDescription(
         "duplicate packages",

@@ -15,7 +15,7 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MODULE_SECRET: ProblemDescription(
         "secret in module source",
-        "The module source may contain a secret, which anyone who can read the file can see.",
+        "The module source appears to contain a secret. Anyone with access to the file can read it.",
         "Rotate the secret, and move it to a Git credential helper, `.netrc` or the CLI configuration.",
         severity=Severity.ERROR,
     ),
@@ -55,22 +55,22 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MODULE_NOT_LOCKED: ProblemDescription(
         "module not locked",
-        "The module lock has no entry for the source.",
+        "The module lock (`.lockwarden/modules.hcl`) has no entry for this module source.",
         "Review the module, then run `lockwarden modules --lock`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_MOVED: ProblemDescription(
         "module moved",
         "The source no longer resolves to the locked revision, for example because a tag was moved.",
-        "Review the module with `lockwarden modules --diff`. To accept it, remove its entry from "
+        "Review the module with `lockwarden modules --diff`. To accept the update, remove the module's entry from "
         "`.lockwarden/modules.hcl` and run `lockwarden modules --lock`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_UPGRADED: ProblemDescription(
         "module upgrade",
-        "A newer release matches the module's version constraint, and the locked release is unchanged. This is only a "
-        "note if the change under review locks the new release.",
-        "Review the module with `lockwarden modules --diff`. To accept it, remove its entry from "
+        "A newer release matches the module's version constraint. The locked release has not been altered. If the "
+        "change under review locks the newer release, this error becomes a note.",
+        "Review the module with `lockwarden modules --diff`. To accept the update, remove the module's entry from "
         "`.lockwarden/modules.hcl`, update the module and run `lockwarden modules --lock`.",
         severity=Severity.ERROR,
     ),
@@ -83,14 +83,15 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MODULE_NOT_COMPARED: ProblemDescription(
         "module not compared",
         "The installed files could not be compared with the module lock or the upstream package.",
-        "Fix the cause given in the message. If the lock entry lists no files, remove it, run `init`, then "
-        "run `lockwarden modules --lock`.",
+        "Fix the cause given in the message. If the lock entry lists no files, remove the entry, run `init`, then run "
+        "`lockwarden modules --lock`.",
     ),
     ProblemCode.MODULE_RELOCKED: ProblemDescription(
         "module relocked",
-        "The change locks an unchanged source to a different revision or different files. This can hide a moved tag.",
-        "Review the module with `lockwarden modules --diff`. To accept it, a maintainer must "
-        "override this failing check.",
+        "The module's `source` is the same, but its locked revision or file hashes were edited. This can hide a moved "
+        "tag.",
+        "Review the module with `lockwarden modules --diff`. To accept the edit, a maintainer must merge despite the "
+        "failing check.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_UNLOCKED: ProblemDescription(

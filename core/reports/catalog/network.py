@@ -45,7 +45,7 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.HOST_PAUSED: ProblemDescription(
         "rate limited",
-        "The host is rate limiting requests and asked for a longer delay than Lockwarden waits.",
+        "The host is rate limiting requests and its retry delay exceeds Lockwarden's limit.",
         "Run the command again later.",
     ),
     ProblemCode.TLS_CERTIFICATE: ProblemDescription(

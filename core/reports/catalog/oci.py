@@ -34,7 +34,7 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.OCI_TAG_MISSING: ProblemDescription(
         "tag missing",
-        "OpenTofu selects the version from the tag list, but the tag that it then requests does not exist.",
+        "The version is in the registry's tag list, but not under the exact tag that OpenTofu requests.",
         "Push the same content under the tag given in the message.",
     ),
     ProblemCode.OCI_TAGS_ALIKE: ProblemDescription(

@@ -27,7 +27,7 @@ OTHER_SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.OTHER_SIGNATURE_BAD: ProblemDescription(
         "bad non-GPG signature",
-        "The signature does not verify with the key that it identifies, so the content is not what was signed.",
+        "Signature verification failed. The content does not match what the key signed.",
         "Do not use the release until the publisher has explained the mismatch.",
         severity=Severity.ERROR,
         severity_note=_SEVERITY_NOTE,
@@ -62,7 +62,7 @@ OTHER_SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.OTHER_SIGNATURE_CERTIFICATE: ProblemDescription(
         "certificate not valid at signing",
-        "The signature has no verified timestamp within its certificate's validity period.",
+        "No verified timestamp shows that the signature was made while its certificate was valid.",
         _CONTACT_SIGNER,
         severity=Severity.ERROR,
         severity_note=_SEVERITY_NOTE,

@@ -11,7 +11,8 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.KEY_CHANGED: ProblemDescription(
         "signing key changed",
         "The release is signed by a key that the policy does not pin for this provider.",
-        "Before approving it, confirm the new key with the maintainers through a channel other than the registry.",
+        "Confirm the new key with the maintainers through a channel other than the registry, then pin it in the "
+        "policy.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PINNED_KEY_MISSING: ProblemDescription(
@@ -23,13 +24,15 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.HASHES_WITHHELD: ProblemDescription(
         "hashes not added",
-        "A package's hashes are not added automatically. They would violate the policy, or the package matches no"
-        " locked hash and only an untrusted mirror serves it.",
-        "Compare the package with the origin registry's. If you trust it, add its hashes one by one in the TUI.",
+        "Lockwarden did not add a package's hashes to the lock file. Either they violate the policy, or an untrusted "
+        "mirror may have replaced the package.",
+        "Compare the package with the one at the origin registry. If you trust the package, add its hashes one by one "
+        "in the TUI.",
     ),
     ProblemCode.PATTERN_MISSES_HOST: ProblemDescription(
         "rule does not apply",
-        "A policy pattern without a host means registry.opentofu.org, so the rule does not apply to this provider.",
+        "A policy rule does not apply to this provider because its pattern has no host. Such patterns match only "
+        "registry.opentofu.org.",
         "Write the host in the pattern, for example registry.terraform.io/acme/widget.",
     ),
     ProblemCode.NOT_SIGNED: ProblemDescription(
@@ -40,13 +43,14 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SIGNATURE_REQUIRED: ProblemDescription(
         "required signature missing",
-        "The policy requires a signature scheme, but some locked hashes have no accepted signature of that scheme.",
+        "The policy requires a specific type of signature, such as cosign. Some locked hashes have no accepted "
+        "signature of that type.",
         "Run `lockwarden keys` to list the signatures. Only keys and identities in the policy are accepted.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SCHEME_REQUIRED: ProblemDescription(
         "missing hash scheme",
-        "The provider has no locked hash of a scheme that the policy requires.",
+        "The policy requires a hash scheme (`h1` or `zh`) that is missing from the provider's entry.",
         "Run `lockwarden lock` to add verified hashes.",
         severity=Severity.ERROR,
     ),
@@ -58,7 +62,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PLATFORM_UNCHECKED: ProblemDescription(
         "platform not checked",
-        "Lockwarden could not determine whether a platform that the policy requires has a locked hash.",
+        "The policy requires a platform, and Lockwarden could not determine whether the lock file covers it.",
         "Include that platform in the check with `--platform`.",
     ),
     ProblemCode.HOST_NOT_ALLOWED: ProblemDescription(
@@ -86,7 +90,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Proposed changes
     ProblemCode.POLICY_PROPOSED: ProblemDescription(
         "policy proposed",
-        "The change modifies the policy. This code supersedes policy-changed, which is no longer reported.",
+        "The change modifies the policy. This code replaces the former code `policy-changed`.",
         "Review the new policy. The base revision's policy applies until the change is merged.",
         severity=Severity.NOTE,
     ),
@@ -98,13 +102,15 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PROPOSED_STANDARDS: ProblemDescription(
         "result with proposed policy",
-        "Shows what the result would be if the change's edits to the policy and approvals were already merged.",
+        "The change edits the policy or approvals. This note previews the result of the check with those edits "
+        "applied.",
         "No action is needed. The new policy and approvals apply once the change is merged.",
         severity=Severity.NOTE,
     ),
     ProblemCode.APPROVALS_CHANGED: ProblemDescription(
         "approvals changed",
-        "The approvals change together with the lock file, and the base policy allows them to apply immediately.",
+        "The change edits both the lock file and the approvals. The base revision's policy lets the new approvals "
+        "apply before they are merged.",
         "Review the author and reason of each new approval.",
     ),
     # Signatures over approvals
@@ -145,14 +151,15 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.APPROVALS_REPLAYED: ProblemDescription(
         "outdated approvals",
-        "The signed approvals do not have a higher serial number than the base's, so they may be a replay "
-        "of an old file.",
+        "The serial number of the signed approvals file is not higher than on the base branch. Someone may be reusing "
+        "an old signed file.",
         "Merge the base branch, then run `lockwarden approve-sign`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.APPROVALS_AGE_UNKNOWN: ProblemDescription(
         "approvals of unknown age",
-        "The signed approvals were ignored because the clone is too shallow to rule out a replay of an old file.",
+        "The signed approvals were ignored because the clone is shallow. Lockwarden needs the Git history to detect "
+        "reuse of an old signed file.",
         "Run `git fetch --unshallow`.",
     ),
     ProblemCode.APPROVALS_NOT_SIGNED: ProblemDescription(
@@ -181,14 +188,15 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.FIX_REFUSED: ProblemDescription(
         "entry not fixed",
-        "`lockwarden fix` left an entry unchanged. The release may have been replaced, its signer changed, the policy "
-        "forbids it, or no version matches the configuration.",
-        "Review the entry with `lockwarden`, or correct the cause given in the message.",
+        "`lockwarden fix` left an entry unchanged. Possible causes are a replaced release, a new signing key, a "
+        "policy violation, or version constraints that no release satisfies.",
+        "Run `lockwarden` to review the entry in the TUI, or correct the cause given in the message.",
         severity=Severity.ERROR,
     ),
     ProblemCode.FIX_INCOMPLETE: ProblemDescription(
         "fix incomplete",
-        "`lockwarden fix` left an entry unchanged, because it could not read all requirements or a source failed.",
+        "`lockwarden fix` left an entry unchanged because a source failed or part of the configuration could not be "
+        "read.",
         "Install the missing modules or restore access to the source, then run the command again.",
         severity=Severity.WARNING,
     ),

@@ -196,8 +196,8 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SUMS_UNSIGNED_BESIDE_SIGNED: ProblemDescription(
         "extra unsigned SHA256SUMS",
-        "The registry also serves an unsigned SHA256SUMS with hashes that the signed one lacks. Lockwarden "
-        "does not trust them, but `init` may.",
+        "The registry serves both a signed and an unsigned SHA256SUMS. The unsigned file has extra hashes, which "
+        "Lockwarden does not trust but `init` may accept.",
         "Ask the registry operator where the unsigned file came from.",
         severity=Severity.ERROR,
     ),
@@ -208,8 +208,7 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.TOO_MANY_SIGNERS: ProblemDescription(
         "too many signers",
-        "SHA256SUMS has too many combinations of lines and signing keys, so some keys are not attributed to "
-        "individual hashes.",
+        "The release has too many checksums and signing keys to list every signer for every hash.",
         "Run `lockwarden keys` to see every signer, and ask the registry operator why there are so many.",
     ),
 }

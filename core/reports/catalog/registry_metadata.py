@@ -67,7 +67,7 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.METADATA_RELEASE: ProblemDescription(
         "inconsistent release URLs",
-        "A version's URLs point to several directories, or to one without the version number.",
+        "A version's URLs point to several directories, or to a directory whose path lacks the version number.",
         "Check that all URLs belong to this release.",
     ),
     ProblemCode.METADATA_DISCOVERED: ProblemDescription(
@@ -84,12 +84,12 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.METADATA_LISTED: ProblemDescription(
         "blacklisted or failed version",
         "A published version is also listed in `versions_blacklist.json` or `versions_errors`.",
-        "Find out why the version is listed. The blacklist does not remove versions that are already published.",
+        "Find out why the version is on that list. The blacklist does not remove versions that are already published.",
         severity_note="A note if it is only in `versions_errors`.",
     ),
     ProblemCode.METADATA_KEY: ProblemDescription(
         "registry key problem",
-        "A key file is invalid, unreadable, a symlink, or does not match any provider.",
+        "A key file is invalid, cannot be read, is a symlink or does not match any provider.",
         "Ask the publisher to resubmit the key, or remove the file.",
         severity=Severity.ERROR,
         severity_note="A warning for an expired or unused key, and a note for a provider without keys.",

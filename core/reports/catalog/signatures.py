@@ -21,8 +21,8 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SIGNATURE_BAD: ProblemDescription(
         "bad signature",
-        "The signature does not match SHA256SUMS, which was modified or belongs to another version, or the "
-        "signature requires an unsupported feature.",
+        "The signature on SHA256SUMS failed verification. The file may have been modified or may belong to another "
+        "version. A signature that uses an unsupported feature also fails.",
         "Do not use the release until the publisher has explained the failure.",
         severity=Severity.ERROR,
         severity_note="A warning if another key's signature is accepted.",
@@ -37,7 +37,8 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.SIGNING_KEY_EXPIRED: ProblemDescription(
         "signing key expired",
         "The key or the signature has expired. The registry may serve an outdated copy of the key.",
-        "Set `public_key` in the policy's `signing_key` block to the renewed key, or ask the publisher to upload it.",
+        "Set `public_key` in the policy's `signing_key` block to the renewed key, or ask the publisher to upload the "
+        "renewed key to the registry.",
         severity_note="An error with `unexpired_keys` or "
         "`OPENTOFU_ENFORCE_GPG_EXPIRATION`, unless another key is valid.",
     ),
@@ -57,7 +58,8 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SIGNING_KEY_UNDECODABLE: ProblemDescription(
         "malformed signing key",
-        "A signing key from the registry cannot be decoded. `init` fails unless an earlier key matches.",
+        "A signing key from the registry cannot be decoded. `init` fails unless a key listed before it verifies the "
+        "signature.",
         "Ask the registry operator to replace the key.",
         severity_note="An error if `init` would fail.",
     ),
@@ -75,7 +77,7 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.CLIENT_REFUSES_SIGNATURE: ProblemDescription(
         "signature rejected by init",
-        "One registry key makes `init` reject the release, although another key verifies the signature.",
+        "The signature is valid, but `init` will reject the release because of another key that the registry lists.",
         "Ask the registry operator to remove the failing key.",
     ),
     ProblemCode.SIGNATURE_NOT_CHECKED: ProblemDescription(

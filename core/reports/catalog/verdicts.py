@@ -17,8 +17,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.UNEXPLAINED: ProblemDescription(
         "unexplained hash",
-        "Every relevant source responded and none confirmed the locked hash, or the hash can never match a "
-        "package (for example, an upper-case zh hash).",
+        "Every relevant source responded, but none confirmed the locked hash. Hashes that can never match a package, "
+        "such as an upper-case zh hash, are also reported as unexplained.",
         "Remove the hash, or approve it once you know where it came from.",
         severity=Severity.ERROR,
     ),
@@ -49,15 +49,15 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.CHANGE_HASHES_SWAPPED: ProblemDescription(
         "hashes swapped",
         "The h1 or zh hashes were replaced without a version change. A published release should never change.",
-        "Find out who changed the hashes and why before merging.",
+        "Before merging, find out who changed the hashes and why.",
         severity=Severity.ERROR,
         severity_note="A warning if the base's history shows that all the new hashes "
         "were locked for this version before.",
     ),
     ProblemCode.CHANGE_PROTECTION_REMOVED: ProblemDescription(
         "protection removed",
-        "The change removes all usable hashes, the last hash of a scheme or a platform's coverage, or moves "
-        "to an unsigned release.",
+        "The change weakens a provider's entry. It removes every usable hash, removes the last h1 or zh hash, leaves "
+        "a platform without a hash, or selects an unsigned release.",
         "Restore the removed hashes or version unless the change is intended.",
         severity=Severity.ERROR,
         severity_note="A warning if only platforms are lost, or if a new version is locked with only one hash scheme.",
@@ -135,8 +135,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "provider may still be required",
         "An entry or lock file was removed, and Lockwarden could not determine whether its providers are "
         "still required.",
-        "Run `terraform providers` or `tofu providers` to list the requirements. If the provider is not listed, "
-        "confirm with `--allow-removal`.",
+        "Run `terraform providers` or `tofu providers` to list the requirements. If the provider is not listed, run "
+        "the check again with `--allow-removal`.",
     ),
     ProblemCode.LOCK_FILE_NEW: ProblemDescription(
         "new lock file",
@@ -152,8 +152,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.LOCK_FILE_CLIENT_CHANGED: ProblemDescription(
         "lock file header changed",
-        "The header comment switched between Terraform and OpenTofu. The file is still checked for the "
-        "tool named in the base revision, unless you pass `--client`.",
+        "The header comment switched between Terraform and OpenTofu. Lockwarden still applies the rules of the tool "
+        "named in the base revision, unless you pass `--client`.",
         "If you are migrating, also run the check with `--client` set to the new tool.",
     ),
     ProblemCode.LOCK_FILE_DISPLACED: ProblemDescription(
@@ -213,7 +213,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PLATFORM_MISSING: ProblemDescription(
         "platform not in the release",
-        "The origin registry has no package for a platform that you requested or that it lists.",
+        "The origin registry has no package for a platform. Either you requested the platform, or the registry lists "
+        "it for this release.",
         "Omit the platform, or choose a version that supports it.",
     ),
     ProblemCode.INTERNATIONAL_HOST: ProblemDescription(
@@ -230,8 +231,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.H1_MISSING: ProblemDescription(
         "missing h1 hash",
-        "The package matches a locked zh hash, but its h1 hash is not locked. With `-lockfile=readonly`, `init` cannot"
-        " add it and later commands fail. JSON reports show this under `coverage`.",
+        "The package matches a locked zh hash, but its h1 hash is not locked. With `-lockfile=readonly`, `init` "
+        "cannot add the h1 hash, so later commands fail. JSON reports show this under `coverage`.",
         "Run `lockwarden lock` with `--platform` for each platform that you use.",
         severity=Severity.WARNING,
     ),
@@ -251,9 +252,9 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.ENTRY_READ_AS_OPENTOFUS: ProblemDescription(
         "entry migrated by OpenTofu",
-        "A registry.terraform.io/hashicorp provider has no matching registry.opentofu.org entry. OpenTofu "
-        "adds one with the same version and no hashes.",
-        "Run `lockwarden lock` to add the hashes before `tofu init`, which then removes the unused entry.",
+        "A `hashicorp` provider is locked only under registry.terraform.io. OpenTofu copies the entry to "
+        "registry.opentofu.org without its hashes, so `tofu init` will accept any package for that version.",
+        "Run `lockwarden lock` to add the hashes. Then run `tofu init` to remove the unused entry.",
         severity=Severity.ERROR,
         severity_note="A warning on the existing entry, because `init "
         "-lockfile=readonly` fails when the set of providers "
@@ -272,13 +273,14 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.EVIDENCE_UNSIGNED: ProblemDescription(
         "untrusted evidence bundle",
-        "The bundle is not signed by an allowed signer. Only signatures by keys pinned in the policy are trusted.",
+        "The bundle is not signed by an allowed signer. Lockwarden therefore trusts only the checksums in it that are "
+        "signed by a key pinned in the policy.",
         "Have the bundle signed and pass `--evidence-signers`, or pin the providers' keys in the policy.",
     ),
     ProblemCode.NOT_IN_EVIDENCE: ProblemDescription(
         "not in the evidence bundle",
-        "The bundle has no response for a request. It was never recorded, or was omitted because it "
-        "contained sensitive data.",
+        "The check needs a server response that is not in the bundle. The response was never recorded, or was omitted "
+        "because it contained sensitive data.",
         "Run `lockwarden bundle` again with the same options as the check.",
     ),
     ProblemCode.NO_SOURCE: ProblemDescription(
@@ -288,9 +290,9 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.DEV_OVERRIDE: ProblemDescription(
         "development override",
-        "`dev_overrides` replaces the provider with a local build, so the lock file is not enforced for it "
-        "on this machine.",
-        "No action is needed. Other machines still enforce the lock file.",
+        "`dev_overrides` replaces the provider with a local build, which is not checked against the lock file. The "
+        "override affects only this machine.",
+        "If you are not developing this provider, remove it from `dev_overrides` in your CLI configuration.",
         severity=Severity.NOTE,
     ),
 }
