@@ -1,6 +1,6 @@
-"""Draws the screenshots: drives the real app on the demo world and on a pull request, and writes SVG files.
+"""Write SVG screenshots by driving the TUI on the demo and on a sample pull request.
 
-Usage: python scripts/screenshots.py FOLDER
+Usage: python scripts/screenshots.py DIRECTORY
 """
 
 from __future__ import annotations
@@ -58,10 +58,10 @@ _DEMO: Final[_Shots] = (
     ("help-100x56", (100, 56), ("question_mark",)),
     ("coverage", (120, 36), ("c",)),
 )
-"""Name, size in cells, and the keys that lead there."""
+"""Name, size in cells, and the keys to press."""
 _BLANK: Final = "&#160;"
 _CELL: Final = 12.2
-"""Units that a character is wide in the pictures."""
+"""The width of a character in SVG units."""
 _INDENTED: Final = re.compile(
     r' x="(?P<x>[0-9.]+)" y="(?P<y>[0-9.]+)" textLength="(?P<length>[0-9.]+)"(?P<rest>[^>]*)>'
     rf"(?P<blanks>(?:{_BLANK})+)(?!{_BLANK}|<)"
@@ -85,7 +85,7 @@ _PULL_REQUEST: Final[_Shots] = (
 )
 
 
-_LOOKS: Final = (
+_APPEARANCES: Final = (
     ("theme-light", Appearance(theme=LIGHT.name)),
     ("theme-sixteen-colours", Appearance(theme=ANSI_DARK.name)),
     ("theme-ascii", Appearance(theme=ANSI_DARK.name, glyphs=GlyphSet.ASCII)),
@@ -93,57 +93,54 @@ _LOOKS: Final = (
 
 
 async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tuple[str, ...]) -> None:
-    """Open the review, wait until its audit has ended, press the keys, and keep a picture of the screen."""
+    """Wait for the audit, press the keys and save a screenshot."""
     app.animation_level = "none"
     app.theme = app.setup.appearance.theme or DARK.name
-    app.reaction_seconds = 0.0  # nobody has to see what they decide about
-    async with app.run_test(size=size) as pilot:
-        # The line that tells of the audit looks by itself whether it has ended.
+    app.reaction_seconds = 0.0  # Accept decisions without the usual delay.
+    async with asyncio.timeout(120), app.run_test(size=size) as pilot:
+        # The activity line hides on its own timer.
         while app.session.progress.phase is not Phase.FINISHED or app.screen.query("ActivityLine.-shown"):
             await pilot.pause()
-        await _handled(app, pilot)
+        await _wait_until_idle(app, pilot)
         for key in keys:
             await pilot.press(key)
-            await _handled(app, pilot)
-            while ("M" in keys or "s" in keys) and not all(worker.is_finished for worker in app.workers):
+            await _wait_until_idle(app, pilot)
+            while keys[0] in {"M", "s"} and not all(worker.is_finished for worker in app.workers):
                 await pilot.pause()
-        # Git is asked who the operator is before a record can be looked at.
+        # The approval preview waits for the user's identity from Git.
         while "R" in keys and not isinstance(app.screen, FileDiffScreen):
             await pilot.pause()
-        await _handled(app, pilot)
+        await _wait_until_idle(app, pilot)
         picture = app.export_screenshot(title="lockwarden")
-    path.write_text(in_place(picture), encoding="utf-8")
+    path.write_text(fix_indentation(picture), encoding="utf-8")
 
 
-async def _handled(app: LockwardenApp, pilot: Pilot[int]) -> None:
-    """Wait until nobody has a message left to handle, however busy the machine is, and the screen is laid out."""
+async def _wait_until_idle(app: LockwardenApp, pilot: Pilot[int]) -> None:
+    """Wait until all messages are handled and the screen is laid out."""
     await pilot.pause()
     while any(node.message_queue_size for node in (app, *app.screen.walk_children(with_self=True))):
         await pilot.pause()
 
 
-def in_place(picture: str) -> str:
-    """The picture with each text where its first sign stands: some programs leave out the blanks before it."""
-    return _INDENTED.sub(_moved, picture)
+def fix_indentation(picture: str) -> str:
+    """Replace leading spaces with an offset, because some SVG viewers drop them."""
+    return _INDENTED.sub(_shift_text, picture)
 
 
-def _moved(text: re.Match[str]) -> str:
-    """A text without the blanks that it begins with, which some programs leave out, in the place behind them."""
+def _shift_text(text: re.Match[str]) -> str:
     blanks = len(text["blanks"]) // len(_BLANK) * _CELL
     x, length = float(text["x"]) + blanks, float(text["length"]) - blanks
     return f' x="{x:g}" y="{text["y"]}" textLength="{length:g}"{text["rest"]}>'
 
 
-def of_demo(world: DemoWorld) -> LockwardenApp:
-    """The app on the demo's lock file."""
+def build_demo_app(world: DemoWorld) -> LockwardenApp:
     runtime = demo.build_demo_runtime(world, latency=0.0)
     return build_app(
         LaunchOptions(paths=(world.lock_file,), options=demo.build_demo_options(world), runtime=runtime, title=_TITLE)
     )
 
 
-def of_modules(world: DemoWorld, site: Site) -> LockwardenApp:
-    """The app on the demo's lock file, beside which a configuration lies."""
+def build_modules_app(world: DemoWorld, site: Site) -> LockwardenApp:
     runtime = demo.build_demo_runtime(replace(world, world=world.world.with_responses(HOST, site)), latency=0.0)
     return build_app(
         LaunchOptions(
@@ -152,8 +149,7 @@ def of_modules(world: DemoWorld, site: Site) -> LockwardenApp:
     )
 
 
-def of_change(change: PullRequest) -> LockwardenApp:
-    """The app on the lock file of the pull request, against the branch that it is to be merged into."""
+def build_change_app(change: PullRequest) -> LockwardenApp:
     options = AuditOptions(
         sources=(SourceSpec(kind=SourceKind.DIRECT, location=DIRECT),),
         platforms=PlatformChoice(requested=frozenset({LINUX}), explain=True),
@@ -169,58 +165,61 @@ def of_change(change: PullRequest) -> LockwardenApp:
     return build_app(LaunchOptions(paths=(change.lock_file,), options=options, runtime=runtime, title=_TITLE))
 
 
-def of_signed(signed: SignedIndex) -> LockwardenApp:
-    """The app on a lock file whose one provider comes from a signed index in an OCI registry."""
+def build_signed_index_app(signed: SignedIndex) -> LockwardenApp:
     options = AuditOptions(
         sources=(SourceSpec(kind=SourceKind.OCI_MIRROR, location=TEMPLATE),),
         platforms=PlatformChoice(requested=frozenset({LINUX})),
         use_cache=False,
     )
-    folder = signed.lock_file.parent
+    directory = signed.lock_file.parent
     runtime = Runtime(
-        environ={"PATH": os.environ.get("PATH", os.defpath), "HOME": str(folder)},
+        environ={"PATH": os.environ.get("PATH", os.defpath), "HOME": str(directory)},
         now=get_utc_now,
-        cache_dir=folder.parent / "cache",
+        cache_dir=directory.parent / "cache",
         transport=WorldTransport(signed.world, latency=0.0),
     )
     return build_app(LaunchOptions(paths=(signed.lock_file,), options=options, runtime=runtime, title=_TITLE))
 
 
-def looking(app: LockwardenApp, look: Appearance) -> LockwardenApp:
-    """The same app on another terminal."""
-    return LockwardenApp(msgspec.structs.replace(app.setup, appearance=look))
+def with_appearance(app: LockwardenApp, appearance: Appearance) -> LockwardenApp:
+    return LockwardenApp(msgspec.structs.replace(app.setup, appearance=appearance))
 
 
-def draw_all(shots: _Shots, folder: Path, make: Callable[[], LockwardenApp]) -> None:
-    """Draw some screenshots, each of an app of its own."""
+def draw_all(shots: _Shots, directory: Path, make: Callable[[], LockwardenApp]) -> None:
     for name, size, keys in shots:
-        asyncio.run(draw(make(), folder / f"{name}.svg", size, keys))
+        asyncio.run(draw(make(), directory / f"{name}.svg", size, keys))
 
 
 def main() -> None:
-    """Draw every screenshot into the folder that is named on the command line."""
-    folder = Path(sys.argv[1]).resolve()
-    folder.mkdir(parents=True, exist_ok=True)
+    directory = Path(sys.argv[1]).resolve()
+    directory.mkdir(parents=True, exist_ok=True)
     now = get_utc_now()
-    with tempfile.TemporaryDirectory(prefix="lockwarden-screenshots-") as place:
-        world = build_demo(Path(place) / "demo", now=now)
-        draw_all(_DEMO, folder, lambda: of_demo(world))
-        for name, look in _LOOKS:
-            asyncio.run(draw(looking(of_demo(world), look), folder / f"{name}.svg", (100, 26), ("j", "x", "j")))
+    with tempfile.TemporaryDirectory(prefix="lockwarden-screenshots-") as scratch:
+        world = build_demo(Path(scratch) / "demo", now=now)
+        draw_all(_DEMO, directory, lambda: build_demo_app(world))
+        for name, appearance in _APPEARANCES:
+            asyncio.run(
+                draw(
+                    with_appearance(build_demo_app(world), appearance),
+                    directory / f"{name}.svg",
+                    (100, 26),
+                    ("j", "x", "j"),
+                )
+            )
         os.chdir(world.lock_file.parent)
         site = moved_modules(Path())
-        draw_all(_MODULES, folder, lambda: of_modules(world, site))
-        upgraded = build_demo(Path(place) / "upgraded", now=now)
+        draw_all(_MODULES, directory, lambda: build_modules_app(world, site))
+        upgraded = build_demo(Path(scratch) / "upgraded", now=now)
         commit_previous_versions(upgraded, search_path=os.environ.get("PATH", os.defpath))
-        draw_all(_UNCOMMITTED, folder, lambda: of_demo(upgraded))
+        draw_all(_UNCOMMITTED, directory, lambda: build_demo_app(upgraded))
         signed = signed_index(
-            Path(place) / "signed" / "infra",
+            Path(scratch) / "signed" / "infra",
             build_demo_packages("registry.opentofu.org/acme/widget", "1.4.0", FOUR_PLATFORMS, size=9_000),
         )
-        draw_all(_SIGNED, folder, lambda: of_signed(signed))
-        change = pull_request(Path(place) / "repository", now=now)
+        draw_all(_SIGNED, directory, lambda: build_signed_index_app(signed))
+        change = pull_request(Path(scratch) / "repository", now=now)
         os.chdir(change.folder)
-        draw_all(_PULL_REQUEST, folder, lambda: of_change(change))
+        draw_all(_PULL_REQUEST, directory, lambda: build_change_app(change))
 
 
 if __name__ == "__main__":
