@@ -134,7 +134,7 @@ class PackageTrees:
         return None
 
 
-_OLD_ARCHIVE_HINT: Final = "ask the publisher for the earlier archive"
+_OLD_ARCHIVE_HINT: Final = "ask the publisher for a copy of the archive that you locked, then compare the files"
 _RELOCK_HINT: Final = Hint(
     "remove the entry from .lockwarden/modules.hcl, then run `lockwarden modules --lock`", Action.RELOCK_MODULE
 )

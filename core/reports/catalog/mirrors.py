@@ -21,8 +21,8 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SAVED_SOURCE_SKIPPED: ProblemDescription(
         "saved mirror skipped",
-        "A mirror in the policy's `sources` block is inside the working tree. With `--base`, it is skipped because a "
-        "pull request could modify it.",
+        "A mirror in the policy's `sources` block is inside the working tree. With `--base`, the mirror is "
+        "skipped because a pull request could replace its packages.",
         "Move the mirror outside the working tree.",
     ),
     ProblemCode.SIGNER_NOT_ENFORCED: ProblemDescription(

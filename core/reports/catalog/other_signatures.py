@@ -48,7 +48,7 @@ OTHER_SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.OTHER_SIGNATURE_OF_SOMETHING_ELSE: ProblemDescription(
         "signature for different content",
-        "The signature is valid but does not cover this document.",
+        "The signature is valid but signs something other than the OCI index or package being checked.",
         _CONTACT_SIGNER,
         severity=Severity.ERROR,
         severity_note=_SEVERITY_NOTE,

@@ -25,14 +25,14 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "version. A signature that uses an unsupported feature also fails.",
         "Do not use the release until the publisher has explained the failure.",
         severity=Severity.ERROR,
-        severity_note="A warning if another key's signature is accepted.",
+        severity_note="Lowered to a warning if another key's signature is accepted.",
     ),
     ProblemCode.SIGNING_KEY_REVOKED: ProblemDescription(
         "signing key revoked",
         "SHA256SUMS is signed by a revoked key.",
         "Ask the publisher for a release signed with their current key.",
         severity=Severity.ERROR,
-        severity_note="A warning if another key's signature is accepted.",
+        severity_note="Lowered to a warning if another key's signature is accepted.",
     ),
     ProblemCode.SIGNING_KEY_EXPIRED: ProblemDescription(
         "signing key expired",
@@ -47,14 +47,14 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "The key or the signature is dated in the future, or the signature predates its key.",
         "Check this machine's clock. If it is correct, ask the publisher to sign the release again.",
         severity=Severity.ERROR,
-        severity_note="A warning if another key's signature is accepted.",
+        severity_note="Lowered to a warning if another key's signature is accepted.",
     ),
     ProblemCode.SIGNATURE_UNDECODABLE: ProblemDescription(
         "malformed GPG signature",
         "The signature cannot be decoded.",
         "Ask the publisher for a binary detached signature (`gpg --detach-sign` without `--armor`).",
         severity=Severity.ERROR,
-        severity_note="A warning if another key's signature is accepted.",
+        severity_note="Lowered to a warning if another key's signature is accepted.",
     ),
     ProblemCode.SIGNING_KEY_UNDECODABLE: ProblemDescription(
         "malformed signing key",

@@ -75,7 +75,7 @@ class SignedOtherwiseJson(
     signature: OtherSignatureJson
     platform: Annotated[str, Meta(description="OS_ARCH.")] | None
     vouches: Annotated[bool, Meta(description="Whether this observation alone confirms the hash.")]
-    refused: Annotated[str, Meta(description="Why the observation was rejected, or an empty string.")]
+    refused: Annotated[str, Meta(description="Why this evidence for the hash was rejected, or an empty string.")]
 
     @classmethod
     def from_model(cls, observation: OtherSignature) -> Self:
