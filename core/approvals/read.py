@@ -80,7 +80,7 @@ def _parse_document_block(block: BlockReader, earlier_blocks: list[BlockReader])
         block.diagnostics.add(
             block.line,
             f"duplicate `document` block (first defined on line {earlier_blocks[0].line})",
-            hint="remove one of the blocks",
+            hint="remove the duplicate `document` block",
         )
     serial, signer = block.read_integer("serial", required=True), block.read_string("signer")
     if signer is not None and (len(signer.value) > MAX_SIGNER_LENGTH or not signer.value.isprintable()):
@@ -110,7 +110,7 @@ class _ApprovalParser:
             block.diagnostics.add(
                 block.get_line("until"),
                 f"the approval expires on {until}, before it was created",
-                hint="correct `until` or remove the approval",
+                hint="set `until` to a later date, or remove the approval",
             )
         if address is None or version is None or verdict is None or by is None or at is None or reason is None:
             return None

@@ -51,17 +51,32 @@ def _describe_rejection(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity
             return ProblemCode.APPROVALS_SIGNATURE_BAD, Severity.ERROR, "bad signature on", hint
         case EvidenceState.UNSUPPORTED:
             code = ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED
-            return (code, Severity.WARNING, "cannot verify the signature on", "sign the file with a different key type")
+            return (
+                code,
+                Severity.WARNING,
+                "cannot verify the signature on",
+                "sign the approvals file with a different type of key",
+            )
         case EvidenceState.NO_KNOWN_KEY:
             code = ProblemCode.APPROVALS_SIGNER_UNKNOWN
-            hint = "if you trust this key, add it to the policy in a separate change"
+            hint = "if you trust this key, add it to the policy and merge that change first"
             return code, Severity.NOTE, "an unknown key signed", hint
         case EvidenceState.KEY_REVOKED:
             code = ProblemCode.APPROVALS_SIGNER_NOT_VALID
-            return code, Severity.ERROR, "a revoked key signed", "sign the file with a different key"
+            return (
+                code,
+                Severity.ERROR,
+                "a revoked key signed",
+                "sign the approvals file with a trusted key that is not revoked",
+            )
         case EvidenceState.KEY_EXPIRED | EvidenceState.KEY_NOT_YET_VALID:
             code = ProblemCode.APPROVALS_SIGNER_NOT_VALID
-            return code, Severity.WARNING, "a key that is not currently valid signed", "sign the file with a valid key"
+            return (
+                code,
+                Severity.WARNING,
+                "an expired or not yet valid key signed",
+                "sign the approvals file with a trusted key that is valid today",
+            )
         case _:
             code = ProblemCode.APPROVALS_SIGNATURE_UNUSABLE
             return code, Severity.ERROR, "unusable signature on", "sign the file again with " + SIGN_COMMAND
@@ -78,7 +93,7 @@ def _report_ignored_lines(policy: Policy) -> Iterator[Problem]:
             code=ProblemCode.ALLOWED_SIGNERS_VOID,
             severity=Severity.NOTE,
             message=f"ignored lines in {layer.allowed_signers.path}: {details}{more}",
-            hint="fix or remove these lines",
+            hint="correct or remove these lines of the allowed signers file",
         )
 
 
@@ -87,9 +102,9 @@ def report_signed_approvals(verdict: DocumentVerdict, approvals: Approvals, base
     return Problem(
         code=ProblemCode.APPROVALS_SIGNED,
         severity=Severity.NOTE,
-        message=f"the approvals in this change apply: {approvals.path} (serial {verdict.serial}) is signed by "
-        f"{verdict.signer_label}, which the policy at {base} trusts",
-        hint="review the approvals. Each applies only to the hashes it lists",
+        message=f"the approvals in this change already apply, because {approvals.path} (serial {verdict.serial}) is "
+        f"signed by {verdict.signer_label}, a signer that the policy at {base} trusts",
+        hint="review the approved hashes before you merge this change",
     )
 
 

@@ -64,7 +64,9 @@ def verify_approvals_signature(
         _verify_with_embedded_key(parsed, approvals.data)
         rules = tuple(_match_rules(parsed, approvals, layer, now) for layer in policy.layers)
         if not approvals.serial:
-            reason = "the file has no serial number, so it could be a replay of an older version"
+            reason = (
+                "the approvals file has no `serial`, so it could be an old signed copy that restores revoked approvals"
+            )
             raise _RejectedSignatureError(EvidenceState.SOMETHING_ELSE, reason)
     except MalformedError as error:
         return approvals, _build_verdict(parsed, EvidenceState.MALFORMED, error.message, approvals)
@@ -95,7 +97,7 @@ def _parse_signature(signature: bytes) -> _ParsedSignature:
     try:
         text = signature.decode()
     except UnicodeDecodeError as error:
-        raise MalformedError("the signature is not text") from error
+        raise MalformedError("the signature file is not UTF-8 text") from error
     if text.startswith(BEGIN):
         return read_ssh_signature(text)
     if text.startswith(UNTRUSTED):
@@ -108,13 +110,19 @@ def _verify_with_embedded_key(parsed: _ParsedSignature, document: bytes) -> None
     if not isinstance(parsed, SshSignature):
         return
     if parsed.namespace != NAMESPACE:
-        reason = f"the signature namespace is “{parsed.namespace}”, expected “{NAMESPACE}”"
+        reason = (
+            f"the SSH signature was made for another purpose: its namespace is “{parsed.namespace}”, not “{NAMESPACE}”"
+        )
         raise _RejectedSignatureError(EvidenceState.SOMETHING_ELSE, reason)
     if not is_good_ssh(parsed, document):
-        raise _RejectedSignatureError(EvidenceState.BAD, "the file does not match the signature")
+        raise _RejectedSignatureError(
+            EvidenceState.BAD,
+            "the approvals file does not match its signature, so it may have been edited after signing",
+        )
     if not has_user_presence(parsed):
         raise _RejectedSignatureError(
-            EvidenceState.UNSUPPORTED, "the security key signed without confirming user presence"
+            EvidenceState.UNSUPPORTED,
+            "the signature was made without touching the hardware security key (no user presence)",
         )
 
 
@@ -151,7 +159,7 @@ def _match_minisign_rules(
     verified = [key for key in candidates if is_good_minisign(parsed, document, read_minisign_key(key.fingerprint))]
     if candidates and not verified:
         raise _RejectedSignatureError(
-            EvidenceState.BAD, f"verification failed with the key that has the same ID ({candidates[0].rule})"
+            EvidenceState.BAD, f"the signature names the key in {candidates[0].rule}, but does not verify with that key"
         )
     if revoked := [key for key in verified if key.fingerprint in policy.revoked_signers]:
         raise _RejectedSignatureError(
@@ -203,7 +211,7 @@ def _check_allowed_signer(
 ) -> _RejectedSignatureError | None:
     """Return the reason an allowed signers line rejects the signature, or None if it accepts it."""
     if not line.allows_namespace(NAMESPACE):
-        reason = f'{location} lists the key without `namespaces="{NAMESPACE}"`'
+        reason = f'{location} lists the key, but lacks the `namespaces="{NAMESPACE}"` option needed to sign approvals'
         return _RejectedSignatureError(EvidenceState.NO_KNOWN_KEY, reason)
     if not signer or not line.matches_principal(signer):
         principal = f"“{signer}”" if signer else "an approvals file without a `signer`"
