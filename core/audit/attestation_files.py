@@ -25,7 +25,7 @@ def read_attestations(names: Iterable[str], *, directory: Path) -> tuple[Attesta
         except OwnFileError as error:
             raise InputError(f"{_OPTION}: {error.message}", hint=error.hint) from error
         if data is None:
-            raise InputError(f"{_OPTION}: file not found: {name}", hint="check the path")
+            raise InputError(f"{_OPTION}: file not found: {name}", hint="specify the path of a Sigstore bundle file")
         if len(data) > MAX_BYTES:
             raise InputError(f"{_OPTION}: {name} is larger than the limit of {MAX_BYTES} bytes")
         try:
@@ -35,5 +35,5 @@ def read_attestations(names: Iterable[str], *, directory: Path) -> tuple[Attesta
                 f"{_OPTION}: {name} {error}", hint="specify a file that contains Sigstore bundles"
             ) from error
     if len(bundles) > MAX_BUNDLES:
-        raise InputError(f"{_OPTION}: too many bundles ({len(bundles)}); the limit is {MAX_BUNDLES}")
+        raise InputError(f"{_OPTION}: too many Sigstore bundles ({len(bundles)}); the limit is {MAX_BUNDLES}")
     return tuple(bundles)

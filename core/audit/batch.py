@@ -144,8 +144,8 @@ def _check_evidence_signed(review: Review) -> tuple[FileProblem, ...]:
     if recorded is None:
         return ()
     message = (
-        "the evidence bundle is not authenticated, so only valid signatures from keys pinned in the policy are "
-        f"trusted: {recorded.doubt}"
+        f"the evidence bundle is not authenticated: {recorded.doubt}. Only hashes signed by a key pinned in "
+        "the policy can be confirmed"
     )
     code = ProblemCode.EVIDENCE_UNSIGNED
     return (FileProblem(code=code, severity=Severity.WARNING, message=message, hint=TRUST_BUNDLE_HINT),)

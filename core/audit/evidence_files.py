@@ -41,7 +41,7 @@ def parse_max_age(days: int | None) -> timedelta | None:
     if not 1 <= days <= _MAX_DAYS:
         raise InputError(
             f"--evidence-max-age: expected 1 to {_MAX_DAYS} days, got {days}",
-            hint="omit the option to accept bundles of any age",
+            hint="omit `--evidence-max-age` to accept bundles of any age",
         )
     return timedelta(days=days)
 
@@ -54,7 +54,7 @@ def open_evidence(path: str, runtime: Runtime, trust: EvidenceTrust, *, director
     """
     data = _read_file(path, MAX_SIZE)
     if data is None:
-        raise InputError(f"evidence bundle not found: {path}", hint="check the path")
+        raise InputError(f"evidence bundle not found: {path}", hint="specify a file that `lockwarden bundle` created")
     signature, now = _read_file(f"{path}{SUFFIX}", _MAX_SIGNATURE), runtime.now()
     authentication = authenticate_bundle(
         data, signature, _load_allowed_signers(trust.signers, runtime, directory), name=path, now=now
@@ -84,7 +84,9 @@ def _load_allowed_signers(option: str | None, runtime: Runtime, directory: Path)
             )
         data = _read_file(path, MAX_BYTES)
         if data is None:
-            raise InputError(f"{chosen_by}: file not found: “{path}”", hint="check the path")
+            raise InputError(
+                f"{chosen_by}: file not found: “{path}”", hint="specify the path of an SSH allowed signers file"
+            )
         return read_allowed_signers(data, path=path)
     return None
 
@@ -100,4 +102,4 @@ def _read_file(path: str, limit: int) -> bytes | None:
         return None
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else "invalid path"
-        raise InputError(f"cannot read {path}: {reason}", hint="check the path") from error
+        raise InputError(f"cannot read {path}: {reason}", hint="check the path and the file's permissions") from error

@@ -192,7 +192,8 @@ def _parse_jobs(jobs: int | None) -> int:
         return DEFAULT_JOBS
     if not 1 <= jobs <= MAX_JOBS:
         raise InputError(
-            f"--jobs: expected a number from 1 to {MAX_JOBS}, got {jobs}", hint=f"the default is {DEFAULT_JOBS}"
+            f"--jobs: expected a number from 1 to {MAX_JOBS}, got {jobs}",
+            hint=f"omit `--jobs` to use the default of {DEFAULT_JOBS}",
         )
     return jobs
 
@@ -203,6 +204,6 @@ def _parse_timeout(seconds: int | None) -> float:
     if not 1 <= seconds <= MAX_TIMEOUT_SECONDS:
         raise InputError(
             f"--timeout: expected 1 to {MAX_TIMEOUT_SECONDS} seconds, got {seconds}",
-            hint=f"the default is {DEFAULT_TIMEOUT:g}",
+            hint=f"omit `--timeout` to use the default of {DEFAULT_TIMEOUT:g} seconds",
         )
     return float(seconds)

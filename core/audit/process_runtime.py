@@ -151,7 +151,10 @@ def _disable_untrusted_cache(runtime: Runtime, directory: str) -> Runtime:
     if not untrusted_paths:
         return runtime
     # An attacker who controls the cached metadata and its authentication key can forge any result.
-    note = f"caching is disabled because {untrusted_paths[0]} is inside the working tree"
+    note = (
+        f"caching is disabled because {untrusted_paths[0]} is inside the working tree, where the change under "
+        "review can modify it"
+    )
     return replace(runtime, cache_dir=None, state_dir=None, notes=(*runtime.notes, note))
 
 

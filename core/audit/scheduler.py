@@ -293,7 +293,10 @@ class _ReleaseAudit(Struct, dict=True):
             severity=Severity.WARNING,
             message=f"the audit of {self.release.address} {self.release.version} timed out after "
             f"{format_seconds(self.plan.limits.seconds)} and is incomplete{unresponsive}",
-            hint=Hint("increase `--timeout`, or investigate the slow source", Action.RAISE_TIMEOUT_OR_INVESTIGATE),
+            hint=Hint(
+                "increase `--timeout`, or find out why the registry or mirror is slow",
+                Action.RAISE_TIMEOUT_OR_INVESTIGATE,
+            ),
         )
 
     def _build_source_result(self, source: Source) -> SourceResult:

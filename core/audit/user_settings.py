@@ -124,8 +124,8 @@ class _SettingsParser:
         if len(self._data) > MAX_BYTES:
             self.errors.append(
                 Diagnostic(
-                    message=f"the file is larger than the limit of {MAX_BYTES} bytes",
-                    hint="replace the file. Run `lockwarden settings` for an example",
+                    message=f"the settings file is larger than the limit of {MAX_BYTES} bytes",
+                    hint="shorten the settings file. Run `lockwarden settings` for an example",
                 )
             )
             return {}
@@ -136,7 +136,11 @@ class _SettingsParser:
             document = tomllib.loads(text)
         except UnicodeDecodeError as error:
             line = self._data.count(b"\n", 0, error.start) + 1
-            self.errors.append(Diagnostic(line=line, message="the file is not valid UTF-8", hint="save it as UTF-8"))
+            self.errors.append(
+                Diagnostic(
+                    line=line, message="the settings file is not valid UTF-8", hint="save the settings file as UTF-8"
+                )
+            )
             return {}
         except (tomllib.TOMLDecodeError, RecursionError) as error:
             match = _AT_LINE.search(str(error))
