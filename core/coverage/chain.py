@@ -28,8 +28,7 @@ _VERSION_LIST_STAGES: Final[Mapping[SourceKind, frozenset[Stage]]] = {
     SourceKind.OCI_MIRROR: frozenset({Stage.DISCOVERY, Stage.VERSIONS}),
     SourceKind.FILESYSTEM_MIRROR: frozenset({Stage.FOLDER}),
 }
-_TRIED_FIRST: Final = "but `init` tries it before the method that has this version"
-_EXCLUDE_HINT: Final = "or add this provider to its `exclude` list in the CLI configuration"
+_EXCLUDE_HINT: Final = "or add this provider to that method's `exclude` list in the CLI configuration"
 
 
 class ChainVerdict(Struct, frozen=True, kw_only=True):
@@ -124,8 +123,8 @@ class _Chain(Struct, frozen=True, kw_only=True):
             return _build_abort_verdict(
                 platform,
                 failed,
-                f"`init` needs the version list from every installation method, and "
-                f"{format_source(failed.source.id, self.address)} failed: {_describe_failure(failed)}",
+                "`init` will fail because it cannot get the version list from "
+                f"{format_source(failed.source.id, self.address)}: {_describe_failure(failed)}",
             )
         unknown = next(self._filter_methods(_VersionList.UNKNOWN), None)
         if unknown is None and not any(self._filter_methods(_VersionList.LISTED)):
@@ -165,9 +164,9 @@ class _Chain(Struct, frozen=True, kw_only=True):
         if result.outcome is Outcome.NO_ANSWER:
             if package is not None and package.outcome is Outcome.NOT_THERE:
                 return None  # the failure only affects other platforms
-            stage = result.ended_at.label if result.ended_at else "request"
+            stage = f" ({result.ended_at.label})" if result.ended_at else ""
             return _build_error_verdict(
-                platform, result, f"`init` will fail on the {stage} from {name}: {_describe_failure(result)}"
+                platform, result, f"`init` will fail on a request to {name}{stage}: {_describe_failure(result)}"
             )
         cell = self.cells[platform, source]
         if cell.outcome is CoverageOutcome.NOT_THERE:
@@ -182,7 +181,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
             installability=cell.installability,
             json_value=cell.json_value,
             label=cell.label,
-            reason=f"{name} is the first installation method with the package: {cell.reason}",
+            reason=f"`init` would get the package from {name}, and {cell.reason}",
             hint=cell.hint,
         )
 
@@ -194,22 +193,22 @@ def _try_unlisted_method(result: SourceResult, platform: Platform, version: str)
         case SourceKind.FILESYSTEM_MIRROR:
             return None
         case SourceKind.OCI_MIRROR:
-            reason = f"{source} has no tag for {version}, {_TRIED_FIRST}"
+            reason = f"`init` will fail because it tries {source} first, which has no tag for version {version}"
             return _build_abort_verdict(platform, result, f"{reason}: {_describe_failure(result)}")
         case SourceKind.NETWORK_MIRROR if unlisted is not None and unlisted.failure:
-            reason = f"{source} does not list {version}, {_TRIED_FIRST}"
+            reason = f"`init` will fail because it tries {source} first, which does not list version {version}"
             return _build_abort_verdict(platform, result, f"{reason}: {unlisted.failure}")
         case SourceKind.NETWORK_MIRROR if unlisted is not None and platform not in unlisted.platforms:
             return None
         case _:
-            detail = f"It does not list {version} but may still serve the package, which was not checked"
             return ChainVerdict(
                 platform=platform,
                 source=source,
                 installability=Installability.OPEN,
                 json_value=CoverageOutcome.UNKNOWN.value,
                 label=CoverageOutcome.UNKNOWN.label,
-                reason=f"`init` tries {source} first. {detail}",
+                reason=f"`init` tries {source} first, which does not list version {version}. Whether it serves the "
+                "package anyway was not checked",
                 hint=f"add version {version} to {source}, {_EXCLUDE_HINT}",
             )
 
@@ -242,7 +241,7 @@ def _build_not_found_verdict(platform: Platform, reason: str) -> ChainVerdict:
         json_value=CoverageOutcome.NOT_THERE.value,
         label=CoverageOutcome.NOT_THERE.label,
         reason=reason,
-        hint="publish the package to a configured source, add a source that has it, or select an available version",
+        hint="add the package to a configured mirror, configure a source that has it, or select an available version",
     )
 
 
@@ -253,8 +252,8 @@ def _build_unknown_verdict(platform: Platform, result: SourceResult) -> ChainVer
         installability=Installability.OPEN,
         json_value=CoverageOutcome.UNKNOWN.value,
         label=CoverageOutcome.UNKNOWN.label,
-        reason=f"`init` depends on {format_source(result.source.id)}, which could not be checked: "
-        f"{_describe_failure(result)}",
+        reason=f"cannot tell whether `init` will succeed, because {format_source(result.source.id)} could not be "
+        f"checked: {_describe_failure(result)}",
         hint="run the check again when the registry or mirror is reachable",
     )
 

@@ -26,7 +26,10 @@ _SUMMARIES: Final[Mapping[Installability, tuple[str, str]]] = {
         "`init` would need to add an h1 hash for all checked platforms and sources",
         "`init` would need to add an h1 hash on",
     ),
-    Installability.OPEN: ("unknown for all requested platforms and sources", "unknown for"),
+    Installability.OPEN: (
+        "the result of `init` is unknown for all requested platforms and sources",
+        "the result of `init` is unknown for",
+    ),
 }
 """Pairs of (text if all cells agree, prefix for a list of cells), most severe first."""
 

@@ -19,8 +19,8 @@ from lockwarden.core.values.platforms import by_popularity
 
 _MAX_LISTED_PLATFORMS: Final = 5
 _MISSING_H1: Final = (
-    "The h1 hash is missing. This result assumes a writable lock file, so that `init` can add it. With "
-    "`-lockfile=readonly`, later commands will fail"
+    "The h1 hash is missing, so `init` must add it to the lock file. With `-lockfile=readonly` it cannot, "
+    "and later commands will fail"
 )
 _ONLY_ZH: Final = "only zh hashes are locked and they do not apply to unpacked packages"
 _NO_PROVIDER: Final = frozenset({Stage.DISCOVERY, Stage.VERSIONS})
@@ -42,27 +42,27 @@ def explain_unsupported_source(case: InstallCase) -> CoverageReason:
 def explain_rejected_package(case: InstallCase, rejection: str) -> CoverageReason:
     return CoverageReason(
         f"{case.client.command} rejects this package regardless of the lock file: {rejection}",
-        f"report this to the operator of {_describe_source(case)}",
+        f"report the broken package to the operator of {_describe_source(case)}",
     )
 
 
 def explain_unusable_cache(rejection: str) -> CoverageReason:
     return CoverageReason(
-        f"`init` selects this copy because its h1 is locked, but it is unusable: {rejection}",
-        "delete this copy so that `init` installs the package again",
+        f"`init` reuses this local copy of the package because its h1 is locked, but the copy is unusable: {rejection}",
+        "delete the local copy so that `init` installs the package again",
     )
 
 
 def explain_missing_package(case: InstallCase) -> CoverageReason:
     if case.result.outcome is Outcome.NOT_THERE:
-        text = case.result.detail or "the source does not have this version"
+        text = case.result.detail or "this registry or mirror does not have the locked version"
     else:
-        text = (case.package and case.package.detail) or "the source has this version, but not for this platform"
+        text = (case.package and case.package.detail) or "the locked version has no package for this platform"
     if case.result.source.is_origin and case.result.ended_at in _NO_PROVIDER:
-        return CoverageReason(text, join_hints(("install from another source", case.result.hint)))
+        return CoverageReason(text, join_hints(("install the provider from a mirror that has it", case.result.hint)))
     suggestion = suggest_platform(case.platform, case.evidence.audit)
     prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
-    hint = f"{prefix}use another source, publish the package to this source, or select an available version"
+    hint = f"{prefix}use a registry or mirror that has the package, or select an available version"
     return CoverageReason(text, hint)
 
 
@@ -73,17 +73,19 @@ def explain_mismatch(case: InstallCase) -> CoverageReason:
         return _explain_no_usable_hash(case, shape)
     if shape is PackageShape.ARCHIVE and case.directory_h1 & usable:
         return CoverageReason(
-            "the locked h1 matches the unpacked directory but not the archive", _suggest_lock(case, "zh")
+            "`init` will reject the zip archive, because the locked h1 matches only its unpacked directory",
+            _suggest_lock(case, "zh"),
         )
     if shape is PackageShape.DIRECTORY and case.archive_h1s & usable:
         return CoverageReason(
-            "the locked h1 matches the archive but not the unpacked directory", _suggest_lock(case, H1)
+            "`init` will reject the unpacked package, because the locked h1 matches only its zip archive",
+            _suggest_lock(case, H1),
         )
     platforms_by_hash = case.evidence.platforms_by_hash
     if any(case.platform in platforms_by_hash.get(hash_, ()) for hash_ in usable):
-        subject = "content" if shape is PackageShape.DIRECTORY else "archive"
+        subject = "unpacked package" if shape is PackageShape.DIRECTORY else "archive"
         return CoverageReason(
-            f"package mismatch: the {subject} differs from the one locked for this platform",
+            f"the {subject} differs from the one locked for this platform (package mismatch)",
             _suggest_investigation(case),
         )
     if shape is PackageShape.DIRECTORY and any(
@@ -110,7 +112,7 @@ def _explain_no_usable_hash(case: InstallCase, shape: PackageShape) -> CoverageR
     if shape is PackageShape.BLOB:
         return CoverageReason("OCI mirrors require a zh hash, and none is locked", _suggest_lock(case, "zh"))
     scheme = H1 if shape is PackageShape.DIRECTORY else "hash"
-    return CoverageReason(f"no locked {scheme} can match any package", _suggest_lock(case))
+    return CoverageReason(f"every locked {scheme} is malformed, so no package can match", _suggest_lock(case))
 
 
 def explain_match(case: InstallCase, *, runs: bool) -> CoverageReason:
@@ -142,17 +144,17 @@ def explain_skipped_check(case: InstallCase) -> CoverageReason:
 
 
 def _describe_missing_hashes(case: InstallCase) -> str:
-    return "all locked hashes use unknown schemes" if case.entry.hashes else "no hashes are locked"
+    return "none of the locked hashes is an h1 or zh hash" if case.entry.hashes else "no hashes are locked"
 
 
 def explain_skipped_cache(case: InstallCase) -> CoverageReason:
     if case.is_absent:
-        return CoverageReason("the package is not in this directory, so `init` uses its other sources")
+        return CoverageReason("the package is not in this directory, so `init` installs it from a registry or mirror")
     if case.directory_h1:
-        return CoverageReason("this copy matches no locked h1, so `init` uses its other sources")
+        return CoverageReason("this local copy of the package matches no locked h1, so `init` will not reuse it")
     if case.package is not None and case.package.client_refusal:
-        return CoverageReason(f"`init` skips this copy: {case.package.client_refusal}")
-    return CoverageReason("no valid h1 is locked, so `init` uses its other sources")
+        return CoverageReason(f"`init` will not reuse this local copy of the package: {case.package.client_refusal}")
+    return CoverageReason("no valid h1 is locked, so `init` will not reuse a local copy of the package")
 
 
 def explain_unknown(case: InstallCase, *, expected: CoverageOutcome | None, runs_fail: bool) -> CoverageReason:
@@ -192,7 +194,7 @@ def _describe_expectation(case: InstallCase, expected: CoverageOutcome | None) -
     if expected is None:
         return ""
     if case.package is not None and case.package.zh in case.allowed.hashes:
-        return "The package's zh is locked"
+        return "The package's zh hash is in the lock file"
     return "A hash that the source lists is locked, so `init` is expected to accept the package"
 
 
@@ -201,7 +203,11 @@ def _suggest_recheck(case: InstallCase, expected: CoverageOutcome | None) -> str
         return case.result.hint or "run the check again with this source included"
     package = case.package
     if case.result.outcome is Outcome.NO_ANSWER or (package is not None and package.outcome is Outcome.NO_ANSWER):
-        return case.result.hint or (package is not None and package.hint) or "check again when the source is available"
+        return (
+            case.result.hint
+            or (package is not None and package.hint)
+            or "run the check again when the registry or mirror is reachable"
+        )
     if package is not None and package.outcome is Outcome.ANSWERED:
         return "download the package and inspect it manually before you run `init`"
     if expected in {CoverageOutcome.REFUSED, CoverageOutcome.ACCEPTS_ANYTHING}:
