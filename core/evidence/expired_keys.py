@@ -16,8 +16,8 @@ def build_expiry_warning(judgement: KeyEvaluation, *, source: str) -> Problem:
     hint = "ask the publisher to sign the release again"
     if judgement.state is SignatureState.EXPIRED_KEY:
         hint = (
-            "the registry may serve an outdated copy of the key. If the publisher has renewed it, set "
-            "`public_key` to the renewed copy in the policy's `signing_key` block for "
+            "if the publisher has extended the key's expiry, the registry's copy is outdated. Set "
+            "`public_key` to the renewed key file in the policy's `signing_key` block for "
             f"{judgement.fingerprint}"
         )
     return Problem(

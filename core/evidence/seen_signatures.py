@@ -95,8 +95,8 @@ def list_signature_evidence(seen: SeenSignature) -> tuple[str, ...]:
     return (
         *((seen.signer.label,) if seen.signer.label else ()),
         f"{seen.document.kind} {seen.document.digest}",
-        f"found at {seen.found_at}",
-        f"log: {seen.log.label}, {proven}",
+        f"signature found at {seen.found_at}",
+        f"transparency log: {seen.log.label}, {proven}",
         *claims,
     )
 
