@@ -174,7 +174,7 @@ def _report_missing_pin(result: SourceResult, pins: Pins, names: str) -> Problem
     )
     if rejected is None:
         message = f"the release is not signed by the pinned key {names} ({pins.rules})"
-        hint = "contact the publisher. `init` may skip signature verification when the registry serves no keys"
+        hint = "ask the publisher why the signature is missing. `init` may install the release without one"
     else:
         reason = rejected.refused or rejected.state.label
         message = f"the signature by pinned key {rejected.fingerprint} ({pins.rules}) is not accepted: {reason}"

@@ -33,7 +33,7 @@ class ApprovalRules:
             self._diagnostics.add(
                 block.line,
                 f"duplicate `approvals` block (first defined on line {self._line})",
-                hint="remove one of the blocks",
+                hint="merge the two `approvals` blocks into one",
             )
         self._line = block.line
         error_count = len(self._diagnostics.diagnostics)
@@ -42,7 +42,9 @@ class ApprovalRules:
         if (from_change, signed, signers_path, revoked) == (None, None, None, None):
             if len(self._diagnostics.diagnostics) == error_count:
                 self._diagnostics.add(
-                    block.line, "the `approvals` block is empty", hint=f"remove it or set one of: {', '.join(SETTINGS)}"
+                    block.line,
+                    "the `approvals` block is empty",
+                    hint=f"remove the `approvals` block, or set one of: {', '.join(SETTINGS)}",
                 )
             return
         self.from_change, self.signed = bool(from_change), bool(signed)

@@ -107,5 +107,7 @@ def _append_rule(policy: Policy, block: str, rule: _NewRule) -> bytes:
     new: tuple[_NewRule, ...] = (*after.keys[keys:], *after.mirrors[mirrors:], *after.sources[sources:])
     added = [replace(new_rule, rule=_NO_RULE) for new_rule in new]
     if existing != before or added != [rule] or not data.startswith(policy.data):
-        raise OwnFileEditError(f"cannot add the rule to {path}: the edited file would not contain the expected rules")
+        raise OwnFileEditError(
+            f"cannot add the rule to {path} safely: the edited file would not read back with the intended rules"
+        )
     return data

@@ -29,7 +29,10 @@ def merge_policy_keys(policy: Policy, audit: Audit, now: datetime) -> Audit:
     copies = [part for layer in policy.layers for key in layer.keys_for(audit.address) for part in key.validity]
     if not copies:
         return audit
-    note = "expiry and revocation are read from the policy's `public_key`, because the registry serves an outdated copy"
+    note = (
+        "the registry serves an outdated copy of this key, so expiry and revocation are read from the policy's "
+        "`public_key`"
+    )
 
     def merge(evaluation: KeyEvaluation) -> KeyEvaluation:
         keys = tuple(update_key(key, copies, now, note) for key in evaluation.keys)
@@ -101,7 +104,7 @@ def _report(evaluation: KeyEvaluation, rule: Rule | None, severity: Severity, so
         yield Problem(
             code=ProblemCode.SIGNING_KEY_REVOKED,
             severity=severity,
-            message=f"signing key {evaluation.key_id} is revoked in the policy's copy of the key",
+            message=f"signing key {evaluation.key_id} is revoked, according to the policy's `public_key` file",
             hint="upgrade to a release that is signed with the publisher's current key",
             source=source,
         )

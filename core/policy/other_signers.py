@@ -68,10 +68,14 @@ class OtherSigners:
         setting = block.read_string("public_key", required=scheme is SignatureScheme.COSIGN_KEY)
         if setting is not None and scheme in DOCUMENT_SCHEMES:
             reason = (
-                "the signature contains the key" if scheme is SignatureScheme.SSHSIG else "the block label is the key"
+                "an SSH signature already contains its public key"
+                if scheme is SignatureScheme.SSHSIG
+                else "the block label already holds the public key"
             )
             self._diagnostics.add(
-                setting.line, f"`public_key` does not apply to {scheme} keys: {reason}", hint="remove the setting"
+                setting.line,
+                f"`public_key` does not apply to {scheme} keys: {reason}",
+                hint="remove `public_key` from this block",
             )
             return b""
         data = None if setting is None else self._load_file(setting)
@@ -137,7 +141,7 @@ def read_owner(block: BlockReader) -> str:
 
 def parse_required_scheme(text: str) -> SignatureScheme:
     """Parse an element of `signatures`. Raises InputError."""
-    return _parse_scheme(text, SUPPORTED_SCHEMES, "cannot require the signature scheme {}")
+    return _parse_scheme(text, SUPPORTED_SCHEMES, "`signatures` does not accept {}")
 
 
 def _parse_key_label(text: str, scheme: SignatureScheme) -> str:
@@ -149,15 +153,17 @@ def _parse_key_label(text: str, scheme: SignatureScheme) -> str:
     except InputError as error:
         raise InputError(
             f"{quote_name(text)} is not a valid {scheme} key: {error.message}",
-            hint="use the second line of the public key file",
+            hint="use the second line of the public key file as the block label",
         ) from error
     return text
 
 
 def _parse_key_scheme(text: str) -> SignatureScheme:
     if text == SignatureScheme.SIGSTORE:
-        raise InputError("sigstore does not use long-lived keys", hint="use a `signing_identity` block instead")
-    return _parse_scheme(text, KEY_SCHEMES | {SignatureScheme.GPG}, "cannot use the key scheme {}")
+        raise InputError(
+            "a `signing_key` block cannot use sigstore, which is keyless", hint="use a `signing_identity` block instead"
+        )
+    return _parse_scheme(text, KEY_SCHEMES | {SignatureScheme.GPG}, "`scheme` does not accept {}")
 
 
 def _parse_scheme(text: str, supported: frozenset[SignatureScheme], template: str) -> SignatureScheme:
@@ -182,7 +188,7 @@ def _validate_literal(name: str, text: str) -> str:
     if "*" in text or text.startswith("^") or text.endswith("$"):
         raise InputError(
             f"`{name}` must be an exact value, but {quote_name(text)} looks like a pattern",
-            hint="copy the value from the certificate. `{version}` is the only supported placeholder",
+            hint="copy the exact value from the signing certificate. `{version}` is the only supported placeholder",
         )
     return text
 

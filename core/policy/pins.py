@@ -93,7 +93,9 @@ class Pins(Struct, frozen=True, kw_only=True):
             case ReportedByRegistry() if hash_ not in self.signed:
                 return f"the hash is not signed by a pinned key ({self.rules})"
             case ReportedByTrustedMirror() if hash_ not in self.signed:
-                return f"the policy pins signing keys and does not trust this mirror ({self.rules})"
+                return (
+                    f"the hash is not signed by a pinned key ({self.rules}), and the policy does not trust this mirror"
+                )
             case ComputedLocally() if not by_origin and seen.package_zh in self.signed_otherwise:
                 return ""
             case ComputedLocally() if seen.package_zh is None or seen.package_zh not in self.signed:

@@ -183,7 +183,8 @@ class _PolicyParser:
             self._diagnostics.add(
                 block.get_line("not_after"),
                 "`not_after` does not apply to GPG keys, which declare their own expiry",
-                hint='remove the setting, or specify the key scheme, for example `scheme = "cosign-key"`',
+                hint="remove `not_after`, or set `scheme` if this is not a GPG key, for example `scheme = "
+                '"cosign-key"`',
             )
         if self._has_no_new_errors(error_count):
             self.keys.append(
@@ -230,7 +231,7 @@ class _PolicyParser:
         if self._has_no_new_errors(error_count) and not (mirrors or with_origin):
             self._diagnostics.add(
                 block.line,
-                "this `sources` block adds no source",
+                "this `sources` block has no effect: it adds neither a mirror nor the origin registry",
                 hint="set `mirrors` or `with_origin = true`, or remove the block",
             )
         rule = Rule(self._path, block.line)

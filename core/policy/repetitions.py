@@ -28,7 +28,7 @@ def report_duplicate_rules(
         _identify_requirements(requirements),
     ):
         if identity in seen:
-            diagnostics.add(line, f"duplicate of the block on line {seen[identity]}", hint="remove one of the blocks")
+            diagnostics.add(line, f"duplicate of the block on line {seen[identity]}", hint="remove the duplicate block")
         seen.setdefault(identity, line)
     _report_contradictions(mirrors, diagnostics)
 
@@ -78,8 +78,9 @@ def _report_contradictions(mirrors: Iterable[TrustedMirror], diagnostics: BlockD
             if first.trusted is not mirror.trusted:
                 diagnostics.add(
                     mirror.rule.line,
-                    f"`trusted` for this mirror and {pattern} conflicts with the block on line {first.rule.line}",
-                    hint="remove one of the blocks",
+                    f"this block and the one on line {first.rule.line} disagree on whether the mirror is "
+                    f"`trusted` for {pattern}",
+                    hint="remove one of the two conflicting `mirror` blocks",
                 )
 
 

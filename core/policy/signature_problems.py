@@ -31,8 +31,12 @@ _HINTS: Final[Mapping[ProblemCode, str]] = {
         "to trust this key, get it from its owner (not from the registry) and add it to the policy"
     ),
     ProblemCode.OTHER_SIGNATURE_UNSUPPORTED: "ask the signer for a signature in a supported format",
-    ProblemCode.OTHER_SIGNATURE_IDENTITY: "check that the policy's `signing_identity` block matches exactly",
-    ProblemCode.OTHER_SIGNATURE_LOG: "ask the signer for a transparency log proof, or update the trusted root",
+    ProblemCode.OTHER_SIGNATURE_IDENTITY: (
+        "compare the signer's issuer, subject, repository and ref with the policy's `signing_identity` block"
+    ),
+    ProblemCode.OTHER_SIGNATURE_LOG: (
+        "ask the signer for a Sigstore bundle with a transparency log proof, or update the policy's `trusted_root` file"
+    ),
 }
 _DEFAULT_HINT: Final = "ask the signer to confirm this signature, through a channel other than the registry"
 
@@ -48,7 +52,7 @@ def report_other_signatures(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
                 code=ProblemCode.SIGNATURES_UNASKED,
                 severity=Severity.WARNING if ruled and not signed else Severity.NOTE,
                 message=f"could not finish looking for non-GPG signatures on {format_source(result.source.id)}: {gap}",
-                hint="check again when the registry is available. This does not mean that the package is unsigned",
+                hint="run the check again when the registry is reachable. The package may still be signed",
                 source=result.source.id,
             )
 

@@ -26,11 +26,13 @@ def match_identities(
             fields = ", ".join(_find_mismatched_fields(verified.signer, rule, version))
             if not fields:
                 return replace(verified, rule=str(rule.rule))
-            detail = f"{rule.rule} requires a different {fields}"
+            detail = f"the signing certificate does not have the {fields} that {rule.rule} requires"
             verified = replace(verified, state=EvidenceState.IDENTITY_MISMATCH, detail=detail)
         if best is None or verified.state is EvidenceState.IDENTITY_MISMATCH:
             best = verified
-    return best or replace(seen, detail="not verified because the policy has no signing identity for this provider")
+    return best or replace(
+        seen, detail="not verified because the policy has no `signing_identity` block for this provider"
+    )
 
 
 def _find_mismatched_fields(signer: Signer, rule: TrustedIdentity, version: str) -> Iterator[str]:
