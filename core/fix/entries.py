@@ -56,7 +56,7 @@ async def plan_entry(
     previous = None
     if entry := target.lock_file.provider(address):
         provider = releases.review(entry, target.context, choice.requested)
-        _reject_errors(provider, FIXED_BY_HASHES if version == entry.version else FIXED_BY_VERSION)
+        _reject_errors(provider, FIXED_BY_HASHES if version == entry.version else FIXED_BY_VERSION, is_locked=True)
         previous = await guard.identify_release(provider, target)
         removed = {row.hash: _explain_removal(row, entry, previous.entry) for row in provider.rows if row.is_blocking}
         if version == entry.version:
@@ -106,7 +106,8 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
     """Add the authenticated hashes. Return None if nothing changes. Raises FixRefusedError."""
     draft, previous = plan.draft, plan.previous
     provider, rows = _review_draft(plan, target, releases)
-    _reject_errors(provider, FIXED_BY_HASHES)
+    before = target.lock_file.provider(draft.address)
+    _reject_errors(provider, FIXED_BY_HASHES, is_locked=before is not None and before.version == draft.version)
     added = [LockedHash(hash=row.hash, line=0) for row in rows if row.computed or row.hash.scheme != H1]
     after = replace(draft, hashes=(*draft.hashes, *added))
     completed = releases.review(after, target.context)
@@ -120,8 +121,7 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
     required = plan.required_platforms if covered or not is_new else plan.platforms.requested
     if missing := ", ".join(sorted(map(str, required - covered))):
         _require_responses(provider)
-        raise FixRefusedError(f"version {draft.version} has no authenticated package for {missing}")
-    before = target.lock_file.provider(draft.address)
+        raise FixRefusedError(f"version {draft.version} has no verified package for {missing}")
     if before and not added and not plan.removed and before.constraints == after.constraints:
         return None
     notes = tuple(_describe_lost_platforms(previous, completed)) if previous and is_new else ()
@@ -144,13 +144,19 @@ def _describe_lost_platforms(previous: ProviderReview, completed: ProviderReview
     covered = find_h1_platforms(completed)
     if _has_zh(previous.entry) and not _has_zh(completed.entry):
         yield (
-            f"the entry no longer has zh hashes, so `init` will work only on {', '.join(sorted(map(str, covered)))}. "
-            "Add your other platforms, or add the origin registry's signed checksums"
+            "no zh hashes are locked any more, so `init` will work only on "
+            f"{', '.join(sorted(map(str, covered)))}. Lock your other platforms too, or lock from the origin "
+            "registry to get its zh hashes"
         )
     for platform in sorted(find_h1_platforms(previous) - covered):
-        yield f"{platform} is no longer locked, because this version has no authenticated package for it"
+        yield (
+            f"{platform} is no longer locked, because version {completed.entry.version} has no verified package for it"
+        )
     if _count_unknown_h1(previous):
-        yield "some old h1 hashes match no available package. Check that all your platforms are still locked"
+        yield (
+            "the platforms of some old h1 hashes could not be identified. Check that all your platforms are "
+            "still locked"
+        )
 
 
 def _has_zh(entry: LockedProvider) -> bool:
@@ -161,9 +167,11 @@ def _count_unknown_h1(provider: ProviderReview) -> int:
     return sum(row.locked and row.hash.scheme == H1 and not row.platforms for row in provider.rows)
 
 
-def _reject_errors(provider: ProviderReview, fixable: AbstractSet[ProblemCode]) -> None:
+def _reject_errors(provider: ProviderReview, fixable: AbstractSet[ProblemCode], *, is_locked: bool) -> None:
     if error := find_unfixable_error(provider, fixable):
-        raise FixRefusedError(f"version {provider.entry.version} needs a review ({error.message})", hint=REVIEW_HINT)
+        # The TUI can only show a version that is in the lock file.
+        hint = REVIEW_HINT if is_locked else error.hint or "exclude this version in the provider's `version` constraint"
+        raise FixRefusedError(f"version {provider.entry.version} needs a manual review ({error.message})", hint=hint)
 
 
 def _reject_withheld(provider: ProviderReview) -> None:
@@ -177,5 +185,7 @@ def _require_responses(provider: ProviderReview) -> None:
     outcomes = {result.outcome for result in results}
     outcomes |= {package.outcome for result in results for package in result.packages}
     if outcomes & {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
-        reason = next((request.text for request in iter_open_requests(provider)), "a source failed")
+        reason = next(
+            (request.text for request in iter_open_requests(provider)), "a registry or mirror could not be checked"
+        )
         raise FixIncompleteError(f"version {provider.entry.version} could not be verified ({reason})")

@@ -26,7 +26,9 @@ from lockwarden.core.workspace.baseline.history import HistoryCache
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 REVIEW_HINT: Final = Hint("run `lockwarden` in the lock file's directory to review the entry", Action.REVIEW_ENTRY)
-_SIGNER_HINT: Final = REVIEW_HINT + ". If the publisher confirms the new key, pin both keys in the policy"
+_SIGNER_HINT: Final = (
+    "ask the publisher to confirm the new key, then add a `signing_key` block for each key to the policy"
+)
 _MAX_OTHER_VERSIONS: Final = 20
 """How many versions are searched for the hashes of an entry whose version was edited."""
 _NO_PLATFORMS: Final = PlatformChoice(requested=frozenset())
@@ -52,7 +54,10 @@ class TamperingGuard:
             return provider
         if any(state.hashes & suspects for state in self._list_states(entry)):
             self._replaced[entry.address, entry.version] = target.lock_file.path
-            message = f"version {entry.version} was replaced. An earlier run confirmed a hash that is now rejected"
+            message = (
+                f"version {entry.version} was republished with different packages. A locked hash that an earlier "
+                "run confirmed no longer matches"
+            )
             raise FixRefusedError(message, hint=REVIEW_HINT)
         # `providers lock` adds a replacement's hashes next to the old ones, so only the history shows the gap.
         committed = self._list_committed_entries(provider, target)
@@ -70,16 +75,19 @@ class TamperingGuard:
         self._replaced[entry.address, entry.version] = target.lock_file.path
         names = sorted(map(str, replaced))
         raise FixRefusedError(
-            f"version {entry.version} may have been replaced for "
-            f"{', '.join(names) if len(names) <= 3 else f'any of {len(names)} platforms'}. "
-            "Removing the rejected hashes would hide this",
+            f"version {entry.version} may have been republished with a different package for "
+            f"{', '.join(names) if len(names) <= 3 else f'any of {len(names)} platforms'}. Removing the "
+            "mismatched hashes could hide tampering",
             hint=REVIEW_HINT,
         )
 
     def check_new_release(self, entry: LockedProvider, previous: LockedProvider | None, target: FixTarget) -> None:
         """Raise FixRefusedError if a release that is about to be locked was replaced, or has another signer."""
         if path := self._replaced.get((entry.address, entry.version)):
-            raise FixRefusedError(f"version {entry.version} does not match the hashes in {path}", hint=REVIEW_HINT)
+            raise FixRefusedError(
+                f"version {entry.version} may have been republished: it does not match the hashes in {path}",
+                hint=f"review this provider's findings in {path} before you lock this version",
+            )
         self._check_same_signer(entry, target)
         audit = self._releases.get_audit(entry)
         change = previous and compare_signers(self._releases.get_audit(previous), audit)
@@ -138,7 +146,7 @@ class TamperingGuard:
 
 def _build_signer_error(entry: LockedProvider, old: Iterable[str], new: Iterable[str]) -> FixRefusedError:
     return FixRefusedError(
-        f"the signer changed. Version {entry.version} is signed by {', '.join(sorted(new)) or 'no accepted key'} "
-        f"instead of {', '.join(sorted(old))}",
+        f"the signing key changed. Version {entry.version} is signed by "
+        f"{', '.join(sorted(new)) or 'no accepted key'} instead of {', '.join(sorted(old))}",
         hint=_SIGNER_HINT,
     )

@@ -128,7 +128,8 @@ def match_providers(names: Iterable[str], targets: Iterable[FixTarget]) -> froze
         if len({address.namespace for address in matches}) != 1:
             choices = ", ".join(sorted(map(str, matches or addresses))[:20])
             raise InputError(
-                f"cannot upgrade “{name}”: {'the name is ambiguous' if matches else 'no such provider is in use'}",
+                f"cannot upgrade “{name}”: "
+                f"{'several providers have this name' if matches else 'no such provider is in use'}",
                 hint=f"choose one of: {choices}" if choices else "specify the directory of a root module",
             )
         selected |= matches

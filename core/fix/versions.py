@@ -10,7 +10,9 @@ from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.constraints import VersionConstraints
 
 _MODULES_HINT: Final = "if modules are missing, install them with `terraform get` or `tofu get` and try again"
-_UNIT_HINT: Final = "run `terragrunt init -upgrade` in the unit to select the versions, then check the lock file"
+_UNIT_HINT: Final = (
+    "run `terragrunt init -upgrade` in the Terragrunt unit to select the versions, then check the lock file"
+)
 
 
 async def select_version(
@@ -35,16 +37,21 @@ async def select_version(
     if version := next(filter(allowed.allows, versions), None):
         return version, constraints
     if not versions:
-        raise FixRefusedError("no source has this provider", hint="check its `source` in `required_providers`")
+        raise FixRefusedError(
+            "no registry or mirror in use has this provider",
+            hint="check the provider's `source` address in `required_providers`",
+        )
     raise FixRefusedError(
-        f"no available version matches “{constraints}”" if constraints else "only pre-releases are available",
+        f"no available version matches “{constraints}”"
+        if constraints
+        else "only pre-releases are available, and they need an exact version constraint",
         hint=f"check the version constraints of each module. The latest version is {versions[0]}",
     )
 
 
 def build_incomplete_error(requirements: ConfigurationRequirements) -> FixIncompleteError:
     if not requirements.has_configuration:
-        return FixIncompleteError("there is no configuration to read the version constraints from")
+        return FixIncompleteError("the directory has no configuration files to read the version constraints from")
     reason = next(iter(requirements.gaps), "a version constraint is invalid or not a constant")
     return FixIncompleteError(
         f"some provider requirements could not be read ({reason})",
