@@ -19,7 +19,7 @@ def find_range_exclusion(row: HashRow, decision: Decision, *, key_changed: bool)
     Removing a hash or clearing its decision is always allowed, because it cannot help an attacker.
     """
     if row.is_blocking and decision is Decision.KEEP:
-        return "findings must be kept individually"
+        return "a disowned or unexplained hash can only be kept individually"
     if key_changed and decision in {Decision.KEEP, Decision.ADD}:
         return "the signing key changed, so hashes must be approved individually"
     if row.restriction is not None and decision is Decision.ADD and not row.locked:

@@ -168,13 +168,13 @@ def _check_entry(entry: LockedProvider) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.ACCEPTS_ANY_PACKAGE,
             severity=Severity.ERROR,
-            message="the entry has no h1 or zh hash, so `init` will accept any package",
+            message="no h1 or zh hash is locked for this provider, so `init` will accept any package",
             hint="add the provider's hashes, or remove the entry if the provider is unused",
         )
     elif not any(hash_.usable for hash_ in entry.hash_set):
         yield Problem(
             code=ProblemCode.REFUSES_EVERY_ARCHIVE,
             severity=Severity.ERROR,
-            message="the entry has no valid hash, so `init` will reject every archive",
+            message="no valid hash is locked for this provider, so `init` will reject every package archive",
             hint=Hint("remove the invalid hashes and run `lockwarden lock`", Action.REPLACE_HASHES),
         )

@@ -74,7 +74,7 @@ def _annotate_provider(provider: ProviderReview, owners: Mapping[Hash, frozenset
 
 
 def _annotate_row(row: HashRow, owners: Iterable[_Owner]) -> HashRow:
-    text = f"belongs to {_format_owners(owners)}, according to that provider's sources"
+    text = f"this hash belongs to {_format_owners(owners)}, according to that provider's registry or mirror"
     if any(reason.text == text for reason in row.reasons):
         return row
     if not row.is_blocking:

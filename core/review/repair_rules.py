@@ -34,6 +34,11 @@ FIXED_BY_VERSION: Final = FIXED_BY_HASHES | {
     ProblemCode.VERSION_WITHDRAWN,
 }
 """Errors that moving to another version can fix."""
+_EDITED_VERSION_HINT: Final = (
+    "if only `version` was edited, "
+    + suggest_fix("replace the hashes")
+    + ". Otherwise, ask the publisher whether the release was republished"
+)
 
 
 def find_unfixable_error(provider: ProviderReview, fixable: AbstractSet[ProblemCode]) -> Problem | None:
@@ -73,16 +78,22 @@ def find_h1_platforms(provider: ProviderReview) -> frozenset[Platform]:
 
 
 def add_fix_hints(provider: ProviderReview) -> ProviderReview:
-    """Recommend `fix` for blocking hashes that appear to be surplus. `fix` itself also consults the history."""
+    """Recommend `fix` for blocking hashes that appear surplus or outdated. `fix` itself also consults the history."""
     if (
         not any(row.is_blocking for row in provider.rows)
         or any(reason.kind is ReasonKind.APPROVAL_PROPOSED for row in provider.rows for reason in row.reasons)
-        or not provider.counts.get(Verdict.CONFIRMED)
         or find_unfixable_error(provider, FIXED_BY_HASHES - {ProblemCode.HASHES_OF_ANOTHER_VERSION})
-        or find_replaced_platforms(provider, provider.entry.hash_set)
     ):
         return provider
-    hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=suggest_fix("remove it"))
+    confirmed = [row for row in provider.rows if row.verdict is Verdict.CONFIRMED]
+    if confirmed and not find_replaced_platforms(provider, provider.entry.hash_set):
+        text = suggest_fix("remove the hash")
+    elif provider.counts.get(Verdict.DISOWNED) and not any(row.platforms for row in confirmed):
+        # Without a history, an edited version looks the same as a republished release.
+        text = _EDITED_VERSION_HINT
+    else:
+        return provider
+    hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=text)
     rows = (replace(row, reasons=(*row.reasons, hint)) if row.is_blocking else row for row in provider.rows)
     return replace(provider, rows=tuple(rows))
 

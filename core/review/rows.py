@@ -143,10 +143,17 @@ def _annotate_other_version(row: HashRow, foreign: Mapping[Hash, VersionHashes])
     record = foreign[row.hash]
     reportable = select_reportable_hashes(foreign)
     if not reportable or (row.hash not in reportable and not record.ambiguous):
-        text = f"also recorded for {record.version}, {record.provenance}. It may be a file that both releases share"
+        text = (
+            f"this hash is also recorded for {record.version}, {record.provenance}. It may belong to a file that "
+            "both releases share, such as manifest.json"
+        )
         return replace(row, reasons=(*row.reasons, Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.NOTE, text=text)))
     owner = f"{record.version}, {record.provenance}"
-    text = f"also recorded for {owner} ({ONE_IS_RIGHT})" if record.ambiguous else f"belongs to {owner}"
+    text = (
+        f"this hash is also recorded for {owner} ({ONE_IS_RIGHT})"
+        if record.ambiguous
+        else f"this hash belongs to {owner}"
+    )
     finding = Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.AGAINST, text=text)
     hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=record.hint)
     reasons = tuple(reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
@@ -204,11 +211,13 @@ def _annotate_row(
 def _describe_base_state(hash_: Hash, entry: LockedProvider, context: ReviewContext, moved: Moved) -> str:
     """Describe an added or removed hash at the base, following a registry move."""
     moves = ((side.name, side.moved.get(entry.address)) for side in context.sides)
-    locations = [f"at {name} it was locked for {old.address}" for name, old in moves if old and hash_ in old.hash_set]
+    locations = [
+        f"the hash was locked for {old.address} at {name}" for name, old in moves if old and hash_ in old.hash_set
+    ]
     if moved is Moved.ADDED and locations:
         return " and ".join(dict.fromkeys(locations))
     sides = " and ".join(dict.fromkeys(side.name for side in filter_comparable_sides(context.sides)))
-    return f"it {'is not locked' if moved is Moved.ADDED else 'was locked'} at {sides}"
+    return f"the hash {'is not locked' if moved is Moved.ADDED else 'was locked'} at {sides}"
 
 
 def _add_approval_signer(disposition: HashDisposition, approval: Approval | None) -> HashDisposition:
@@ -224,7 +233,10 @@ def _describe_approval_signature(approval: Approval) -> Iterator[Reason]:
     """Report the key that signed the approval, which may not belong to its claimed author."""
     signature = approval.signature
     if signature is not None:
-        text = f"the approval is signed by {signature.signer_label} with {signature.scheme} (serial {signature.serial})"
+        text = (
+            f"the approvals file (serial {signature.serial}) is signed by {signature.signer_label} with "
+            f"{signature.scheme}"
+        )
         yield Reason(kind=ReasonKind.APPROVAL_SIGNED, tone=Tone.FOR, text=text, evidence=signature.rules)
 
 

@@ -23,17 +23,22 @@ def check_client_change(
         return
     side = next((base_side for base_side in existing if base_side.client is not None), existing[0])
     rules = f"{CLIENT_NAMES[lock_file.client]}'s rules"
-    applied = f"{rules} (`--client`)" if override else rules if side.client is None else f"{rules}, as at {side.name}"
+    applied = (
+        f"{rules} (`--client`)"
+        if override
+        else rules
+        if side.client is None
+        else f"{rules}, following the header at {side.name}"
+    )
     other = lock_file.client.other
     yield Problem(
         code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
         severity=Severity.NOTE if override else Severity.WARNING,
-        message=f"the lock file header changed from {_format_client(side.client)} at "
-        f"{side.name} to {_format_client(current)}. "
-        f"The file is checked with {applied}",
+        message=f"the lock file header now names {_format_client(current)}, but named {_format_client(side.client)} "
+        f"at {side.name}. The file is checked with {applied}",
         hint=Hint(
-            f"if you now use {CLIENT_NAMES[other]}, also check with `--client {other}`. The client "
-            "determines the signature rules and how registry.terraform.io/hashicorp entries are resolved",
+            f"if you now use {CLIENT_NAMES[other]}, also check with `--client {other}`. Terraform and "
+            "OpenTofu treat signatures and hashicorp/* providers differently",
             Action.CHECK_OTHER_CLIENT,
             client_name=CLIENT_NAMES[other],
             client=other,
@@ -42,4 +47,4 @@ def check_client_change(
 
 
 def _format_client(client: Client | None) -> str:
-    return "no client" if client is None else CLIENT_NAMES[client]
+    return "neither Terraform nor OpenTofu" if client is None else CLIENT_NAMES[client]

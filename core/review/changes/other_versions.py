@@ -22,7 +22,7 @@ from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity,
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.hints import suggest_fix
 
-ONE_IS_RIGHT: Final = "only one version can be correct"
+ONE_IS_RIGHT: Final = "a package hash cannot belong to two versions"
 _REGENERATE_HINT: Final = suggest_fix("replace the hashes")
 _REGENERATE_OR_REVERT_HINT: Final = _REGENERATE_HINT + ", or revert to the version that the hashes belong to"
 _AMBIGUOUS_HINT: Final = "check both lock files against the origin registry. In the incorrect one, " + _REGENERATE_HINT
@@ -159,6 +159,6 @@ def report_other_version_hashes(entry: LockedProvider, foreign: Mapping[Hash, Ve
     return Problem(
         code=ProblemCode.HASHES_OF_ANOTHER_VERSION,
         severity=Severity.ERROR,
-        message=f"the entry is locked at {entry.version}, but {count} {detail}",
+        message=f"the locked version is {entry.version}, but {count} {detail}",
         hint=_REGENERATE_OR_REVERT_HINT if ambiguous is None else ambiguous.hint,
     )

@@ -13,8 +13,13 @@ from lockwarden.core.values.platforms import by_popularity
 
 def suggest_lock_command(hashes: Iterable[Hash], evidence: Evidence | None) -> Hint:
     """Suggest the command that locks the platforms of these h1 hashes, naming them if all are known."""
+    return _build_lock_hint(_identify_h1_platforms(hashes, evidence))
+
+
+def _identify_h1_platforms(hashes: Iterable[Hash], evidence: Evidence | None) -> set[Platform]:
+    """Return the platforms of the h1 hashes, or an empty set if any is unknown."""
     known = [evidence.get_platforms(hash_) for hash_ in hashes if hash_.scheme == H1] if evidence else []
-    return _build_lock_hint(set[Platform]().union(*known) if all(known) else ())
+    return set[Platform]().union(*known) if all(known) else set()
 
 
 def _build_lock_hint(platforms: Iterable[Platform]) -> Hint:
@@ -22,7 +27,7 @@ def _build_lock_hint(platforms: Iterable[Platform]) -> Hint:
     return Hint(
         f"run `lockwarden lock {options}`"
         if options
-        else "run `lockwarden lock` with `--platform` for each platform you use",
+        else "lock your platforms, for example with `lockwarden lock --platform linux_amd64 --platform darwin_arm64`",
         Action.LOCK_PLATFORMS,
     )
 
@@ -31,18 +36,26 @@ def find_removed_protection(
     before: LockedProvider, after: LockedProvider, change: EntryChange, context: ChangeContext
 ) -> Iterator[Change]:
     """Yield losses of all hashes, then of a scheme, then of platforms."""
-    lock_hint = suggest_lock_command(before.hash_set, context.evidence)
+    old_audit = None if change.same_packages else context.side.find_audit(before)
+    old_platforms = _identify_h1_platforms(before.hash_set, Evidence(old_audit) if old_audit else context.evidence)
+    lock_hint = _build_lock_hint(old_platforms)
     if before.protects and not after.protects:
         yield Change(
             kind=ChangeKind.PROTECTION_REMOVED,
             severity=Severity.ERROR,
-            message="the entry has no usable hash left, so `init` will accept any package",
-            hint="restore the hashes" if change.same_packages else lock_hint,
+            message="this provider has no usable hash left, so `init` will accept any package",
+            hint="restore the removed hashes from Git" if change.same_packages else lock_hint,
         )
         return
     for scheme, consequence in (
-        (H1, "packages from unpacked mirrors are no longer checked, and commands after `init` have no hash to match"),
-        (ZH, "OCI mirrors cannot be used, and the remaining hashes are not in the signed checksums"),
+        (
+            H1,
+            (
+                "`init` will accept any package from an unpacked mirror, and later commands will fail until an h1 "
+                "is locked"
+            ),
+        ),
+        (ZH, "`init` will work only on platforms with an h1 hash, and not from OCI mirrors"),
     ):
         if _filter_by_scheme(before, scheme) and not _filter_by_scheme(after, scheme):
             only_malformed = any(hash_.scheme == scheme for hash_ in after.hash_set)
@@ -57,10 +70,14 @@ def find_removed_protection(
             )
     lost, lost_h1 = (_find_lost_platforms(change, context.evidence, schemes) for schemes in (PREFERRED_SCHEMES, {H1}))
     if lost:
-        yield _report_lost_platforms(f"the last known hash for {_format_platforms(lost)} was removed", lost)
+        yield _report_lost_platforms(
+            f"the last confirmed hash for {_format_platforms(lost)} was removed, so `init` may fail there", lost
+        )
     if lost_h1 - lost and _filter_by_scheme(after, H1):
         yield _report_lost_platforms(
-            f"the last known h1 hash for {_format_platforms(lost_h1 - lost)} was removed", lost_h1 - lost
+            f"the last confirmed h1 hash for {_format_platforms(lost_h1 - lost)} was removed, so `init` may "
+            "fail or modify the lock file there",
+            lost_h1 - lost,
         )
     old_h1, new_h1 = len(_filter_by_scheme(before, H1)), len(_filter_by_scheme(after, H1))
     old_zh, new_zh = len(_filter_by_scheme(before, ZH)), len(_filter_by_scheme(after, ZH))
@@ -68,7 +85,9 @@ def find_removed_protection(
     release_shrank = new_zh > 0 and old_h1 - new_h1 <= old_zh - new_zh
     if not change.same_packages and 0 < new_h1 < old_h1 and not release_shrank:
         yield _report_lost_platforms(
-            f"the number of h1 hashes dropped from {old_h1} to {new_h1}, so fewer platforms have one"
+            f"the number of h1 hashes dropped from {old_h1} to {new_h1}, so `init` may fail or modify the "
+            "lock file on some platforms",
+            old_platforms,
         )
 
 
@@ -76,12 +95,12 @@ def _format_platforms(platforms: Iterable[Platform]) -> str:
     return ", ".join(str(platform) for platform in sorted(platforms, key=by_popularity))
 
 
-def _report_lost_platforms(message: str, platforms: Iterable[Platform] = ()) -> Change:
+def _report_lost_platforms(message: str, platforms: Iterable[Platform]) -> Change:
     return Change(
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
-        hint=Hint(f"if you still need the hashes, {_build_lock_hint(platforms)}", Action.LOCK_PLATFORMS),
+        hint=Hint(f"if you still need the removed hashes, {_build_lock_hint(platforms)}", Action.LOCK_PLATFORMS),
     )
 
 

@@ -54,7 +54,8 @@ def check_removed_entries(
             yield Problem(
                 code=ProblemCode.REMOVAL_ALLOWED,
                 severity=Severity.NOTE,
-                message=f"the removal of {address} was allowed without verification: {reasons[0]}",
+                message=f"the removal of {address} was explicitly allowed, but the provider may still be required: "
+                f"{reasons[0]}",
             )
         elif reasons is not None:
             by_reasons[reasons].append(address)
@@ -99,7 +100,9 @@ def _find_uncertainties(
     """Return why the provider may still be required, or None if it certainly is not."""
     reasons = list(required.gaps)
     if by_other_client.requires(address):
-        reasons.insert(0, "it is required by a file that only one of Terraform and OpenTofu reads")
+        reasons.insert(
+            0, "a configuration file requires the provider, but Terraform and OpenTofu do not both read that file"
+        )
     if not (required.has_configuration or had_configuration):
         reasons.append(_NO_CONFIGURATION)
     return tuple(reasons) or None

@@ -81,8 +81,8 @@ def _check_registry_move(before: LockedProvider, after: LockedProvider, context:
     yield Change(
         kind=ChangeKind.REGISTRY_MOVED,
         severity=Severity.NOTE,
-        message=f"{before.address} at {side.name} moved to {after.address}"
-        + (f", at version {after.version}" if same_version else ""),
+        message=f"the provider address changed from {before.address} (at {side.name}) to {after.address}"
+        + (f". The version is still {after.version}" if same_version else ""),
         hint="review the new hashes. Each registry has its own packages and signing keys",
     )
     yield from find_removed_protection(before, after, EntryChange(before=before, after=after), context)
@@ -144,10 +144,14 @@ def _check_swapped_hashes(change: EntryChange, context: ChangeContext) -> Iterat
 
 def _build_swap_hint(scheme: str, command: str, *, is_repair: bool, is_restored: bool) -> str:
     if is_repair:
-        return "this change looks like a repair. Check that the added hashes are confirmed"
+        return (
+            "this change seems to replace hashes left over from another version. Check that the added hashes "
+            "are confirmed"
+        )
     if is_restored and scheme == H1:
         return Hint(
-            f"regenerating a lock file on another platform can cause this. To keep both, {command}",
+            "regenerating a lock file on another platform can replace h1 hashes. To keep the old and new "
+            f"ones, {command}",
             Action.LOCK_PLATFORMS,
         )
     return "find out who changed the hashes and why before merging. A release's hashes should never change"
@@ -196,7 +200,8 @@ def _check_signers(before: LockedProvider, context: ChangeContext) -> Iterator[C
             severity=Severity.ERROR,
             message=f"the new version has no accepted signature, but {before.version} is "
             f"signed by {_format_fingerprints(signers.old)}",
-            hint="ask the publisher whether this is intended. A registry can silently drop a signature",
+            hint="ask the publisher whether the new version should be signed. The registry may have dropped the "
+            "signature",
         )
         return
     # With pinned keys, the policy already reports any unexpected signer.

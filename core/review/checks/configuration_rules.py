@@ -86,7 +86,7 @@ def _describe_missing_entry(
     # An empty file does not show which client, and so which default registry, is in use.
     name = f"{address.namespace}/{address.type}" if cause.has_implicit_host and not lock_file.providers else address
     message = f"{name} is required but has no entry in the lock file"
-    hint = suggest_locking(required, "add the entry")
+    hint = suggest_locking(required, "add the provider to the lock file")
     if cause.has_implicit_host and any(map(lock_file.entry, iter_equivalent_addresses(address))):
         message += f". {CLIENT_NAMES[client]} does not use the entry for {client.other.default_registry}"
     elif cause.is_implied and (
@@ -120,7 +120,8 @@ def _check_entry(entry: LockedProvider, *, is_unused: bool) -> Iterator[Problem]
     elif not all(term.allows(entry.version) for term in VersionConstraints.parse(entry.constraints).terms):
         code = ProblemCode.CONSTRAINTS_STALE
         message = (
-            f"{entry.address} is locked at {entry.version}, outside the entry's own constraints `{entry.constraints}`"
+            f"{entry.address} is locked at {entry.version}, which does not satisfy the lock file's own "
+            f"constraints `{entry.constraints}`"
         )
         hint = suggest_fix("update `constraints`")
     else:

@@ -14,7 +14,7 @@ def check_lock_file_name(name: str) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.LOCK_FILE_NAME_ALIKE,
             severity=Severity.ERROR,
-            message=f"{name} collides with {LOCK_FILE_NAME} on file systems such as those of macOS and Windows, "
-            "where `init` may read it instead",
-            hint="remove or rename the file",
+            message=f"`init` may read {name} instead of {LOCK_FILE_NAME} on macOS or Windows, where the two names "
+            "can refer to the same file",
+            hint="remove or rename the file with the lookalike name",
         )

@@ -30,8 +30,11 @@ def check_mirror_only(
         yield Problem(
             code=ProblemCode.ORIGIN_REQUIRED,
             severity=Severity.ERROR,
-            message=f"the confirmed hashes only match {mirrors}, but {rule} requires the origin registry",
-            hint=WITH_ORIGIN_HINT if evidence.origin is None else "trust the mirror in the policy",
+            message=f"the hashes were confirmed only against {mirrors}, but {rule} requires confirmation by the "
+            "origin registry",
+            hint=WITH_ORIGIN_HINT
+            if evidence.origin is None
+            else "if you trust the mirror, add a `mirror` block with `trusted = true` to the policy",
         )
     elif evidence.origin is None and not all(
         any(is_signed_with(scheme, hash_, evidence) for scheme in SignatureScheme) for hash_, _ in matches
@@ -39,8 +42,8 @@ def check_mirror_only(
         yield Problem(
             code=ProblemCode.MIRROR_ONLY,
             severity=Severity.WARNING,
-            message=f"the confirmed hashes only match {mirrors}. The origin registry and its signatures were not "
-            "checked",
+            message=f"the hashes were confirmed only against {mirrors}. The origin registry and its signatures were "
+            "not checked",
             hint=WITH_ORIGIN_HINT,
         )
 
@@ -52,7 +55,7 @@ def check_manifest_only(entry: LockedProvider, evidence: Evidence) -> Iterator[P
         yield Problem(
             code=ProblemCode.INSTALL_FAILS,
             severity=Severity.ERROR,
-            message="only the checksum of manifest.json is locked, which cannot match a package",
+            message="the only locked hash is the checksum of the release's manifest.json, so no package can match",
             hint="restore this provider's hashes from Git, or lock them from the origin registry",
         )
 
@@ -75,8 +78,8 @@ def check_pinned_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
             yield Problem(
                 code=ProblemCode.SIGNER_NOT_ENFORCED,
                 severity=Severity.WARNING,
-                message=f"the OCI index on {result.source.id} has no valid signature by the signer pinned in {rule},"
-                " but the policy does not require one",
+                message=f"the release on {result.source.id} has no valid signature by the signer pinned in {rule}. "
+                "This is only a warning, because the policy does not require that signature",
                 hint=f'to enforce the pin, add a `require` block with `providers = ["{address}"]` and '
                 f'`signatures = ["{scheme}"]`',
                 source=result.source.id,

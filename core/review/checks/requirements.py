@@ -104,8 +104,8 @@ def _check_signed(
         yield Problem(
             code=ProblemCode.NOT_SIGNED,
             severity=Severity.ERROR,
-            message=f"{requirement.rule} requires a signature, but {len(unsigned)} locked {subject} not covered by an "
-            f"accepted one (such as {unsigned[0]})",
+            message=f"{requirement.rule} requires a signature, but {len(unsigned)} locked {subject} not covered by "
+            f"an accepted signature (such as {unsigned[0]})",
             hint=_suggest_signature_fix(evidence) + ", or record an approval of the hashes",
         )
 
@@ -187,7 +187,7 @@ def _check_signature_scheme(
     yield Problem(
         code=ProblemCode.SIGNATURE_REQUIRED,
         severity=Severity.ERROR,
-        message=f"{requirement.rule} requires a {scheme} signature, but no accepted one covers {subject}",
+        message=f"{requirement.rule} requires a {scheme} signature, but no accepted signature covers {subject}",
         hint=Hint("approve the hashes, then sign the approvals with `lockwarden approve-sign`", Action.APPROVE_AND_SIGN)
         if scheme in DOCUMENT_SCHEMES
         else Hint(
@@ -204,7 +204,7 @@ def _check_schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Ite
                 code=ProblemCode.SCHEME_REQUIRED,
                 subject=scheme,
                 severity=Severity.ERROR,
-                message=f"the entry has no usable {scheme} hash (required by {requirement.rule})",
+                message=f"no usable {scheme} hash is locked for this provider (required by {requirement.rule})",
                 hint=Hint("run `lockwarden lock` to add the missing hashes", Action.LOCK_HASHES),
             )
 
@@ -239,7 +239,8 @@ def _check_platforms(entry: LockedProvider, evidence: Evidence, requirement: Pol
                     severity=Severity.ERROR,
                     message=f"{evidence.origin_name} has no {platform} package for {evidence.release} (required by "
                     f"{requirement.rule})",
-                    hint="use a version that supports this platform, or remove the platform from the rule",
+                    hint=f"use a version that supports {platform}, or remove the platform from the policy's "
+                    "`require` block",
                 )
             elif not any(hash_.scheme in schemes and _is_unchecked(hash_, evidence) for hash_ in entry.hash_set):
                 yield Problem(
@@ -255,9 +256,9 @@ def _suggest_platform_check(platform: Platform, evidence: Evidence) -> str:
     origin = evidence.origin
     package = None if origin is None else origin.package(platform)
     if package is not None and package.outcome is not Outcome.NOT_ASKED:
-        return package.hint or "check again when the package is available"
+        return package.hint or "run the check again when the package can be downloaded"
     if origin is not None and origin.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
-        return origin.hint or "check again when the source is available"
+        return origin.hint or "run the check again when the origin registry is reachable"
     return Hint(f"check again with `--platform {platform}`", Action.CHECK_PLATFORM, platform=platform)
 
 

@@ -154,7 +154,7 @@ def _check_against_head(
         hashes = format_count(count, "hash", "hashes")
         yield Consequence.FAILS_AGAINST_HEAD, f"{_HEAD_FAILS}: the committed policy and approvals do not cover {hashes}"
     if codes := {code for code, _ in errors.keys() & shown.keys() & _index_errors(provider).keys()}:
-        yield Consequence.STILL_FAILS, f"still fails with {', '.join(sorted(codes))}"
+        yield Consequence.STILL_FAILS, f"the check would still fail with {', '.join(sorted(codes))}"
 
 
 def _index_errors(provider: ProviderReview) -> dict[tuple[ProblemCode, object], Problem]:
@@ -215,7 +215,9 @@ def _find_install_regressions(before: CoverageMatrix, after: CoverageMatrix) -> 
     if certain:
         yield Consequence.INIT_FAILS, f"`init` would start to fail on {_format_targets(certain)}"
     if likely:
-        message = f"`init` may fail on {_format_targets(likely)}: none of the hashes listed there would remain locked"
+        message = (
+            f"`init` may fail on {_format_targets(likely)}: no hash published for those packages would remain locked"
+        )
         yield Consequence.INIT_FAILS, message
 
 

@@ -86,7 +86,7 @@ def collect_key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
 def explain_missing_key(result: SourceResult) -> str:
     """Return a phrase explaining why the origin has no key with an accepted signature."""
     if result.outcome is not Outcome.ANSWERED:
-        return f"{result.outcome.label}{f', {result.detail}' if result.detail else ''}"
+        return f"{result.outcome.label}{f' ({result.detail})' if result.detail else ''}"
     reasons = dict.fromkeys(
         signature.conclusion.reason for signature in result.signatures if signature.conclusion.reason
     )

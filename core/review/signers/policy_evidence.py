@@ -34,7 +34,7 @@ class EntrySigners(Struct, frozen=True, kw_only=True):
 
 def summarize_entry_signers(entry: LockedProvider, audit: Audit | None) -> EntrySigners:
     if audit is None:
-        return EntrySigners(entry=entry, no_pin_reason="it was not audited")
+        return EntrySigners(entry=entry, no_pin_reason="the provider was not audited")
     evidence = Evidence(audit)
     signers = frozenset(signer for hash_ in entry.hash_set for signer in _iter_signers(hash_, evidence))
     reason = _find_no_pin_reason(entry, evidence, signers)
@@ -77,8 +77,12 @@ def _find_no_pin_reason(entry: LockedProvider, evidence: Evidence, signers: froz
     names = " and ".join(format_fingerprint(fingerprint) for fingerprint in sorted(release_signers))
     disowned = sum(is_disowned(hash_, evidence) for hash_ in entry.hash_set)
     if disowned:
-        return f"signed by {names}, but the signed checksums lack {disowned} of the locked hashes"
-    return "" if signers else f"signed by {names}, but no locked hash is known to be covered by the signature"
+        return f"the release is signed by {names}, but the signed checksums lack {disowned} of the locked hashes"
+    return (
+        ""
+        if signers
+        else f"the release is signed by {names}, but none of the locked hashes could be matched to a signed package"
+    )
 
 
 def _group_platforms(entry: LockedProvider, evidence: Evidence) -> Mapping[str, frozenset[Platform]]:

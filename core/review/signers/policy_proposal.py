@@ -61,12 +61,12 @@ def _render_key_blocks(
     for fingerprint in {signer for entry in entries for signer in entry.signers}:
         signed = [entry for entry in entries if fingerprint in entry.signers]
         releases = len({(entry.entry.address, entry.entry.version) for entry in signed})
-        comments = [f"First seen on {day}, when it signed {releases} of the locked releases."]
+        comments = [f"First seen on {day}. This key signed {releases} of the locked releases."]
         settings: list[NamedValue] = []
         key = keys.get(fingerprint)
         if key is not None:
             comments += [f"User ID (unverified): {name}" for name in key.user_ids[:_MAX_USER_IDS]]
-            comments.append(f"{key.algorithm}, {key.state.label} on that day")
+            comments.append(f"{key.algorithm}, {key.state.label} on {day}")
             owner = next((name.strip() for name in key.user_ids if name.strip()), "")
             settings += [("owner", escape_controls(owner)[:MAX_OWNER_LENGTH])] if owner else []
         mixed = {_get_namespace(entry.entry.address) for entry in entries if fingerprint not in entry.signers}

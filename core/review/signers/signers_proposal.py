@@ -15,12 +15,12 @@ from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, Signer
 
 _KEY_INSTRUCTIONS = (
-    "A signature claims to be from this key, which is not verified. To trust it, get the key from its owner",
+    "An unverified signature names this key. To trust the key, get it from its owner",
     "(not from the registry), save it at the path below and uncomment the block.",
 )
 _IDENTITY_INSTRUCTIONS = (
-    "A signature claims this identity, which is not verified. To trust it, compare it with what its owner",
-    "publishes, save your trusted root at the path below and uncomment the block.",
+    "An unverified signature names this identity. To trust the identity, compare it with what its owner",
+    "publishes, save your Sigstore trusted root at the path below and uncomment the block.",
 )
 _STATES = frozenset({EvidenceState.NO_KNOWN_KEY, EvidenceState.GOOD, EvidenceState.IDENTITY_MISMATCH})
 
@@ -48,7 +48,12 @@ def propose_other_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
     for signer, addresses in sorted(by_signer.items()):
         yield _render_signer_block(signer, tuple(sorted({str(address) for address in addresses})))
     for address in unidentified:
-        yield (f"{address} also has a cosign signature that does not identify its key.",)
+        yield (
+            (
+                f"{address} also has a cosign signature that does not identify its key. To pin the key, get it from "
+                "the signer."
+            ),
+        )
 
 
 def _render_signer_block(signer: Signer, providers: tuple[str, ...]) -> tuple[str, ...]:

@@ -13,7 +13,8 @@ from lockwarden.core.values import Action, Hash, Hint, ProblemCode, Severity
 
 _MAX_LISTED_HASHES: Final = 3
 _MISMATCH_HINT: Final = Hint(
-    "ask the source's operator why the package differs before you approve its hash", Action.REVIEW_MISMATCH
+    "before you approve this hash, ask the package's supplier why it differs from the origin registry's",
+    Action.REVIEW_MISMATCH,
 )
 
 
@@ -40,8 +41,8 @@ def _check_reported_h1(evidence: Evidence) -> Iterator[Problem]:
                     severity=Severity.ERROR,
                     message=f"{evidence.origin_name} reports {hash_} for {platform}, "
                     f"but the package hashes to {actual}",
-                    hint="report this to the registry. OpenTofu does not verify reported h1 hashes and would "
-                    "lock the wrong one",
+                    hint="report the wrong h1 hash to the registry's operator. OpenTofu would lock it without "
+                    "verifying it",
                     source=observation.source,
                 )
 
@@ -107,7 +108,7 @@ def _check_release_exists(evidence: Evidence) -> Iterator[Problem]:
             code=ProblemCode.NOT_AT_ORIGIN,
             severity=Severity.WARNING,
             message=f"{evidence.origin_name} does not have {evidence.release}: {origin.detail}",
-            hint=origin.hint or "check the provider address",
+            hint=origin.hint or "check the provider's `source` address for typos",
             source=origin.source.id,
         )
 

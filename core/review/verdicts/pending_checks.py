@@ -101,7 +101,7 @@ def _get_not_found_hint(evidence: Evidence) -> str:
         return ""
     if any(result.outcome is Outcome.ANSWERED for result in evidence.audit.source_answers):
         return ""
-    return evidence.origin.hint or "check the provider address and version"
+    return evidence.origin.hint or "check the provider address and version for typos"
 
 
 def _list_pending_packages(evidence: Evidence) -> tuple[tuple[Platform, PackageFacts | None], ...]:
@@ -134,11 +134,11 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
     if evidence.unqueried_mirrors:
         return "add the policy's trusted mirror as a source"
     if unavailable := _list_unavailable_sources(evidence):
-        return _collect_hints(unavailable) or "check again when the source is available"
+        return _collect_hints(unavailable) or "run the check again when the registry or mirror is reachable"
     if evidence.origin is None and not evidence.mirror_has_release:
         return suggest_origin(hash_)
     if not_found_hint := _get_not_found_hint(evidence):
-        return "add a source that has this release; " + not_found_hint
+        return "check against a mirror that has this release; " + not_found_hint
     if hash_.scheme != H1 and evidence.origin_has_release and not evidence.mirror_has_release:
         return _suggest_checksum_fix(evidence)
     claimed = {o.platform for o in evidence.get_observations(hash_) if o.platform is not None}
@@ -146,11 +146,11 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
     likely = tuple(item for item in pending if item[0] in claimed) or pending
     skipped = [platform for platform, package in likely if package is None or package.outcome is Outcome.NOT_ASKED]
     if not likely and evidence.may_be_hidden and evidence.origin is not None:
-        return "add a source that has every package of this release; " + (
-            evidence.origin.hint or "check the provider address"
+        return "check against a mirror that has every package of this release; " + (
+            evidence.origin.hint or "check the provider's `source` address for typos"
         )
     if not likely and hash_.scheme == ZH and any(_iter_unpacked_packages(evidence)):
-        return "add a source that has the package as a zip archive"
+        return "check against a mirror that has the package as a zip archive"
     if skipped or not likely:
         few = skipped and len(skipped) <= _MAX_LISTED_PLATFORMS
         target = f"the package for {' or '.join(map(str, skipped))}" if few else "every platform of the release"
@@ -179,7 +179,7 @@ def _suggest_checksum_fix(evidence: Evidence) -> str:
         return hints
     if evidence.zh_list is None:
         return "resolve the problems reported for the SHA256SUMS file, then check again"
-    return "check again when the source responds for every platform"
+    return "run the check again when the origin registry responds for every platform"
 
 
 def _suggest_download_fix(failed: tuple[PackageFacts, ...]) -> str:
@@ -187,5 +187,5 @@ def _suggest_download_fix(failed: tuple[PackageFacts, ...]) -> str:
     if hints := _collect_hints(package for package in failed if package.outcome is not Outcome.ANSWERED):
         return hints
     if any(package.outcome is not Outcome.ANSWERED for package in failed):
-        return "check again when the package is available"
-    return "ask the source's operator for a package that passes its checksum and signature checks"
+        return "run the check again when the package can be downloaded"
+    return "ask the registry or mirror operator for a package that passes the checksum and signature checks"

@@ -193,7 +193,10 @@ def _describe_registry_listing(hash_: Hash, observation: ReportedByRegistry) -> 
         )
     suffix = f" for {observation.platform}" if observation.platform else ""
     unsigned = " (unsigned)" if hash_.scheme == "h1" else ""
-    return f"reported by the origin registry{suffix} in its “{observation.shape}” metadata{unsigned}", evidence
+    return (
+        f"reported by the origin registry{suffix} in its API response (“{observation.shape}” format){unsigned}",
+        evidence,
+    )
 
 
 def _describe_computed(observation: ComputedLocally, source: str) -> tuple[str, tuple[str, ...]]:
@@ -208,8 +211,7 @@ def _describe_computed(observation: ComputedLocally, source: str) -> tuple[str, 
     elif observation.computed_on is not None:
         text = (
             f"computed locally on {observation.computed_on:%Y-%m-%d} (cached). The {observation.platform} "
-            f"{basis} (source: {source}) is listed with the same checksum and was not downloaded "
-            "again"
+            f"{basis} (source: {source}) is listed with the same checksum and was not downloaded again"
         )
     evidence = [observation.location] if observation.location else []
     if observation.package_zh is not None:

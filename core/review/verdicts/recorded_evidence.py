@@ -34,7 +34,7 @@ TRUST_BUNDLE_HINT: Final = Hint(
     "keys in the policy",
     Action.TRUST_EVIDENCE_SIGNER,
 )
-_UNTRUSTED_PACKAGE: Final = "its hashes come from an evidence bundle that is not signed by a trusted key"
+_UNTRUSTED_PACKAGE: Final = "the package's hashes come from an evidence bundle that is not signed by a trusted key"
 
 
 def mark_as_recorded(audit: Audit, recorded: RecordedEvidence) -> Audit:
@@ -122,7 +122,8 @@ def _report_missing_origin(audit: Audit, recorded: RecordedEvidence) -> Iterator
         yield SourceResult(
             source=source,
             outcome=Outcome.NO_ANSWER,
-            detail=f"it is missing from the evidence bundle, which is not trusted because {recorded.doubt}",
+            detail="the evidence bundle has no response from the origin registry, and is not trusted because "
+            f"{recorded.doubt}",
             hint=TRUST_BUNDLE_HINT,
         )
 
@@ -206,5 +207,7 @@ def describe_bundle_provenance(recorded: RecordedEvidence, accepted: Collection[
     signed = any(isinstance(observation, SignedBy | OtherSignature) for observation in accepted)
     suffix = ". The signature on this hash was verified again locally" if signed else ""
     return Reason(
-        kind=ReasonKind.FROM_BUNDLE, tone=Tone.NOTE, text=f"recorded by {recorded.maker} on {recorded.when}{suffix}"
+        kind=ReasonKind.FROM_BUNDLE,
+        tone=Tone.NOTE,
+        text=f"taken from an evidence bundle recorded by {recorded.maker} on {recorded.when}{suffix}",
     )

@@ -59,7 +59,10 @@ def _evaluate_locked(hash_: Hash, evidence: Evidence) -> Evaluation:
         return _evaluate_unusable(hash_, evidence)
     observed = _describe_observations(hash_, evidence)
     if evidence.is_manifest(hash_):
-        text = "checksum of a standard manifest.json, computed locally. It cannot match a package"
+        text = (
+            "this is the checksum of a standard manifest.json (computed locally). It is harmless, because no "
+            "package can match it"
+        )
         return Evaluation(
             verdict=Verdict.CONFIRMED, reasons=(Reason(kind=ReasonKind.MANIFEST, tone=Tone.FOR, text=text),)
         )
@@ -215,15 +218,15 @@ def _find_blocker(hash_: Hash, evidence: Evidence) -> str:
         if contradiction := evidence.find_contradiction(hash_, observation):
             return contradiction
     if is_disowned(hash_, evidence):
-        return f"it is not in the signed checksums from {evidence.origin_name}"
+        return f"the hash is not in the signed checksums from {evidence.origin_name}"
     if reports and hash_.scheme == ZH:
-        return f"it is not in any checksum list from {evidence.origin_name}"
+        return f"the hash is not in any checksum list from {evidence.origin_name}"
     if reports:
         return evidence.h1_distrust_reason
     if rejections := _format_rejections(hash_, evidence):
-        return f"its evidence was rejected: {rejections}"
+        return f"the hash cannot be trusted: {rejections}"
     if evidence.has_authority:
-        return f"it is not confirmed by {' or '.join(evidence.authorities) or 'the trusted mirror'}"
+        return f"the hash is not confirmed by {' or '.join(evidence.authorities) or 'the trusted mirror'}"
     return ""
 
 
@@ -235,7 +238,7 @@ def _format_rejections(hash_: Hash, evidence: Evidence) -> str:
 
 def _explain_no_evidence(hash_: Hash, evidence: Evidence) -> str:
     if rejections := _format_rejections(hash_, evidence):
-        return f"the evidence for this hash was rejected: {rejections}"
+        return f"this hash cannot be trusted: {rejections}"
     if evidence.mirror_has_release:
         first, *others = evidence.authorities
         subject = f"neither {' nor '.join([first, *others])} has a" if others else f"{first} has no"
@@ -263,7 +266,7 @@ def _build_hint(hash_: Hash, evidence: Evidence) -> Reason:
         }
     )
     if evidence.origin is not None and evidence.origin.outcome is Outcome.NOT_THERE:
-        hint = evidence.origin.hint or "check the provider address and version"
+        hint = evidence.origin.hint or "check the provider address and version for typos"
         text = hint + f". The hash may still be correct, since {evidence.origin_name} does not have this release"
     elif evidence.origin is None and not mirrors:
         text = suggest_origin(hash_)
