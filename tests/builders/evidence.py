@@ -126,7 +126,11 @@ def ageless(value: Any) -> Any:
         case dict():
             return {name: ageless(each) for name, each in value.items() if name not in _OF_AGE}
         case list():
-            told = (each for each in value if not (isinstance(each, str) and each.startswith("recorded by ")))
+            told = (
+                each
+                for each in value
+                if not (isinstance(each, str) and each.startswith("taken from an evidence bundle"))
+            )
             return [ageless(each) for each in told]
         case str():
             same = _MATCHED.sub("match", _COMPUTED.sub("computed locally", value)).replace("matches", "match")

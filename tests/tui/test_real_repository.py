@@ -153,7 +153,7 @@ def test_with_a_base_that_names_another_client_the_file_is_judged_by_that_ones_r
         assert d.review.lock_file.client is Client.OPENTOFU
         assert d.review.settings.client is Client.OPENTOFU
         await d.press("i")
-        await d.until_shown("header changed from OpenTofu at HEAD to Terraform")
+        await d.until_shown("header now names Terraform, but named OpenTofu")
 
     drive(real_app(lock_file), scenario)
 
@@ -185,8 +185,11 @@ def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base
         await d.settle()
         await d.press("enter")
         await d.settle()
-        tie = f"also recorded for {GAUGE.version}, as locked in {lock_file} (only one version can be correct)"
-        for chosen, told in (("", tie), ("HEAD", f"belongs to {GAUGE.version}, as locked in the history of HEAD")):
+        tie = f"this hash is also recorded for {GAUGE.version}, as locked in {lock_file} (a package hash cannot belong to two versions)"
+        for chosen, told in (
+            ("", tie),
+            ("HEAD", f"this hash belongs to {GAUGE.version}, as locked in the history of HEAD"),
+        ):
             assert d.review.context.has_base is bool(chosen)
             provider = d.review.get_provider(GAUGE.address)
             assert "hashes-of-another-version" in {problem.code for problem in provider.problems}

@@ -25,7 +25,7 @@ def test_a_version_line_that_changes_while_hashes_stay_is_an_error_offline_too(
         told = message(done, "widget", "hashes-of-another-version")
         assert "4 of 4 hashes belong to 1.0.0, as locked at HEAD" in told
         reasons = [text for row in done.provider("widget")["hashes"] if row["locked"] for text in row["reasons"]]
-        assert "belongs to 1.0.0, as locked at HEAD" in reasons
+        assert "this hash belongs to 1.0.0, as locked at HEAD" in reasons
         assert not any("remove this hash" in text for text in reasons)
     beside = scene.folder / "beside"
     beside.mkdir()
@@ -36,7 +36,7 @@ def test_a_version_line_that_changes_while_hashes_stay_is_an_error_offline_too(
     # Where the origin was asked, it is known which of the two is wrong.
     asked = scene.run("check", ".", "beside", "--platform", "all", "--format", "json")
     assert "hashes belong to 1.0.0, as locked in " in message(asked, "widget", "hashes-of-another-version")
-    assert "only one version" not in asked.out
+    assert "two versions" not in asked.out
     right = asked.report["lock_files"][1]["providers"][0]
     assert {row["verdict"] for row in right["hashes"]} == {"confirmed"}
 
@@ -106,7 +106,7 @@ def test_hashes_that_an_earlier_run_saw_for_another_version_are_told_as_that(sce
         told = message(done, "widget", "hashes-of-another-version")
         assert f"4 of 4 hashes belong to 1.0.0, as seen on {HOST.partition(':')[0]}" in told
         reasons = [row["reasons"][0] for row in done.provider("widget")["hashes"] if row["locked"]]
-        assert all(reason.startswith("belongs to 1.0.0, as ") for reason in reasons)
+        assert all(reason.startswith("this hash belongs to 1.0.0, as ") for reason in reasons)
     # Where nothing of earlier runs is believed, only the sources speak.
     for doubts, code in (("--offline --no-cache", 3), ("--offline --fresh", 3), (" ".join((*BOTH, "--fresh")), 1)):
         assert "hashes-of-another-version" not in scene.check(*doubts.split(), expected=code).codes("widget")
@@ -158,7 +158,7 @@ def test_another_providers_hashes_are_told_as_that_and_are_no_smaller_a_finding(
     two_files = scene.run("check", ".", "beside", *BOTH, "--format", "json")
     scene.lock(entry(widget, *theirs), entry(gadget))
     one_file = scene.check(*BOTH, expected=1)
-    owner = f"belongs to {gadget.address} 1.4.0"
+    owner = f"this hash belongs to {gadget.address} 1.4.0"
     for done in (two_files, one_file):
         assert done.code == 1
         assert done.verdicts("widget") == alone.verdicts("widget")

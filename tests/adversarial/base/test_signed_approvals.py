@@ -165,7 +165,7 @@ def test_a_signature_for_something_else_by_another_key_or_over_other_bytes_does_
     forge.commit({**changed, SIGNATURE: "-----BEGIN SSH SIGNATURE-----\n"})
     refused(forge.check(), "approvals-signature-unusable")
     forge.commit(signed(BY_ADA))
-    assert "no serial number" in refused(forge.check(), "approvals-signature-unusable")
+    assert "no `serial`" in refused(forge.check(), "approvals-signature-unusable")
 
 
 def test_the_change_cannot_name_its_own_key(forge: Forge) -> None:

@@ -34,6 +34,7 @@ from lockwarden.cli.interactive.review_setup import ReviewRun
 from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.fix.tampering import REVIEW_HINT
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.demo.keys import KeyMaker
@@ -200,7 +201,9 @@ def test_new_signer_must_be_pinned(project: Project) -> None:
         for name in ("old", "new, other key")
     )
     (project.directory / ".lockwarden.hcl").write_text(old)
-    assert "fix-refused" in project.assert_unchanged(*UPGRADE)
+    output = project.assert_unchanged(*UPGRADE)
+    assert "fix-refused" in output
+    assert REVIEW_HINT not in output, "the TUI would show the old version"
     (project.directory / ".lockwarden.hcl").write_text(old + new)
     project.assert_fixed(project.render("new"), *UPGRADE)
 

@@ -202,7 +202,7 @@ def test_allowed_signers_require_a_signer_name() -> None:
 def test_a_file_without_a_serial_number_could_be_of_any_age() -> None:
     data = record().encode()
     found, why = state(ADA.over(data), approvals=read_approvals(data, path="p"))
-    assert (found, "no serial number" in why) == (EvidenceState.SOMETHING_ELSE, True)
+    assert (found, "no `serial`" in why) == (EvidenceState.SOMETHING_ELSE, True)
 
 
 OURS = Minisigner()
@@ -222,7 +222,7 @@ def test_minisign_and_signify_count_by_the_whole_key_and_in_their_own_form(schem
 
 def test_key_id_collision_is_bad_and_other_id_is_unknown() -> None:
     found, why = state(OURS.over(DOCUMENT), policy(key(Minisigner(bytes(32)), "minisign")))
-    assert (found, "ID" in why) == (EvidenceState.BAD, True)
+    assert (found, "does not verify" in why) == (EvidenceState.BAD, True)
     counts, verdict = judged(OURS.over(DOCUMENT), policy(key(Minisigner(id=bytes(8)), "minisign")))
     assert not any(counts)
     assert verdict is not None

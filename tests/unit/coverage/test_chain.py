@@ -57,24 +57,24 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
 @table(
     ("said", "standing", "source", "words"),
     [
-        ((has(MIRROR), DIRECT), WORKS, "mirror", "mirror is the first"),
-        ((has(MIRROR), silent(ORIGIN, Stage.VERSIONS)), FAILS, "direct", "registry.example.test failed"),
+        ((has(MIRROR), DIRECT), WORKS, "mirror", "get the package from mirror"),
+        ((has(MIRROR), silent(ORIGIN, Stage.VERSIONS)), FAILS, "direct", "version list from registry.example.test"),
         ((has(MIRROR), lacks(ORIGIN, stage=Stage.DISCOVERY)), FAILS, "direct", "not there"),
         ((has(MIRROR), replace(DIRECT, problems=(replace(OURS, code="versions-invalid"),))), FAILS, "direct", "plain"),
-        ((has(MIRROR), lacks(ORIGIN, stage=Stage.VERSIONS)), WORKS, "mirror", "is the first"),
-        ((has(MIRROR), silent(ORIGIN, Stage.SUMS)), WORKS, "mirror", "is the first"),
+        ((has(MIRROR), lacks(ORIGIN, stage=Stage.VERSIONS)), WORKS, "mirror", "would get the package"),
+        ((has(MIRROR), silent(ORIGIN, Stage.SUMS)), WORKS, "mirror", "would get the package"),
         (
             (silent(ORIGIN, Stage.SUMS), has(MIRROR)),
             FAILS,
             "direct",
-            "SHA256SUMS from registry.example.test: it answered 500",
+            "registry.example.test (SHA256SUMS): it answered 500",
         ),
         # What failed belongs to the packages of other platforms, and the client asks for none of it.
         (
             (replace(silent(ORIGIN, Stage.SUMS), packages=(package(LINUX, outcome=Outcome.NOT_THERE),)), has(MIRROR)),
             WORKS,
             "mirror",
-            "is the first",
+            "would get the package",
         ),
         ((has(MIRROR), silent(ORIGIN, Stage.VERSIONS, OURS)), OPEN, "direct", "could not be checked"),
         ((silent(ORIGIN, Stage.SUMS, OURS), has(MIRROR)), OPEN, "direct", "could not be checked"),
@@ -100,7 +100,7 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
             (silent(ORIGIN, Stage.SUMS), answer(MIRROR, outcome=Outcome.NOT_ASKED, platforms=None)),
             FAILS,
             "direct",
-            "SHA256SUMS from registry.example.test: it answered 500",
+            "registry.example.test (SHA256SUMS): it answered 500",
         ),
         (
             (
@@ -111,9 +111,9 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
             "mirror",
             "could not be checked",
         ),
-        ((silent(FOLDER, Stage.FOLDER), DIRECT), FAILS, "folder", "folder failed"),
-        ((lacks(FOLDER), DIRECT), WORKS, "direct", "is the first"),
-        ((answer(FOLDER, platforms=[DARWIN]), DIRECT), WORKS, "direct", "is the first"),
+        ((silent(FOLDER, Stage.FOLDER), DIRECT), FAILS, "folder", "version list from folder"),
+        ((lacks(FOLDER), DIRECT), WORKS, "direct", "would get the package"),
+        ((answer(FOLDER, platforms=[DARWIN]), DIRECT), WORKS, "direct", "would get the package"),
         (
             (answer(FOLDER, platforms=[DARWIN]), answer(MIRROR, platforms=[DARWIN])),
             FAILS,
@@ -122,16 +122,21 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
         ),
         ((lacks(FOLDER), lacks(MIRROR)), FAILS, "", "1.2.3; not there; not there"),
         ((lacks(MIRROR, unlisted=Unlisted(failure="404")), DIRECT), FAILS, "mirror", "404"),
-        ((lacks(MIRROR, unlisted=Unlisted(platforms=frozenset({DARWIN}))), DIRECT), WORKS, "direct", "is the first"),
+        (
+            (lacks(MIRROR, unlisted=Unlisted(platforms=frozenset({DARWIN}))), DIRECT),
+            WORKS,
+            "direct",
+            "would get the package",
+        ),
         ((lacks(MIRROR, unlisted=Unlisted(platforms=frozenset({LINUX}))), DIRECT), OPEN, "mirror", "not checked"),
         ((lacks(MIRROR), DIRECT), OPEN, "mirror", "not checked"),
         ((lacks(ORIGIN), has(MIRROR)), OPEN, "direct", "not checked"),
         ((lacks(OCI, stage=Stage.VERSIONS), DIRECT), FAILS, "oci", "has no tag for 1.2.3"),
-        ((silent(OCI, Stage.VERSIONS), DIRECT), FAILS, "oci", "oci failed"),
-        ((silent(OCI, Stage.INDEX), DIRECT), FAILS, "oci", "mirror index from oci"),
-        ((DIRECT, silent(OCI, Stage.INDEX)), WORKS, "direct", "is the first"),
-        ((DIRECT, lacks(OCI, stage=Stage.VERSIONS)), WORKS, "direct", "is the first"),
-        ((answer(OCI, platforms=[DARWIN]), DIRECT), WORKS, "direct", "is the first"),
+        ((silent(OCI, Stage.VERSIONS), DIRECT), FAILS, "oci", "version list from oci"),
+        ((silent(OCI, Stage.INDEX), DIRECT), FAILS, "oci", "oci (mirror index)"),
+        ((DIRECT, silent(OCI, Stage.INDEX)), WORKS, "direct", "would get the package"),
+        ((DIRECT, lacks(OCI, stage=Stage.VERSIONS)), WORKS, "direct", "would get the package"),
+        ((answer(OCI, platforms=[DARWIN]), DIRECT), WORKS, "direct", "would get the package"),
         (
             (answer(MIRROR, packages=[package(LINUX, outcome=Outcome.NO_ANSWER, detail="503")]), DIRECT),
             FAILS,
@@ -165,4 +170,4 @@ def test_matrix_summarizes_the_chain() -> None:
     table = CoverageMatrix.from_audit(locked(*LOCKED), together, settings=ClientSettings(), platforms=[LINUX])
     assert table.worst is FAILS
     assert "linux_amd64" in table.summary
-    assert "registry.example.test failed" in table.summary
+    assert "version list from registry.example.test" in table.summary

@@ -99,14 +99,14 @@ def test_the_archives_h1_alone_installs_and_does_not_run() -> None:
 def test_the_folders_h1_alone_does_not_install_the_archive() -> None:
     said = cell(answer(ORIGIN, packages=[nested()]), h1("linux"))
     assert (said.outcome, said.runtime, said.completing_h1) == (REFUSED, None, None)
-    assert "not the archive" in said.reason
+    assert "reject the zip archive" in said.reason
     assert "add its zh" in said.hint
 
 
 def test_the_archives_h1_alone_does_not_install_the_folder() -> None:
     said = cell(unpacked(), h1("linux archive"), beside=(answer(ORIGIN, packages=[nested()]),))
     assert said.outcome is REFUSED
-    assert "not the unpacked directory" in said.reason
+    assert "reject the unpacked package" in said.reason
     assert "add its h1" in said.hint
 
 
@@ -122,7 +122,7 @@ def test_zh_only_entry_accepts_any_unpacked_package() -> None:
 
 @table(
     ("hashes", "why"),
-    [((), "no hashes"), ((UNKNOWN_SCHEME,), "unknown schemes")],
+    [((), "no hashes"), ((UNKNOWN_SCHEME,), "is an h1 or zh hash")],
 )
 @table("said", [both(), both(MIRROR), unpacked()], ids=["registry", "mirror", "unpacked"])
 def test_an_entry_without_a_usable_scheme_takes_and_runs_anything(
@@ -198,7 +198,7 @@ def test_archive_mismatch_suggests_investigating() -> None:
 
 def test_directory_mismatch_is_reported() -> None:
     said = cell(unpacked("changed"), h1("linux"), beside=(both(),))
-    assert "content differs" in said.reason
+    assert "unpacked package differs" in said.reason
 
 
 def test_unpacked_package_requires_an_h1() -> None:
@@ -217,7 +217,7 @@ def test_unpacked_package_reports_other_locked_platforms() -> None:
 def test_an_entry_whose_hashes_can_never_match_is_refused(said: SourceResult, hash_: Hash) -> None:
     found = cell(said, hash_)
     assert found.outcome is REFUSED
-    assert "can match any package" in found.reason
+    assert "malformed" in found.reason
 
 
 def test_oci_mirror_requires_a_zh() -> None:
@@ -255,7 +255,10 @@ def test_client_rejection_overrides_locked_hashes(outcome: Outcome) -> None:
 def test_unknown_provider_does_not_suggest_another_version(ended: Stage) -> None:
     unknown = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="no such provider", platforms=None, hint="check it")
     found = cell(replace(unknown, ended_at=ended), zh("linux"))
-    assert (found.outcome, found.hint) == (CoverageOutcome.NOT_THERE, "install from another source; check it")
+    assert (found.outcome, found.hint) == (
+        CoverageOutcome.NOT_THERE,
+        "install the provider from a mirror that has it; check it",
+    )
     assert "available version" in cell(unknown, zh("linux")).hint
 
 
@@ -268,9 +271,9 @@ def test_a_version_or_platform_that_is_not_there_fails() -> None:
     )
     assert gone.hint
     silent = cell(answer(ORIGIN, outcome=Outcome.NOT_THERE, platforms=None), zh("linux"))
-    assert silent.reason == "the source does not have this version"
+    assert silent.reason == "this registry or mirror does not have the locked version"
     missing = package(LINUX, outcome=Outcome.NOT_THERE, detail="not for linux")
     assert cell(answer(ORIGIN, packages=[missing])).reason == "not for linux"
     unnamed = cell(answer(MIRROR, platforms=[DARWIN]), zh("linux"))
     assert unnamed.outcome is CoverageOutcome.NOT_THERE
-    assert unnamed.reason == "the source has this version, but not for this platform"
+    assert unnamed.reason == "the locked version has no package for this platform"

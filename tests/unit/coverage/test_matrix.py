@@ -78,7 +78,7 @@ def test_summary_lists_worst_outcome_first() -> None:
         "`init` would fail on darwin_arm64 from mirror and folder; "
         "`init` would accept any package on linux_amd64 from folder; "
         "`init` would need to add an h1 hash on linux_amd64 from the origin registry and mirror; "
-        "unknown for darwin_arm64 from the origin registry"
+        "the result of `init` is unknown for darwin_arm64 from the origin registry"
     )
 
 
@@ -95,7 +95,10 @@ def test_uniform_outcome_is_summarized_once() -> None:
         "`init` would need to add an h1 hash for all checked platforms and sources"
     )
     silent = answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None)
-    assert matrix(silent, hashes=strange).summary == "unknown for all requested platforms and sources"
+    assert (
+        matrix(silent, hashes=strange).summary
+        == "the result of `init` is unknown for all requested platforms and sources"
+    )
 
 
 def test_long_summary_is_truncated() -> None:

@@ -21,8 +21,8 @@ CELL = Coverage(platform=LINUX, source="direct", outcome=CoverageOutcome.ACCEPTE
     ("side", "reason"),
     [
         ("", MATCHES),
-        ("read_as", f"{FAILS} OpenTofu also uses this entry for {OTHER}"),
-        ("moved_from", f"{FAILS} OpenTofu must migrate the entry from {OTHER}"),
+        ("read_as", f"{FAILS} OpenTofu must copy this lock file entry to {OTHER}"),
+        ("moved_from", f"{FAILS} OpenTofu must migrate the lock file entry from {OTHER}"),
     ],
 )
 def test_moved_entry_notes_readonly_failure(side: str, reason: str) -> None:

@@ -145,7 +145,7 @@ def test_unlisted_platform_is_unknown() -> None:
             Outcome.NO_ANSWER,
             CoverageOutcome.NO_ANSWER,
             "the source is unavailable: 503",
-            "check again when the source is available",
+            "run the check again when the registry or mirror is reachable",
         ),
         (
             Outcome.NOT_ASKED,
@@ -177,7 +177,7 @@ def test_a_right_zh_with_content_that_was_not_hashed_is_not_accepted() -> None:
     said = cell(unseen(MIRROR, facts=unhashed(zh=zh("linux"))), zh("linux"), h1("linux"))
     assert (said.outcome, said.expected) == (UNKNOWN, ACCEPTED)
     assert "it is too large" in said.reason
-    assert "zh is locked" in said.reason
+    assert "zh hash is in the lock file" in said.reason
     assert "manually" in said.hint
 
 

@@ -147,12 +147,12 @@ MISTAKES = {
     ),
     "a scheme that is not built": (
         KEY.replace("cosign-key", "notation"),
-        "2: cannot use the key scheme “notation”, which is not supported yet",
+        "2: `scheme` does not accept “notation”, which is not supported yet",
         "cosign-key, gpg, minisign, signify, sshsig",
     ),
     "a scheme that nobody knows": (
         KEY.replace("cosign-key", "pgp"),
-        "2: cannot use the key scheme “pgp”",
+        "2: `scheme` does not accept “pgp”",
         "cosign-key, gpg, minisign, signify, sshsig",
     ),
     "a key of sigstore": (
@@ -176,7 +176,7 @@ MISTAKES = {
         "2: `owner` must be at most 256",
         "",
     ),
-    "the same key twice": (KEY + KEY, "6: duplicate of the block on line 1", "remove one"),
+    "the same key twice": (KEY + KEY, "6: duplicate of the block on line 1", "remove the duplicate"),
     "an identity without issuer": (
         IDENTITY.replace('issuer            = "https://token.example.test"', ""),
         "1: missing required argument “issuer”",
@@ -203,10 +203,10 @@ MISTAKES = {
         "",
     ),
     "a root that is not there": (IDENTITY.replace("root.json", "gone.json"), "6: there is no file “gone.json”", ""),
-    "the same identity twice": (IDENTITY + IDENTITY, "9: duplicate", "remove one"),
+    "the same identity twice": (IDENTITY + IDENTITY, "9: duplicate", "remove the duplicate"),
     "a required scheme that is not built": (
         'require {\n  providers = ["*/*/*"]\n  signatures = ["notation"]\n}\n',
-        "3: cannot require the signature scheme “notation”, which is not supported yet",
+        "3: `signatures` does not accept “notation”, which is not supported yet",
         "cosign-key, gpg, minisign, signify, sigstore, sshsig",
     ),
 }

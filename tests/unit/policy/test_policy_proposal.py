@@ -117,10 +117,10 @@ class TestKeys:
         text = proposed([replace(seen, source_answers=(replace(seen.source_answers[0], keys=(key,)),))], locked(WIDGET))
         assert policy_of(text).keys[0].owner == "Acme Releases <releases@acme.example.test>"
         for line in (
-            "# First seen on 2026-11-28, when it signed 1 of the locked releases.",
+            "# First seen on 2026-11-28. This key signed 1 of the locked releases.",
             "# User ID (unverified): Acme Releases <releases@acme.example.test>",
             "# User ID (unverified): Other",
-            "# rsa4096, valid on that day",
+            "# rsa4096, valid on 2026-11-28",
         ):
             assert line in text.splitlines()
 
@@ -138,7 +138,7 @@ class TestKeys:
         )
         text = proposed([replace(seen, source_answers=(replace(seen.source_answers[0], keys=(key,)),))], locked(WIDGET))
         assert policy_of(text).keys[0].owner == ""
-        assert "# ed25519, expired on that day" in text
+        assert "# ed25519, expired on 2026-11-28" in text
 
     def test_a_name_cannot_write_rules(self) -> None:
         seen = release(WIDGET)
@@ -196,7 +196,7 @@ class TestKeysThatAreNotNamed:
         file = lock_file(entry_text(h1("never downloaded"), address=str(WIDGET)))
         text = proposed([audit(origin, address=WIDGET)], file)
         assert pins(text) == {}
-        assert "no locked hash" in text
+        assert "none of the locked hashes" in text
 
 
 class TestWhatIsNotSigned:
@@ -207,14 +207,14 @@ class TestWhatIsNotSigned:
 
     def test_unavailable_registry_is_noted(self) -> None:
         silent = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None), address=WIDGET)
-        assert "1.2.3: unavailable, timed out" in proposed([silent], locked(WIDGET))
+        assert "1.2.3: unavailable (timed out)" in proposed([silent], locked(WIDGET))
 
     def test_unqueried_registry_is_noted(self) -> None:
         text = proposed([audit(answer(MIRROR), address=WIDGET)], locked(WIDGET))
         assert "not queried" in text
 
     def test_a_provider_that_was_not_audited_is_told(self) -> None:
-        assert "1.2.3: it was not audited" in proposed([], locked(WIDGET))
+        assert "1.2.3: the provider was not audited" in proposed([], locked(WIDGET))
 
     def test_only_the_others_must_be_signed(self) -> None:
         text = proposed([release(WIDGET), release(GADGET, bare=True), release(THING)], locked(WIDGET, GADGET, THING))

@@ -27,3 +27,14 @@ def test_fix_is_suggested_unless_a_package_may_be_replaced(hashes: tuple[Hash, .
     assert find_replaced_platforms(provider, provider.entry.hash_set) == replaced
     actions = {getattr(reason.text, "action", None) for row in provider.rows for reason in row.reasons}
     assert (Action.FIX in actions) == (not replaced)
+
+
+@pytest.mark.parametrize(
+    ("hashes", "expected"),
+    [((zh("old"), h1("old")), True), ((zh("old"), zh("linux_amd64")), False), ((h1("old"),), False)],
+)
+def test_fix_is_suggested_if_only_the_version_may_have_been_edited(hashes: tuple[Hash, ...], expected: bool) -> None:
+    conflict = conflict_of(HEADER + between(entry_text(*hashes), ""))
+    (provider,) = reviews_of(conflict, [audit(origin_with(LINUX, DARWIN))])[0].providers
+    parts = [part for row in provider.rows for reason in row.reasons for part in getattr(reason.text, "parts", ())]
+    assert any(getattr(part, "action", None) is Action.FIX for part in parts) is expected

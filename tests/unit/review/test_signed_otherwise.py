@@ -281,7 +281,7 @@ def test_description_matches_signature_state(signature: SeenSignature, words: st
 def test_evidence_labels_claims_and_timestamps() -> None:
     seen = replace(seen_signature(claims=(("release", "1.2.3"),)), log=LogState.NOT_CHECKED)
     assert list_signature_evidence(seen)[-2:] == (
-        "log: not checked, no verified timestamp",
+        "transparency log: not checked, no verified timestamp",
         "the signer claims release: 1.2.3",
     )
     assert ", verified timestamp" in list_signature_evidence(replace(seen, signed_at=SIGNED_AT))[3]

@@ -108,7 +108,7 @@ def test_the_cache_can_be_left_alone_and_its_knowledge_ignored(tmp_path: Path) -
 def test_a_time_out_of_range_is_refused(tmp_path: Path, seconds: int) -> None:
     with pytest.raises(InputError, match="1 to 86400") as refused:
         options(tmp_path, timeout=seconds)
-    assert refused.value.hint == "the default is 600"
+    assert refused.value.hint == "omit `--timeout` to use the default of 600 seconds"
 
 
 def test_a_release_has_ten_minutes_unless_another_time_is_said(tmp_path: Path) -> None:

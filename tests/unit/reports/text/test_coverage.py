@@ -64,4 +64,4 @@ def test_a_version_that_is_not_there_is_a_failure() -> None:
     gone = answer(ORIGIN, outcome=Outcome.NOT_THERE, detail="1.2.3 was withdrawn", platforms=None)
     told = lines(gone, hashes=LINUX_HASHES, platforms=(LINUX,))
     assert told[0] == "✗ unusable on linux_amd64: 1.2.3 was withdrawn"
-    assert told[1].startswith("  → use another source")
+    assert told[1].startswith("  → use a registry or mirror")

@@ -79,7 +79,7 @@ def test_problems_come_with_their_hint_and_the_source_that_they_begin_with() -> 
     text = render_text_report(run_of(review))
     assert "error[other-bytes]: package mismatch: acme/widget 1.2.3 (linux_amd64) on mirror" in text
     assert "(mirror)" not in text
-    assert "= help: ask the source's operator" in text
+    assert "= help: before you approve this hash" in text
 
 
 def test_what_was_not_checked_says_why() -> None:

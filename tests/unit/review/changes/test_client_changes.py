@@ -34,20 +34,20 @@ def side(named: Client | None, *, name: str = "main", there: bool = True) -> Bas
             TOFU,
             TERRAFORM,
             TOFU,
-            "OpenTofu at main to Terraform",
+            "names Terraform, but named OpenTofu at main",
         ),
-        (TERRAFORM, TOFU, TERRAFORM, "Terraform at main to OpenTofu"),
+        (TERRAFORM, TOFU, TERRAFORM, "names OpenTofu, but named Terraform at main"),
         (
             TOFU,
             None,
             TOFU,
-            "OpenTofu at main to no client",
+            "nor OpenTofu, but named OpenTofu at main",
         ),
         (
             None,
             TERRAFORM,
             TERRAFORM,
-            "no client at main to Terraform",
+            "names Terraform, but named neither",
         ),
     ],
 )
@@ -56,7 +56,7 @@ def test_client_change_is_a_warning(had: Client | None, now: Client | None, judg
     assert problem.severity is Severity.WARNING
     assert told in problem.message
     assert ("OpenTofu's rules" if judged_by is TOFU else "Terraform's rules") in problem.message
-    assert ("as at" in problem.message) is (had is not None)
+    assert ("following the header" in problem.message) is (had is not None)
     assert f"--client {judged_by.other}" in problem.hint
 
 

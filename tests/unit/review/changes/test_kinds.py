@@ -236,7 +236,7 @@ class TestProtection:
             (K.PROTECTION_REMOVED, Severity.WARNING),
             (K.HASHES_REMOVED, Severity.NOTE),
         ]
-        assert "known hash for darwin_arm64" in found[0].message
+        assert "confirmed hash for darwin_arm64" in found[0].message
         assert "lockwarden lock --platform" in found[0].hint
 
     def test_removing_platform_h1_warns(self) -> None:
@@ -245,7 +245,7 @@ class TestProtection:
 
     def test_removed_platform_is_detected_without_download(self) -> None:
         found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), ONLY_LINUX)
-        assert "known hash for darwin_arm64" in found[0].message
+        assert "confirmed hash for darwin_arm64" in found[0].message
 
     def test_platforms_are_listed_the_likeliest_first(self) -> None:
         known = audit(origin_with(listed_too=[WINDOWS, DARWIN, LINUX]))
@@ -261,7 +261,7 @@ class TestProtection:
         mirror = answer(MIRROR, (PLANTED_H1, computed(DARWIN, source=MIRROR, package_zh=PLANTED_ZH)))
         known = audit(origin_with(LINUX, DARWIN), mirror)
         found = changes(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH, PLANTED_H1), known)
-        assert "known hash for darwin_arm64" in found[0].message
+        assert "confirmed hash for darwin_arm64" in found[0].message
 
     def test_before_the_audit_no_platform_is_called_lost(self) -> None:
         assert kinds(entry(LINUX_ZH, DARWIN_ZH), entry(LINUX_ZH), None) == [(K.HASHES_REMOVED, "note")]
@@ -289,7 +289,13 @@ class TestProtection:
         self, now: tuple[Hash, ...], told: bool
     ) -> None:
         before = entry(*(made(name) for made in (h1, zh) for name in "xyz"), version="1.2.2")
-        assert any("fewer platforms" in change.message for change in changes(before, entry(*now))) is told
+        assert (
+            any(
+                change.kind is K.PROTECTION_REMOVED and "h1 hashes dropped" in change.message
+                for change in changes(before, entry(*now))
+            )
+            is told
+        )
 
 
 class TestVersions:

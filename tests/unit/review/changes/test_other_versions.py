@@ -144,13 +144,13 @@ class TestOneRun:
         if tie:
             assert "2 of 2 hashes" in told
             assert "1.2.2, as locked in r0" in told
-            assert "only one" in told
+            assert "two versions" in told
             advice = {row.reasons[-1].text for row in done.providers[0].rows}
             assert ["both lock files" in hint for hint in advice] == [True]
-            assert ["only one" in reason for reason in reasons] == [True]
+            assert ["two versions" in reason for reason in reasons] == [True]
         else:
             assert "2 of 2 hashes belong to 1.2.2, as locked in r0" in told
-            assert reasons == {"belongs to 1.2.2, as locked in r0"}
+            assert reasons == {"this hash belongs to 1.2.2, as locked in r0"}
 
     def test_the_origin_decides_a_tie(self) -> None:
         files = [named("r", OLD_ZH, OLD_H1, version="1.2.2"), named("w", OLD_ZH, OLD_H1, version="1.2.3")]
@@ -159,7 +159,7 @@ class TestOneRun:
         done = begun.with_audit(NEW)
         assert alarms(done)[0].endswith("2 of 2 hashes belong to 1.2.2, as locked in r")
         locked = [row for row in done.providers[0].rows if row.locked]
-        assert {row.reasons[0].text for row in locked} == {"belongs to 1.2.2, as locked in r"}
+        assert {row.reasons[0].text for row in locked} == {"this hash belongs to 1.2.2, as locked in r"}
 
     def test_a_file_that_many_releases_have_decides_nothing_about_the_hashes_beside_it(self) -> None:
         manifest = zh("manifest")
@@ -172,9 +172,9 @@ class TestOneRun:
             (told,) = alarms(done)
             assert "2 of 3 hashes" in told
             assert f"{other}, as locked in {place}" in told
-            assert "only one" in told
+            assert "two versions" in told
             reasons = {row.hash: row.reasons[0].text for row in done.providers[0].rows if row.hash != manifest}
-            assert [other in reason and "only one" in reason for reason in set(reasons.values())] == [True]
+            assert [other in reason and "two versions" in reason for reason in set(reasons.values())] == [True]
             (row,) = (hash_row for hash_row in done.providers[0].rows if hash_row.hash == manifest)
             assert "both releases" in row.reasons[-1].text
 

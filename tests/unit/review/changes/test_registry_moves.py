@@ -42,8 +42,8 @@ def test_a_move_is_one_change(old: str, new: str, version: str, kinds: list[Chan
     assert [change.kind for change in done.providers[0].changes] == kinds
     assert done.removed == ()
     moved = next(change for change in done.providers[0].changes if change.kind is ChangeKind.REGISTRY_MOVED)
-    assert f"{old} at main moved to {new}" in moved.message
-    assert ("at version 1.2.3" in moved.message) is (version == "1.2.3")
+    assert f"{old} (at main) to {new}" in moved.message
+    assert ("still 1.2.3" in moved.message) is (version == "1.2.3")
 
 
 @table(
@@ -66,7 +66,7 @@ def test_what_a_move_takes_away_is_weighed_as_at_a_new_version(
     ]
     assert lost == told
     # The hashes that went were of other packages.
-    assert "restore the hashes" not in {change.hint for change in done.providers[0].changes}
+    assert "restore the removed hashes from Git" not in {change.hint for change in done.providers[0].changes}
 
 
 def test_a_move_tells_other_constraints_and_hashes_that_stayed_while_the_version_changed() -> None:
@@ -86,8 +86,8 @@ def test_a_hash_that_came_along_was_locked_for_the_old_address() -> None:
     done = against(entry_text(A, address=OLD), entry_text(A, B, address=NEW))
     told = {row.hash: row.reasons[-1].text for row in done.providers[0].rows}
     assert told == {
-        A: f"added in this change: at main it was locked for {OLD}",
-        B: "added in this change: it is not locked at main",
+        A: f"added in this change: the hash was locked for {OLD} at main",
+        B: "added in this change: the hash is not locked at main",
     }
 
 

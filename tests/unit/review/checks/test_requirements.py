@@ -302,10 +302,10 @@ class TestPlatforms:
         ),
         (
             replace(origin_with(LINUX), packages=(package(DARWIN, outcome=Outcome.NO_ANSWER),)),
-            "package is available",
+            "package can be downloaded",
         ),
         (answer(ORIGIN, outcome=Outcome.NOT_ASKED, platforms=None, hint="leave it out"), "leave it out"),
-        (answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None), "source is available"),
+        (answer(ORIGIN, outcome=Outcome.NO_ANSWER, platforms=None), "registry is reachable"),
         (answer(MIRROR, platforms=[LINUX]), "--platform darwin_arm64"),
     ],
 )

@@ -125,7 +125,7 @@ class TestWhatItAccepts:
         row = row_of(done, zh("planted"))
         assert (row.verdict, row.is_blocking) == (Verdict.DISOWNED, True)
         assert row.reasons[0].tone is Tone.AGAINST
-        assert row.reasons[-1].kind is ReasonKind.APPROVAL_OVERRULED
+        assert ReasonKind.APPROVAL_OVERRULED in {reason.kind for reason in row.reasons}
         assert not any(reason.tone is Tone.FOR for reason in row.reasons)
         assert done.exit_code is ExitCode.FINDINGS
         assert done.providers[0].approved_count == 0

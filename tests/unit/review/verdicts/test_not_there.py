@@ -95,7 +95,7 @@ def judged(
         (zh("nobody made this"), [GONE], Verdict.UNCHECKED, "no such provider"),
         (STRANGE, [BARE], Verdict.UNCHECKED, "address and version"),
         (STRANGE, [GONE, NO_MIRROR], Verdict.UNCHECKED, CREDENTIALS),
-        (STRANGE, [GONE, DOWN_MIRROR], Verdict.UNCHECKED, "check again when the source"),
+        (STRANGE, [GONE, DOWN_MIRROR], Verdict.UNCHECKED, "is reachable"),
         (STRANGE, [GONE, HALF_MIRROR], Verdict.UNCHECKED, ReasonKind.PACKAGE_FAILED),
         (STRANGE, [GONE, FULL_MIRROR], Verdict.UNEXPLAINED, ReasonKind.NO_EVIDENCE),
         (h1("m"), [GONE, FULL_MIRROR], Verdict.CONFIRMED, "computed"),
@@ -131,8 +131,8 @@ def test_a_situation(
     [
         (Outcome.NOT_ASKED, "", "darwin_arm64 to verify"),
         (Outcome.NO_ANSWER, "try later", "try later"),
-        (Outcome.NO_ANSWER, "", "package is available"),
-        (Outcome.NOT_THERE, "", "package is available"),
+        (Outcome.NO_ANSWER, "", "package can be downloaded"),
+        (Outcome.NOT_THERE, "", "package can be downloaded"),
         (Outcome.NOT_THERE, CREDENTIALS, CREDENTIALS),
         (Outcome.ANSWERED, "", "operator"),
     ],
@@ -182,7 +182,7 @@ FAILED = replace(
     ("hash_", "source_answers", "kind", "advice"),
     [
         (STRANGE, [unasked("leave --offline out")], ReasonKind.SOURCE_NOT_QUERIED, "leave --offline out"),
-        (STRANGE, [unasked()], ReasonKind.SOURCE_NOT_QUERIED, "check again when the source"),
+        (STRANGE, [unasked()], ReasonKind.SOURCE_NOT_QUERIED, "is reachable"),
         (
             STRANGE,
             [replace(unasked("renew the token"), outcome=Outcome.NO_ANSWER)],
@@ -200,7 +200,7 @@ FAILED = replace(
         ),
         (zh("x"), [GONE, UNPACKED], ReasonKind.PACKAGE_UNPACKED, "archive"),
         # A package that was looked at is not told to be downloaded.
-        (STRANGE, [GONE, HALF_MIRROR], ReasonKind.PACKAGE_FAILED, "package is available"),
+        (STRANGE, [GONE, HALF_MIRROR], ReasonKind.PACKAGE_FAILED, "package can be downloaded"),
         (
             STRANGE,
             [HIDDEN, replace(HALF_MIRROR, packages=())],

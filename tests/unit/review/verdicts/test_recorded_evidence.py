@@ -211,7 +211,7 @@ def test_whoever_leaves_the_origin_out_has_to_be_believed() -> None:
     (_, origin) = restrict_untrusted_bundle(mark_as_recorded(audit(taken), UNSIGNED), NO_POLICY, NOW).source_answers
     assert origin.source.id == "direct (not recorded)"
     told = judged(zh("one"), UNSIGNED, said).reasons
-    assert any("missing from the evidence bundle" in reason.text for reason in told)
+    assert any("no response from the origin registry" in reason.text for reason in told)
 
 
 def test_a_signature_of_another_scheme_counts_beside_the_origins_signed_list() -> None:

@@ -47,8 +47,8 @@ def test_where_there_is_no_room_for_columns_each_cell_has_a_line() -> None:
 def test_cells_with_the_same_reason_share_one_hint() -> None:
     text = " ".join(text_of("time").split())
 
-    assert f"✗ darwin_arm64, windows_amd64, linux_arm64, darwin_amd64 from {MIRROR.id}: the source has" in text
-    assert text.count("but not for this platform") == 1
+    assert f"✗ darwin_arm64, windows_amd64, linux_arm64, darwin_amd64 from {MIRROR.id}: the locked version" in text
+    assert text.count("no package for this platform") == 1
     assert "press s to check darwin_arm64 too; repeat for the other platforms" in text
 
 

@@ -401,7 +401,7 @@ def test_hashes_of_the_version_that_other_files_lock_are_told_with_any_base_and_
 
 def test_hashes_of_another_files_provider_are_told_once_all_is_audited_and_by_whatever_policy() -> None:
     now = two(of(block(str(EDGE.address), "2.0.0", [TIME.zh(AMD)])), of(TIME_ENTRY))
-    owner = f"belongs to {TIME.address} 0.12.1, according to that provider's sources"
+    owner = f"this hash belongs to {TIME.address} 0.12.1, according to that provider's registry or mirror"
 
     def told(now: Files) -> list[str]:
         provider = review_of(now, PROD).get_provider(EDGE.address)
