@@ -96,7 +96,7 @@ def test_words_filter_the_rows_and_the_number_of_those_that_are_shown_is_told(pa
     # Where one repository holds a finding, its name finds the finding.
     page.value("document.querySelector('#findings ~ .tools input').focus()")
     page.type("apps/planted")
-    assert "disowned hash" in column(page, "findings", 1)
+    assert "hash not in the signed checksums" in column(page, "findings", 1)
 
 
 def test_a_choice_shows_one_kind_of_rows(page: Browser) -> None:

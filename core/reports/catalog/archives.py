@@ -9,183 +9,196 @@ from lockwarden.core.values import ProblemCode, Severity
 ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ARCHIVE_ABSOLUTE_NAME: ProblemDescription(
         "absolute path",
-        "An archive entry has an absolute path.",
+        "An entry in the package's zip archive has an absolute path instead of a relative one.",
         "Ask the publisher to rebuild the archive with relative paths.",
     ),
     ProblemCode.ARCHIVE_BACKSLASH_NAME: ProblemDescription(
         "backslash in path",
-        "An archive path contains a backslash, which Windows treats as a separator.",
+        "A path in the package's zip archive contains a backslash, so it is extracted differently on Windows.",
         "Ask the publisher to rebuild the archive with forward slashes.",
     ),
     ProblemCode.ARCHIVE_CASE_COLLISION: ProblemDescription(
         "case collision",
-        "Two archive paths differ only in case. One overwrites the other on case-insensitive filesystems.",
-        "Inspect both files, and ask the publisher to rename or remove one.",
+        "Two paths in the package's zip archive differ only in case. One file overwrites the other on "
+        "case-insensitive filesystems.",
+        "Inspect the files whose names differ only in case, and ask the publisher to rename or remove one of them.",
     ),
     ProblemCode.ARCHIVE_CHECKSUM: ProblemDescription(
         "CRC mismatch",
-        "A file in the archive does not match its CRC-32 checksum.",
-        "Replace the package with a fresh copy from the origin registry. If that also fails, report it to "
-        "the publisher.",
+        "A file in the package's zip archive does not match its CRC-32 checksum, so the package is corrupt or was "
+        "altered.",
+        "Download the package again from the origin registry. If that copy is also corrupt, report it to the "
+        "publisher.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_CLIMBING_NAME: ProblemDescription(
         "path traversal",
-        "An archive path uses `..` to escape the extraction directory.",
+        "A path in the package's zip archive uses `..` to escape the extraction directory.",
         "Do not extract the package. Report it to the publisher or mirror operator.",
     ),
     ProblemCode.ARCHIVE_CONFLICTING_NAMES: ProblemDescription(
         "conflicting paths",
-        "The archive uses the same path for a file and a directory.",
-        "Ask the publisher to rename or remove one of the entries.",
+        "The package's zip archive uses the same path for a file and a directory, so they cannot both be extracted.",
+        "Ask the publisher to rename the file or directory so that their paths differ.",
     ),
     ProblemCode.ARCHIVE_DUPLICATE_NAME: ProblemDescription(
         "duplicate entry",
-        "Two archive entries have the same path, so different tools may extract different contents.",
-        "List the entries with `unzip -l`, and ask the publisher to remove the duplicate.",
+        "Two entries in the package's zip archive have the same path, so different tools may extract different "
+        "contents.",
+        "List the package's files with `unzip -l`, and ask the publisher to remove the duplicate.",
     ),
     ProblemCode.ARCHIVE_EMPTY_ARCHIVE: ProblemDescription(
         "empty archive",
-        "The archive has no entries.",
+        "The package's zip archive is empty, so there is nothing to install.",
         "Ask the publisher or mirror operator to upload the package again.",
     ),
     ProblemCode.ARCHIVE_ENCRYPTED: ProblemDescription(
         "encrypted archive",
-        "An archive entry is encrypted.",
+        "A file in the package's zip archive is encrypted, so Lockwarden cannot hash its contents.",
         "Ask the publisher for an unencrypted package.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_FOLDER_WITH_CONTENT: ProblemDescription(
         "directory entry with data",
-        "A directory entry in the archive contains file data.",
+        "A directory entry in the package's zip archive contains data, which only file entries should have.",
         "Ask the publisher to rebuild the archive with a standard zip tool.",
-        severity_note="An error if it prevents computing the h1 hash.",
+        severity_note="This warning becomes an error if the extra data prevents Lockwarden from computing the "
+        "package's h1 hash.",
     ),
     ProblemCode.ARCHIVE_JUNK_PREFIX: ProblemDescription(
         "data before the archive",
-        "The file has extra data before the start of the zip archive.",
-        "Do not approve the package. Compare the package's checksum with the one at the origin "
-        "registry to see if it was altered.",
+        "The package has extra data before the start of its zip archive, so different tools may read it differently.",
+        "Do not approve the package. To see whether it was altered, compare its checksum with the origin registry's.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_LINE_FEED_IN_NAME: ProblemDescription(
         "newline in path",
-        "An archive path contains a newline, so no h1 hash can be computed.",
-        "Ask the publisher to rename the file.",
+        "A path in the package's zip archive contains a newline, so no h1 hash can be computed.",
+        "Ask the publisher to remove the newline from the file name.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_LINK: ProblemDescription(
         "symlink in archive",
-        "The archive contains a symlink. Terraform and OpenTofu extract it as a regular file that contains "
-        "the target path.",
+        "The package's zip archive contains a symlink. Terraform and OpenTofu extract it as a regular file that "
+        "contains the target path.",
         "Ask the publisher to replace the symlink with the file itself.",
     ),
     ProblemCode.ARCHIVE_LOCAL_HEADER: ProblemDescription(
         "zip header mismatch",
-        "An entry's local header differs from the central directory.",
+        "The package's zip archive describes a file differently in its file list and in the file's own header. "
+        "Different tools may extract different contents.",
         "Do not approve the package. Ask the publisher to rebuild it with a standard zip tool.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_MISSING_CHECKSUM: ProblemDescription(
         "missing CRC",
-        "An archive entry has no CRC-32 checksum.",
+        "A file in the package's zip archive has no CRC-32 checksum, so zip tools cannot check it for corruption.",
         "Ask the publisher to rebuild the archive with a standard zip tool.",
     ),
     ProblemCode.ARCHIVE_NUL_IN_NAME: ProblemDescription(
         "NUL byte in path",
-        "An archive path contains a NUL byte.",
+        "A path in the package's zip archive contains a NUL byte, which is not valid in a file name.",
         "Do not extract the package. Report it to the publisher or mirror operator.",
     ),
     ProblemCode.ARCHIVE_OVERLAP: ProblemDescription(
         "overlapping entries",
-        "Several archive entries share the same bytes, a technique used in zip bombs.",
+        "Several files in the package's zip archive share the same compressed data, a technique used in zip bombs.",
         "Do not extract the package. Report it to the publisher or mirror operator.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_RATIO: ProblemDescription(
         "zip bomb",
-        "The archive's compression ratio exceeds the limit, which is typical of a zip bomb.",
+        "The package's compression ratio exceeds Lockwarden's limit, which is typical of a zip bomb.",
         "Do not extract the package. Report it to the publisher or mirror operator.",
     ),
     ProblemCode.ARCHIVE_SEVERAL_END_RECORDS: ProblemDescription(
         "multiple end records",
-        "The archive has several end-of-central-directory records, so different tools may extract different contents.",
-        "Do not approve the package. Compare the package's checksum with the one at the origin "
-        "registry to see if it was altered.",
+        "The package's zip archive has more than one end-of-archive record, so different tools may extract "
+        "different contents.",
+        "Do not approve the package. To see whether it was altered, compare its checksum with the origin registry's.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_SEVERAL_EXECUTABLES: ProblemDescription(
         "multiple executables",
-        "More than one file in the archive could be the provider executable.",
+        "Several files in the package are named like the provider executable, but only one of them will run.",
         "Inspect each `terraform-provider-*` file, and ask the publisher to ship only one.",
     ),
     ProblemCode.ARCHIVE_SPECIAL_FILE: ProblemDescription(
         "special file",
-        "The archive contains a special file, such as a device or named pipe.",
-        "Ask the publisher to include only regular files and directories.",
+        "The package's zip archive contains a special file, such as a device or named pipe.",
+        "Ask the publisher to include only regular files and directories in the package.",
     ),
     ProblemCode.ARCHIVE_SPECIAL_MODE: ProblemDescription(
         "special permissions",
-        "A file in the archive has special permission bits, such as setuid.",
-        "Check the permissions with `zipinfo`, and ask the publisher to clear those bits.",
+        "A file in the package's zip archive has special permission bits, such as setuid.",
+        "List the file permissions with `zipinfo`, and ask the publisher to clear special bits such as setuid.",
     ),
     ProblemCode.ARCHIVE_TOO_LARGE: ProblemDescription(
         "archive too large",
-        "The archive's extracted size exceeds the limit.",
-        "Check the file sizes with `unzip -l`, and ask the publisher whether they are expected.",
+        "The package's extracted size exceeds Lockwarden's limit.",
+        "List the file sizes with `unzip -l`, and ask the publisher why the package is so large.",
     ),
     ProblemCode.ARCHIVE_TOO_LONG_NAME: ProblemDescription(
         "file name too long",
-        "A name in the archive exceeds the filesystem's length limit.",
-        "Ask the publisher to shorten the name.",
+        "A file name in the package's zip archive is too long for common filesystems.",
+        "Ask the publisher to shorten the file name.",
     ),
     ProblemCode.ARCHIVE_TOO_MANY_MEMBERS: ProblemDescription(
         "too many entries",
-        "The number of archive entries exceeds the limit.",
-        "List the entries with `unzip -l`, and ask the publisher whether they are expected.",
+        "The package's zip archive has more files and directories than Lockwarden allows.",
+        "List the package's files with `unzip -l`, and ask the publisher why there are so many.",
     ),
     ProblemCode.ARCHIVE_TRAILING_BYTES: ProblemDescription(
         "data after the archive",
-        "The file has extra data after the end of the zip archive.",
+        "The package has extra data after the end of its zip archive. The h1 hash does not cover that data.",
         "Compare the package's checksum with the one at the origin registry to see if data was appended.",
     ),
     ProblemCode.ARCHIVE_UNLISTED_BYTES: ProblemDescription(
         "data between entries",
-        "The archive contains data that does not belong to any entry.",
-        "Compare the package's checksum with the one at the origin registry, and ask the publisher what the data is.",
-        severity_note="An error if it prevents computing the h1 hash.",
+        "The package's zip archive contains data that does not belong to any file. The h1 hash does not cover "
+        "that data.",
+        "Compare the package's checksum with the origin registry's, and ask the publisher why the archive "
+        "contains extra data.",
+        severity_note="This warning becomes an error if the extra data prevents Lockwarden from computing the "
+        "package's h1 hash.",
     ),
     ProblemCode.ARCHIVE_UNKNOWN_METHOD: ProblemDescription(
         "unsupported compression",
-        "An archive entry uses a compression method that Terraform and OpenTofu do not support.",
+        "A file in the package's zip archive uses a compression method that Terraform and OpenTofu do not support.",
         "Ask the publisher to rebuild the archive with Deflate compression.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_UNNAMED_FILE: ProblemDescription(
-        "unnamed file", "An archive entry has an empty name.", "Ask the publisher to remove the entry."
+        "unnamed file",
+        "A file in the package's zip archive has an empty name.",
+        "Ask the publisher to remove the unnamed file from the package.",
     ),
     ProblemCode.ARCHIVE_UNREADABLE_MODE: ProblemDescription(
         "file without read permission",
-        "A file in the archive is not readable by its owner.",
-        "Ask the publisher to use mode 0644, or 0755 for the executable.",
+        "A file in the package's zip archive lacks read permission for its owner, so it may be unreadable once "
+        "extracted.",
+        "Ask the publisher to set the package's file permissions to 0644, or 0755 for the executable.",
     ),
     ProblemCode.ARCHIVE_UNUSED_DATA: ProblemDescription(
         "unused data",
-        "An archive entry has extra data after the end of its compressed stream.",
-        "Compare the package's checksum with the one at the origin registry, and ask the publisher what the data is.",
+        "A file in the package's zip archive has extra bytes after its compressed data. The h1 hash does not "
+        "cover those bytes.",
+        "Compare the package's checksum with the origin registry's, and ask the publisher why the archive "
+        "contains extra data.",
     ),
     ProblemCode.ARCHIVE_WRONG_DATA: ProblemDescription(
         "corrupt data",
-        "An archive entry cannot be decompressed.",
-        "Replace the package with a fresh copy from the origin registry. If that also fails, report it to "
-        "the publisher.",
+        "A file in the package's zip archive is corrupt and cannot be decompressed.",
+        "Download the package again from the origin registry. If that copy is also corrupt, report it to the "
+        "publisher.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_WRONG_SIZE: ProblemDescription(
         "entry size mismatch",
-        "An archive entry's size differs from the size in its header.",
-        "Replace the package with a fresh copy from the origin registry. If that also fails, report it to "
-        "the publisher.",
+        "A file in the package's zip archive does not have its declared size, so the package is corrupt or was "
+        "altered.",
+        "Download the package again from the origin registry. If that copy is also corrupt, report it to the "
+        "publisher.",
         severity=Severity.ERROR,
     ),
 }

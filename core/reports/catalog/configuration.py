@@ -10,39 +10,42 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.VERSION_NOT_ALLOWED: ProblemDescription(
         "locked version not allowed",
         "The locked version does not match a version constraint in the configuration, so `init` fails.",
-        "Run `lockwarden fix`, or change the constraint.",
+        "Run `lockwarden fix` to lock an allowed version, or change the version constraint.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PROVIDER_NOT_LOCKED: ProblemDescription(
         "provider not locked",
         "A required provider is missing from the lock file. `init -lockfile=readonly` fails, and plain `init` accepts "
         "any package.",
-        "Run `lockwarden fix`. If you switched between Terraform and OpenTofu, check `--client`.",
+        "Run `lockwarden fix` to lock the provider. If you switched between Terraform and OpenTofu, set "
+        "`--client` to the tool that you now use.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PROVIDER_NOT_REQUIRED: ProblemDescription(
         "unused entry",
         "The lock file lists a provider that the configuration does not require. Unless the state still needs the "
         "provider, `init -lockfile=readonly` fails.",
-        "Run `terraform init` or `tofu init` and commit the lock file.",
+        "Run `terraform init` or `tofu init` to remove the unused provider, then commit the lock file.",
     ),
     ProblemCode.CONSTRAINTS_STALE: ProblemDescription(
         "stale constraints",
         "The locked version does not satisfy the `constraints` recorded in the lock file. This suggests a manual edit "
         "or a bad merge.",
-        "Run `lockwarden fix`.",
+        "Run `lockwarden fix` to update the lock file's `constraints` from the configuration.",
     ),
     ProblemCode.REQUIREMENTS_INCOMPLETE: ProblemDescription(
         "requirements partly checked",
-        "Part of the configuration could not be read, such as a remote module that is not installed.",
-        "To include remote modules, run `terraform get` or `tofu get` first.",
+        "Some provider requirements were not checked because part of the configuration could not be read, such as "
+        "a remote module that is not installed.",
+        "Run `terraform get` or `tofu get` to install the remote modules, then run the check again.",
         severity=Severity.NOTE,
     ),
     ProblemCode.LOCK_FILE_MISSING: ProblemDescription(
         "lock file missing or ignored",
-        "A root module or Terragrunt unit has no lock file, or its lock file is ignored by Git.",
+        "A root module or Terragrunt unit has no lock file, or Git ignores its lock file. In a fresh checkout, "
+        "`init` will accept any package.",
         "Create the lock file with `lockwarden fix` and commit it.",
-        severity_note="An error if the policy sets `lock_file = true`.",
+        severity_note="This warning becomes an error if the policy requires a lock file with `lock_file = true`.",
     ),
     ProblemCode.REMOVAL_ALLOWED: ProblemDescription(
         "removal allowed",
@@ -53,7 +56,7 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PLUGIN_CACHE_DAMAGED: ProblemDescription(
         "damaged plugin cache",
-        "A package in the configured plugin cache differs from the package that the sources serve.",
+        "A package in the plugin cache differs from the package that the registry or mirror serves.",
         "Delete the package's directory from the plugin cache and run `init` again.",
     ),
 }

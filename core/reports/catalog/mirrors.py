@@ -10,31 +10,34 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MIRROR_ONLY: ProblemDescription(
         "origin not checked",
         "The hashes match a mirror or local directory. The origin registry and its signatures were not checked.",
-        "Run with `--with-origin`, or trust the mirror in the policy. To turn this warning into an error, set `origin "
-        "= true` in the policy's `require` block.",
+        "Pass `--with-origin` to also check the origin registry, or set `trusted = true` in the policy's `mirror` "
+        "block. To turn this warning into an error, set `origin = true` in the policy's `require` block.",
     ),
     ProblemCode.ORIGIN_REQUIRED: ProblemDescription(
         "origin required",
-        "The policy sets `origin = true`, but only an untrusted mirror confirmed the hashes.",
-        "Run with `--with-origin`, or trust the mirror in the policy.",
+        "The policy requires the origin registry to confirm the hashes (`origin = true`), but they only match an "
+        "untrusted mirror.",
+        "Pass `--with-origin` to also check the origin registry, or set `trusted = true` in the policy's `mirror` "
+        "block.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SAVED_SOURCE_SKIPPED: ProblemDescription(
         "saved mirror skipped",
         "A mirror in the policy's `sources` block is inside the working tree. With `--base`, the mirror is "
         "skipped because a pull request could replace its packages.",
-        "Move the mirror outside the working tree.",
+        "Move the mirror directory out of the repository, and update its path in the policy's `sources` block.",
     ),
     ProblemCode.SIGNER_NOT_ENFORCED: ProblemDescription(
         "pinned signer not enforced",
-        "The OCI index is not signed by the cosign key or identity in the policy. This is only a warning because the "
-        "policy does not require that signature.",
-        "To require the signature, set `signatures` in a `require` block.",
+        "The policy names a cosign key or identity for this provider, but the release in the OCI registry has no "
+        "valid signature from it. This is only a warning because the policy does not require that signature.",
+        "To make the cosign signature mandatory, set `signatures` in the policy's `require` block.",
     ),
     # Network mirrors
     ProblemCode.MIRROR_HASH_MALFORMED: ProblemDescription(
         "malformed mirror hash",
-        "The mirror lists hashes without a scheme prefix, so Terraform and OpenTofu reject the package.",
+        "The mirror lists hashes without a prefix such as `h1:` or `zh:`, so Terraform and OpenTofu reject the "
+        "package.",
         "Ask the mirror operator to list `h1:` or `zh:` hashes.",
         severity=Severity.ERROR,
     ),
@@ -46,23 +49,25 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MIRROR_HASH_OF_FOLDER: ProblemDescription(
         "mirror lists the directory h1",
-        "The mirror lists the h1 of the extracted directory, but Terraform and OpenTofu check the h1 of the archive.",
-        "Ask the mirror operator to list the archive's h1.",
+        "The mirror lists the h1 hash of the extracted package. Terraform and OpenTofu check the h1 hash of the "
+        "zip archive, which is different for this package.",
+        "Ask the mirror operator to list the h1 hash of the zip archive instead of the extracted directory.",
     ),
     ProblemCode.MIRROR_HASH_SCHEME: ProblemDescription(
         "unknown mirror hash scheme",
-        "The mirror lists a hash with a scheme that Terraform and OpenTofu ignore.",
+        "The mirror lists a hash that is neither `h1:` nor `zh:`. Terraform and OpenTofu ignore it.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
     ProblemCode.MIRROR_HASH_UNCHECKED: ProblemDescription(
         "mirror hash not checked",
-        "A hash listed by the mirror could not be compared with its package.",
-        "Fix the cause given in the message and run the check again.",
+        "A hash listed by the mirror was not checked because Lockwarden could not hash the mirror's package.",
+        "Ask the mirror operator to replace the package that could not be hashed, then run the check again.",
     ),
     ProblemCode.MIRROR_HASHES_UNSUPPORTED: ProblemDescription(
         "no supported mirror hash",
-        "The mirror lists only unsupported hash schemes, so Terraform and OpenTofu reject the package.",
+        "The mirror lists hashes for the package, but none is an `h1:` or `zh:` hash. Terraform and OpenTofu "
+        "reject the package.",
         "Ask the mirror operator to list `h1:` or `zh:` hashes.",
     ),
     ProblemCode.MIRROR_OFFERS_NO_HASH: ProblemDescription(
@@ -85,7 +90,7 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MIRROR_HOST_UNUSABLE: ProblemDescription(
         "invalid mirror hostname",
         "Terraform and OpenTofu cannot use the mirror's hostname, so the mirror was not queried.",
-        "Use a hostname that contains only letters, digits, hyphens and dots.",
+        "Give the mirror a hostname that contains only letters, digits, hyphens and dots.",
     ),
     ProblemCode.MIRROR_CONTRADICTS_ITSELF: ProblemDescription(
         "incomplete mirror",
@@ -94,39 +99,45 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.REGISTRY_INSTEAD_OF_MIRROR: ProblemDescription(
         "registry configured as a mirror",
-        "The network mirror URL points to a provider registry.",
-        "Use `--source direct`, or a `host` block in the CLI configuration.",
+        "The URL is configured as a network mirror but points to a provider registry, which uses a different protocol.",
+        "Pass `--source direct` to query the provider's own registry. To use another registry in its place, add a "
+        "`host` block to the CLI configuration.",
     ),
     ProblemCode.HTML: ProblemDescription(
         "web page instead of JSON",
-        "The server returned HTML instead of JSON.",
-        "Check the URL, and whether a proxy or login page is intercepting the request.",
+        "The network mirror returned a web page (HTML) instead of JSON.",
+        "Check the mirror URL, and whether a proxy or login page is intercepting the request.",
     ),
     # Filesystem mirrors
     ProblemCode.TWIN_FOLDERS: ProblemDescription(
         "duplicate provider directories",
-        "Several directories match one provider because their names differ only in case or Unicode form.",
-        "Keep one of the directories and remove the others.",
+        "The filesystem mirror has several directories for one provider, and `init` may use any of them. Their "
+        "names differ only in case or Unicode normalisation.",
+        "Keep one directory for the provider in the mirror, and remove the duplicates.",
     ),
     ProblemCode.SEVERAL_COPIES: ProblemDescription(
         "duplicate packages",
-        "The directory has several packages for one platform. Terraform and OpenTofu use only the first.",
+        "The filesystem mirror has several packages for the same version and platform. Terraform and OpenTofu use "
+        "only the first.",
         "Remove the duplicate packages, since their contents may differ.",
     ),
     ProblemCode.ENTRIES_PASSED_OVER: ProblemDescription(
         "ignored entries",
-        "Terraform and OpenTofu ignore some entries in the mirror directory.",
-        "If `init` should use these entries, rename them to match the filesystem mirror layout.",
+        "Terraform and OpenTofu ignore some files or directories in the mirror because they do not follow the "
+        "filesystem mirror layout.",
+        "If `init` should use the ignored files, rename them to match the filesystem mirror layout, and replace "
+        "symlinks with directories.",
         severity=Severity.NOTE,
     ),
     ProblemCode.FOLDER_UNREADABLE: ProblemDescription(
         "unreadable directory",
         "The mirror directory cannot be read.",
-        "Check that the directory exists and that you have read permission.",
+        "Check that the mirror directory exists and that you have read permission.",
     ),
     ProblemCode.FOLDER_TOO_LARGE: ProblemDescription(
         "directory too large",
-        "The search for the provider stopped because the directory has too many entries.",
-        "Use the mirror's root, which contains host directories such as `registry.terraform.io`.",
+        "Lockwarden stopped searching the filesystem mirror for the provider because it contains too many files "
+        "and directories.",
+        "Set the mirror path to the mirror's root directory, which has subdirectories such as `registry.terraform.io`.",
     ),
 }

@@ -10,7 +10,7 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MODULE_REFUSED: ProblemDescription(
         "invalid module call",
         "`init` would reject the module block or its source address.",
-        "Fix `source` or `version` as described in the message.",
+        "Correct the `source` or `version` argument in the reported `module` block.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_SECRET: ProblemDescription(
@@ -21,113 +21,123 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MODULE_TRANSPORT: ProblemDescription(
         "insecure module transport",
-        "The module uses an unauthenticated transport, so it could be modified in transit.",
-        "Use HTTPS, SSH or a relative local path.",
+        "The module's `source` uses a method that cannot verify where the files come from, such as plain HTTP. An "
+        "attacker could replace the module.",
+        "Change the module's `source` to an HTTPS URL, an SSH URL or a relative local path.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_UNKNOWN: ProblemDescription(
         "dynamic module source",
-        "`source` or `version` is an expression that is only known at run time.",
-        "Use literal strings for `source` and `version`.",
-        severity_note="A note if the value comes from a variable that `-var` or `-var-file` could override.",
+        "Lockwarden cannot tell which module will be installed because its `source` or `version` is only known at "
+        "run time.",
+        "Use literal strings for the module's `source` and `version`.",
+        severity_note="This warning becomes a note if Lockwarden knows the variable's value, but `-var` or "
+        "`-var-file` could override it.",
     ),
     ProblemCode.MODULE_MISSING: ProblemDescription(
         "module directory missing",
         "The module is listed as installed, but its directory does not exist.",
-        "Run `terraform init` or `tofu init` to reinstall it.",
+        "Run `terraform init` or `tofu init` to reinstall the module.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_OTHER_SOURCE: ProblemDescription(
         "module from another source",
         "The module's source changed after it was installed, so the installed copy was not checked.",
-        "Run `terraform init` or `tofu init` to reinstall it.",
+        "Run `terraform init` or `tofu init` to reinstall the module.",
     ),
     ProblemCode.MODULE_ABSENT: ProblemDescription(
         "module not found",
-        "The server reports that the tag, branch, version or repository does not exist.",
-        "Check `source` and `version` for typos, and whether the release was removed.",
+        "The server reports that the module's tag, branch, version or repository does not exist.",
+        "Check the module's `source` and `version` for typos, and whether the publisher removed the release.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_UNRESOLVED: ProblemDescription(
         "module not resolved",
-        "The source could not be queried, or Lockwarden does not support its type.",
-        "Fix the cause given in the message and run the check again.",
+        "The module was not fully checked because its source could not be fetched, or is of a type that "
+        "Lockwarden does not support.",
+        "Check your network connection and your credentials for the module's `source`, then run the check again.",
     ),
     ProblemCode.MODULE_NOT_LOCKED: ProblemDescription(
         "module not locked",
         "The module lock (`.lockwarden/modules.hcl`) has no entry for this module source.",
-        "Review the module, then run `lockwarden modules --lock`.",
+        "Review the module, then run `lockwarden modules --lock` to add it to the module lock.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_MOVED: ProblemDescription(
         "module moved",
-        "The source no longer resolves to the locked revision, for example because a tag was moved.",
+        "The module's `source` no longer points to the locked revision, for example because a Git tag was moved.",
         "Review the module with `lockwarden modules --diff`. To accept the update, remove the module's entry from "
         "`.lockwarden/modules.hcl` and run `lockwarden modules --lock`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_UPGRADED: ProblemDescription(
         "module upgrade",
-        "A newer release matches the module's version constraint. The locked release has not been altered. If the "
-        "change under review locks the newer release, this error becomes a note.",
+        "A newer release matches the module's version constraint, so a fresh `init` would install it instead of "
+        "the locked release. The locked release has not been altered.",
         "Review the module with `lockwarden modules --diff`. To accept the update, remove the module's entry from "
         "`.lockwarden/modules.hcl`, update the module and run `lockwarden modules --lock`.",
         severity=Severity.ERROR,
+        severity_note="This error becomes a note if the change under review locks the newer module release.",
     ),
     ProblemCode.MODULE_CHANGED: ProblemDescription(
         "installed module changed",
-        "The installed files differ from the module lock or the upstream package.",
-        "Delete the module's directory and run `init`. If the mismatch remains, the upstream files have changed.",
+        "The module's installed files differ from the hashes in the module lock, or from the upstream package.",
+        "Delete the installed copy of the module and run `init` again. If the files still do not match, they were "
+        "changed upstream.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_NOT_COMPARED: ProblemDescription(
         "module not compared",
-        "The installed files could not be compared with the module lock or the upstream package.",
-        "Fix the cause given in the message. If the lock entry lists no files, remove the entry, run `init`, then run "
+        "The module's installed files could not be compared with the module lock or the upstream package.",
+        "Check that the module is installed and that its source is reachable. If its entry in "
+        "`.lockwarden/modules.hcl` lists no files, remove the entry, run `init`, then run "
         "`lockwarden modules --lock`.",
     ),
     ProblemCode.MODULE_RELOCKED: ProblemDescription(
         "module relocked",
         "The module's `source` is the same, but its locked revision or file hashes were edited. This can hide a moved "
         "tag.",
-        "Review the module with `lockwarden modules --diff`. To accept the edit, a maintainer must merge despite the "
-        "failing check.",
+        "Review the module with `lockwarden modules --diff`. If the new content is expected, a maintainer must "
+        "merge the change despite the failing check.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_UNLOCKED: ProblemDescription(
         "module lock entry removed",
-        "The change removes the lock entry for a source that is still in use.",
-        "Restore the entry, or remove the module block too.",
+        "The change removes a module from `.lockwarden/modules.hcl`, but the configuration still uses that module.",
+        "Restore the module's entry in `.lockwarden/modules.hcl`, or remove the `module` block from the "
+        "configuration too.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_LOCK_FALSE: ProblemDescription(
         "module lock mismatch",
-        "A new lock entry does not match the source's current revision or files.",
-        "Remove the entry, reinstall the module, run `lockwarden modules --lock` and review the diff.",
+        "A new entry in `.lockwarden/modules.hcl` does not match the module's current upstream revision or files.",
+        "Remove the module's entry from `.lockwarden/modules.hcl` and reinstall the module. Then run "
+        "`lockwarden modules --lock` and review the diff.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_LOCK_ADDED: ProblemDescription(
         "module locked",
-        "The change adds a lock entry that matches the source's current revision.",
-        "Review the module before merging.",
+        "The change adds a module to `.lockwarden/modules.hcl`, locked at its current upstream revision.",
+        "Review the module's code before merging.",
         severity=Severity.NOTE,
     ),
     ProblemCode.MODULE_LOCK_UNCHECKED: ProblemDescription(
         "module lock not checked",
-        "A new lock entry could not be verified against its source.",
-        "Include all configurations with `--recursive`, and check that the source is reachable.",
+        "A new entry in `.lockwarden/modules.hcl` could not be verified against the upstream module.",
+        "Check that the module's source is reachable. If only a subdirectory uses the module, run the check with "
+        "`--recursive`.",
     ),
     ProblemCode.MODULE_DIFFERENT: ProblemDescription(
         "installed module mismatch",
-        "The installed files differ from the upstream package. The installed revision is unknown, so the "
-        "change may be local or upstream.",
+        "The module's installed files differ from the upstream package. The installed revision is unknown, so "
+        "Lockwarden cannot tell which copy changed.",
         "Reinstall the module, then record its revision with `lockwarden modules --lock`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_OTHER_REVISION: ProblemDescription(
         "module revision mismatch",
-        "The installed revision differs from the one that the source now resolves to.",
-        "Review the upstream change, then run `terraform init -upgrade` or `tofu init -upgrade`.",
+        "The installed module is at a different revision than the one that its `source` now points to.",
+        "Review the module's upstream changes, then run `terraform init -upgrade` or `tofu init -upgrade`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_CONFIGURATION_UNREADABLE: ProblemDescription(
@@ -138,7 +148,7 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MODULE_PACKAGE_REFUSED: ProblemDescription(
         "invalid module package",
-        "The OCI manifest does not describe a module package that OpenTofu can install.",
+        "The module's `source` points to an OCI artifact that OpenTofu cannot install as a module.",
         "Ask the publisher to push the package again in OpenTofu's module package format.",
         severity=Severity.ERROR,
     ),

@@ -9,144 +9,166 @@ from lockwarden.core.values import ProblemCode
 NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Connections
     ProblemCode.OFFLINE: ProblemDescription(
-        "offline", "The source was not queried because of `--offline`.", "Run the check without `--offline`."
+        "offline",
+        "Lockwarden skipped a network request because `--offline` is set.",
+        "Run the check without `--offline`.",
     ),
     ProblemCode.DNS_FAILURE: ProblemDescription(
-        "DNS lookup failed", "The hostname cannot be resolved.", "Check the hostname and your DNS and proxy settings."
+        "DNS lookup failed",
+        "The DNS lookup for the server's hostname failed.",
+        "Check the hostname and your DNS and proxy settings.",
     ),
     ProblemCode.UNREACHABLE: ProblemDescription(
-        "host unreachable", "The host cannot be reached.", "Check the network and the proxy settings."
+        "host unreachable",
+        "The server cannot be reached from this machine's network.",
+        "Check your network connection and the `HTTPS_PROXY` and `NO_PROXY` environment variables.",
     ),
     ProblemCode.CONNECTION_REFUSED: ProblemDescription(
         "connection refused",
         "The host refused the connection.",
-        "Check the host and port, and that the server is running.",
+        "Check that the URL has the right hostname and port, and that the server is running.",
     ),
     ProblemCode.CONNECTION_RESET: ProblemDescription(
         "connection reset",
-        "The connection was reset or closed.",
-        "Try again. If it persists, check your firewall and proxy.",
+        "The connection was reset or closed before the server finished responding.",
+        "Run the command again. If the connection keeps dropping, check whether a firewall or proxy is closing it.",
     ),
     ProblemCode.NO_CONNECTION: ProblemDescription(
         "connection failed",
         "Lockwarden could not connect to the host.",
-        "Check your network connection and proxy settings.",
+        "Check your network connection and the `HTTPS_PROXY` and `NO_PROXY` environment variables.",
     ),
     ProblemCode.PROXY_REFUSED: ProblemDescription(
-        "proxy connection failed", "The proxy did not connect to the host.", "Check `HTTPS_PROXY` and `NO_PROXY`."
+        "proxy connection failed",
+        "The proxy failed or refused to connect to the server.",
+        "Check the proxy URL in `HTTPS_PROXY`, or add the server's hostname to `NO_PROXY` to connect directly.",
     ),
     ProblemCode.TIMEOUT: ProblemDescription(
-        "request timed out", "The host did not respond in time.", "Try again, or increase the timeout."
+        "request timed out",
+        "The host did not respond in time.",
+        "Run the command again. For a slow registry, increase `TF_REGISTRY_CLIENT_TIMEOUT` (in seconds).",
     ),
     ProblemCode.TOO_SLOW: ProblemDescription(
         "download too slow",
-        "The download fell below the minimum speed or exceeded the time limit.",
-        "Try again later, or from a faster network.",
+        "Lockwarden cancelled a download because it was too slow or exceeded the time limit.",
+        "Run the command again later, or from a faster network.",
     ),
     ProblemCode.HOST_PAUSED: ProblemDescription(
         "rate limited",
-        "The host is rate limiting requests and its retry delay exceeds Lockwarden's limit.",
-        "Run the command again later.",
+        "Lockwarden paused its requests to a server after rate limiting or repeated errors. The pause is too long "
+        "to wait for in this run.",
+        "Wait for the server's rate limit to reset, then run the command again.",
     ),
     ProblemCode.TLS_CERTIFICATE: ProblemDescription(
         "certificate not trusted",
         "The host's TLS certificate could not be verified.",
-        "For a private CA or an intercepting proxy, set `SSL_CERT_FILE`. Otherwise, contact the server operator.",
+        "If you use a private certificate authority (CA) or an intercepting proxy, set `SSL_CERT_FILE` to its CA "
+        "bundle. Otherwise, ask the server operator to fix the certificate.",
     ),
     ProblemCode.TLS_CLIENT_CERTIFICATE: ProblemDescription(
         "client certificate rejected",
-        "The host requires a client certificate, or rejected the configured one.",
-        "Ask the server operator which certificate to use.",
+        "The server requires a TLS client certificate, but none was sent or yours was rejected.",
+        "Set `LOCKWARDEN_CLIENT_CERT` and `LOCKWARDEN_CLIENT_KEY` to the PEM files of a certificate and key that "
+        "the server accepts.",
     ),
     ProblemCode.TLS_FAILURE: ProblemDescription(
         "TLS failed",
-        "The TLS handshake failed.",
+        "Lockwarden could not establish a secure (TLS) connection to the server.",
         "Check that the server supports TLS 1.2 or later and that no firewall is blocking the connection.",
     ),
     ProblemCode.NOT_HTTP: ProblemDescription(
-        "invalid HTTP response", "The host's response is not valid HTTP.", "Check the host and port."
+        "invalid HTTP response",
+        "The server's response is not valid HTTP. Another kind of service may be listening on that port.",
+        "Check that the hostname and port in the registry or mirror URL belong to a web server.",
     ),
     ProblemCode.NOT_SENT: ProblemDescription(
         "request not sent",
-        "The request could not be sent.",
-        "Check the URL and the host's settings in the CLI configuration.",
+        "Lockwarden could not send an HTTP request, usually because the URL or a header contains invalid characters.",
+        "Check the URL and the host's access token for invalid characters, such as a newline.",
     ),
     # Responses
     ProblemCode.HTTP_STATUS: ProblemDescription(
         "HTTP error",
         "The server returned an HTTP error status.",
-        "Try again later, or report the status in the message to the server operator.",
+        "For HTTP 429 or 5xx errors, run the command again later. For other errors, check the URL and your "
+        "credentials, or contact the server operator.",
     ),
     ProblemCode.SHORT_BODY: ProblemDescription(
         "truncated response",
-        "The response ended before its declared length.",
-        "Try again. If it persists, check your proxy.",
+        "The server sent less data than expected, so the download is incomplete.",
+        "Run the command again. If the download is still incomplete, check whether a proxy is cutting it off.",
     ),
     ProblemCode.CONTENT_TYPE: ProblemDescription(
         "wrong content type",
-        "The response has an unexpected Content-Type.",
-        "Check the URL, and whether a proxy or login page is intercepting the request.",
+        "The server's response has the wrong `Content-Type` header for the requested file.",
+        "Check the registry or mirror URL, and whether a proxy or login page is intercepting the request.",
     ),
     ProblemCode.CONTENT_ENCODING: ProblemDescription(
         "invalid content encoding",
-        "The response's gzip data is invalid or exceeds the compression ratio limit.",
+        "The server's gzip-compressed response is corrupt, or expands more than Lockwarden allows.",
         "Check whether a proxy is altering responses, or contact the server operator.",
     ),
     ProblemCode.UNUSABLE_JSON: ProblemDescription(
         "invalid JSON",
-        "The response is not valid JSON or does not follow the protocol.",
-        "Check the URL, and whether a proxy or login page is intercepting the request.",
+        "The response from the registry or mirror is not valid JSON, or does not have the expected structure.",
+        "Check the registry or mirror URL, and whether a proxy or login page is intercepting the request.",
     ),
     ProblemCode.NOT_CONTINUED: ProblemDescription(
         "download not resumed",
         "The server could not resume an interrupted download. The package may have been replaced.",
-        "Run the command again.",
+        "Run the command again to restart the download.",
     ),
     ProblemCode.CHALLENGED: ProblemDescription(
         "authentication required during download",
         "The registry requested credentials partway through a download.",
-        "Run the command again.",
+        "Run the command again so that Lockwarden logs in and restarts the download.",
     ),
     ProblemCode.REDIRECT_REFUSED: ProblemDescription(
         "redirect blocked",
-        "The server redirected to a URL that is not allowed.",
-        "Configure the correct URL directly, or contact the server operator.",
+        "Lockwarden did not follow a redirect because the target URL is invalid, insecure or on a host that is "
+        "not allowed.",
+        "Correct the registry or mirror URL in your configuration, or ask the server operator to fix the redirect.",
     ),
     ProblemCode.REDIRECT_BROKEN: ProblemDescription(
-        "broken redirect", "A redirect has no usable Location header.", "Ask the server operator to fix the redirect."
+        "broken redirect",
+        "The server sent a redirect without a target URL in the `Location` header.",
+        "Ask the server operator to fix the redirect.",
     ),
     ProblemCode.TOO_MANY_REDIRECTS: ProblemDescription(
         "too many redirects",
-        "The request exceeded the redirect limit.",
+        "Lockwarden gave up on a request because the server redirected it too many times.",
         "Ask the server operator to check for a redirect loop.",
     ),
     ProblemCode.URL_REFUSED: ProblemDescription(
         "URL blocked",
-        "The source returned a URL that is not allowed. A URL that points to this machine may indicate an attack.",
-        "Report the URL to the source's operator.",
+        "A registry or mirror returned an invalid or unsafe URL, which Lockwarden did not request. A URL that "
+        "points to this machine may indicate an attack.",
+        "Report the blocked URL to the registry or mirror operator.",
     ),
     ProblemCode.NO_ANSWER: ProblemDescription(
-        "no response", "The source did not respond.", "Fix the cause given in the message and run the check again."
+        "no response",
+        "The registry did not return a usable response for part of the release.",
+        "Check that the registry is reachable from this machine, then run the check again.",
     ),
     ProblemCode.SOURCE_FAILED: ProblemDescription(
         "source failed",
-        "The source could not be queried.",
-        "Fix the cause given in the message and run the check again.",
+        "A registry or mirror could not be queried, so the locked hashes were not checked against it.",
+        "Check that the registry or mirror is reachable and accepts your credentials, then run the check again.",
     ),
     # Resource limits
     ProblemCode.TOO_LARGE: ProblemDescription(
         "response too large",
-        "The response exceeds the size or nesting limit and was not read.",
-        "Ask the source's operator whether the URL serves the right file.",
+        "Lockwarden rejected a server response because it is too large or too deeply nested.",
+        "Ask the registry or mirror operator whether the reported URL serves the right file.",
     ),
     ProblemCode.DOCUMENTS_TOO_LARGE: ProblemDescription(
         "release metadata too large",
-        "The release's metadata exceeds the total size limit, so some of it was not read.",
-        "Ask the source's operator why the metadata is so large.",
+        "The release's metadata exceeds Lockwarden's size limit, so some of it was not read.",
+        "Ask the registry or mirror operator why the release's metadata is so large.",
     ),
     ProblemCode.TOO_MANY_HASHES: ProblemDescription(
         "too many hashes",
-        "The release lists more hashes than the limit, so some were ignored.",
-        "Ask the source's operator why the release has so many hashes.",
+        "The release lists more hashes than Lockwarden allows, so some were ignored.",
+        "Ask the registry or mirror operator why the release has so many hashes.",
     ),
 }

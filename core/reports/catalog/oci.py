@@ -9,102 +9,114 @@ from lockwarden.core.values import ProblemCode, Severity
 OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.OCI_WRONG_KIND: ProblemDescription(
         "not a provider package",
-        "The tag points to an artifact that is not a provider package.",
-        "Check `repository_template`, or push the provider in OpenTofu's OCI format.",
+        "The version's tag in the OCI registry points to an artifact that is not a provider package.",
+        "Check that `repository_template` in the `oci_mirror` block names the right repository, or push the "
+        "provider in OpenTofu's OCI format.",
     ),
     ProblemCode.OCI_INDEX_REFUSED: ProblemDescription(
         "invalid OCI index",
-        "OpenTofu would reject the image index that the tag points to.",
+        "OpenTofu cannot install this version because its OCI index (the list of packages by platform) is invalid.",
         "Ask the publisher to push the package again in OpenTofu's OCI format.",
     ),
     ProblemCode.OCI_PACKAGE_REFUSED: ProblemDescription(
         "invalid OCI package",
-        "OpenTofu would reject the package listed in the image index.",
+        "A platform's package in the OCI registry is not in the format that OpenTofu requires, so `tofu init` "
+        "would reject it.",
         "Ask the publisher to push the package again in OpenTofu's OCI format.",
     ),
     ProblemCode.OCI_FOREIGN_URLS: ProblemDescription(
         "external URLs in manifest",
-        "The manifest lists content URLs outside the registry. They were not followed.",
-        "Ask the publisher why the manifest has a `urls` field.",
+        "The package's OCI manifest lists download URLs outside the registry. Lockwarden ignored those URLs.",
+        "Ask the publisher why the `urls` field in the package's OCI manifest points outside the registry.",
     ),
     ProblemCode.OCI_REPOSITORY_ADDRESS: ProblemDescription(
         "no repository for the provider",
-        "`repository_template` cannot map the provider address to a valid OCI repository name.",
-        "Add the provider to this mirror's `exclude` list.",
+        "The OCI mirror's `repository_template` does not produce a valid repository name for this provider.",
+        "Add the provider to `exclude` in the `oci_mirror` block of the CLI configuration.",
     ),
     ProblemCode.OCI_TAG_MISSING: ProblemDescription(
         "tag missing",
-        "The version is in the registry's tag list, but not under the exact tag that OpenTofu requests.",
-        "Push the same content under the tag given in the message.",
+        "The OCI registry lists the version, but does not serve it under the exact tag that OpenTofu requests.",
+        "Ask the registry operator to add the missing version tag to the existing release.",
     ),
     ProblemCode.OCI_TAGS_ALIKE: ProblemDescription(
         "duplicate version tags",
-        "Several tags match the version, and OpenTofu uses only one.",
-        "Remove the duplicate packages, since their contents may differ.",
+        "Several tags in the OCI repository match the locked version, and OpenTofu uses only one of them.",
+        "Remove the extra version tags from the OCI repository, because they may point to different packages.",
         severity=Severity.NOTE,
     ),
     ProblemCode.OCI_TAG_UNRESOLVED: ProblemDescription(
         "tag not resolved",
-        "The registry's response for the tag does not follow the OCI distribution protocol.",
-        "Report the error to the registry operator.",
+        "`tofu init` cannot look up the version's tag because the registry's response does not follow the OCI "
+        "distribution protocol.",
+        "Ask the registry operator to make tag lookups follow the OCI distribution protocol.",
     ),
     ProblemCode.OCI_TAG_GONE: ProblemDescription(
         "tag deleted",
-        "The tag was deleted during the audit.",
-        "Find out who deleted the tag, then run the check again.",
+        "The version's tag was deleted from the OCI registry during the audit, so `init` can no longer install it "
+        "from there.",
+        "Ask the registry operator why the version's tag was deleted, then run the check again.",
         severity=Severity.ERROR,
     ),
     ProblemCode.OCI_TAG_MOVED: ProblemDescription(
         "tag moved",
-        "The tag was moved during the audit, so `init` would install content that was not checked.",
-        "Find out who moved the tag, then run the check again.",
+        "The version's tag in the OCI registry was moved during the audit, so `init` would install content that "
+        "was not checked.",
+        "Ask the registry operator why the version's tag was moved, then run the check again.",
         severity=Severity.ERROR,
     ),
     ProblemCode.OCI_TAG_UNREAD: ProblemDescription(
         "tag not rechecked",
-        "Lockwarden could not confirm that the tag still points to the audited content.",
-        "Run the check again.",
+        "Lockwarden could not confirm that the version's tag in the OCI registry still points to the packages "
+        "that it checked.",
+        "Run the check again when the OCI registry is reachable.",
     ),
     ProblemCode.DIGEST_MISMATCH: ProblemDescription(
         "digest mismatch",
-        "The registry served content that does not match the requested digest.",
-        "Do not use this registry until the mismatch has been investigated.",
+        "A package or metadata file from the OCI registry does not match its digest (checksum), so it is corrupt "
+        "or was altered.",
+        "Report the digest mismatch to the OCI registry's operator. Do not install from that registry until they "
+        "have found the cause.",
         severity=Severity.ERROR,
-        severity_note="A warning if it affects metadata and no package was downloaded.",
+        severity_note="This error becomes a warning if only metadata has the wrong digest and no package was "
+        "downloaded.",
     ),
     ProblemCode.DIGEST_UNSUPPORTED: ProblemDescription(
         "unsupported digest",
-        "The registry identifies content by an invalid or unsupported digest.",
+        "Lockwarden cannot verify a file in the OCI registry because its digest (checksum) is malformed or uses "
+        "an unsupported algorithm.",
         "Ask the registry operator to use SHA-256 digests.",
     ),
     ProblemCode.WRONG_SIZE: ProblemDescription(
         "manifest size mismatch",
-        "A manifest's size differs from the size declared by the registry.",
+        "An OCI manifest does not have the size that the registry declared, so it may have been truncated or altered.",
         "Check whether a proxy is altering responses, or contact the registry operator.",
     ),
     ProblemCode.LINK_ELSEWHERE: ProblemDescription(
         "external pagination link",
-        "A registry listing links to its next page at another location. The link was not followed.",
-        "Ask the registry operator to fix the `Link` header.",
+        "The OCI registry's list of tags or repositories is incomplete. Lockwarden did not follow the link to the "
+        "next page because it leaves the registry or contains credentials.",
+        "Ask the registry operator to fix the next-page URL in the `Link` response header.",
     ),
     ProblemCode.LINK_LOOP: ProblemDescription(
         "pagination loop",
-        "A registry listing links back to an earlier page.",
-        "Ask the registry operator to fix the `Link` header.",
+        "The OCI registry's list of tags or repositories never ends, because one page links back to an earlier page.",
+        "Ask the registry operator to fix the next-page URL in the `Link` response header.",
     ),
     ProblemCode.TOO_MANY_PAGES: ProblemDescription(
         "too many pages",
-        "A registry listing exceeds the page limit.",
-        "Ask the registry operator to increase the page size or remove old entries.",
+        "The OCI registry's list of tags or repositories has more pages than Lockwarden will read.",
+        "Ask the registry operator to return more results per page, or to remove old tags and repositories.",
     ),
     ProblemCode.TOO_MANY_TAGS: ProblemDescription(
         "too many tags",
-        "The repository's tag list exceeds the limit and was not used.",
+        "The OCI repository has more tags than Lockwarden allows, so its versions could not be listed.",
         "Ask the registry operator to remove old tags.",
     ),
     ProblemCode.TOO_MANY_REPOSITORIES: ProblemDescription(
         "too many repositories",
-        "The registry's catalogue exceeds the repository limit.",
-        "Specify the repository directly.",
+        "The OCI registry has too many repositories for Lockwarden to list.",
+        "Run `lockwarden check` to verify your locked providers. That command does not need to list the "
+        "registry's repositories.",
     ),
 }

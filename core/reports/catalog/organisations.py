@@ -21,32 +21,33 @@ ORGANISATIONS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.REPOSITORY_IS_A_LINK: ProblemDescription(
         "symlink skipped",
-        "An entry in the clones directory is a symlink and was not followed.",
-        "To audit the symlink's target, pass its path directly.",
+        "Lockwarden skipped a symlink while searching a directory for Git repositories.",
+        "To audit the repository that the symlink points to, pass its real path to `lockwarden organisation`.",
         severity=Severity.NOTE,
     ),
     ProblemCode.REPOSITORY_TOO_LARGE: ProblemDescription(
         "too many lock files",
-        "The repository exceeds the limit on lock files or distinct hashes for one run.",
-        "Run `lockwarden check --recursive` in that repository.",
+        "The repository was not fully checked because the audit reached its limit on the number of lock files or "
+        "hashes.",
+        "Check the repository separately by running `lockwarden check --recursive` in it.",
         severity=Severity.ERROR,
     ),
     ProblemCode.REPOSITORY_WITHOUT_LOCK_FILE: ProblemDescription(
         "no lock file in the repository",
         "The repository has no lock file at the audited revision.",
-        "If it has a root module, run `init` and commit `.terraform.lock.hcl`.",
+        "If the repository has a root module, run `init` there and commit `.terraform.lock.hcl`.",
         severity=Severity.NOTE,
     ),
     ProblemCode.REVISION_UNKNOWN: ProblemDescription(
         "unknown revision",
-        "The revision does not exist in the clone, or its name is ambiguous.",
+        "The requested Git revision does not exist in the local clone, or its name is ambiguous.",
         "Run `git fetch`, and use a full ref name such as `refs/remotes/origin/main`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SUBMODULE_NOT_LOOKED_AT: ProblemDescription(
         "submodule skipped",
         "Lock files inside Git submodules are not audited with the parent repository.",
-        "Pass a clone of the submodule as a separate repository.",
+        "Clone the submodule and pass it to `lockwarden organisation` as a separate repository.",
         severity=Severity.NOTE,
     ),
 }

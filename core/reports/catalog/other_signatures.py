@@ -7,76 +7,86 @@ from lockwarden.core.reports.catalog.description import ProblemDescription
 from lockwarden.core.values import ProblemCode, Severity
 
 _SEVERITY_NOTE: Final = (
-    "A note if the policy lists no signer for the provider, or if a listed signer also signed the document."
+    "This finding is only a note if the policy names no cosign or Sigstore signer for the provider. It is "
+    "also a note if the same content has a valid signature from a trusted signer."
 )
-_CONTACT_SIGNER: Final = "Contact the signer through a channel other than the registry, and ask for a new signature."
 
 OTHER_SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.SIGNATURES_UNASKED: ProblemDescription(
         "signature lookup failed",
-        "A signature lookup failed or returned invalid data. This does not mean that the release is unsigned.",
+        "Lockwarden could not finish looking for cosign or Sigstore signatures in the registry. This does not "
+        "mean that the release is unsigned.",
         "Run the check again when the registry is available.",
         severity=Severity.WARNING,
         severity_note=_SEVERITY_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_UNKNOWN: ProblemDescription(
         "signer not in policy",
-        "The signature does not match any key in the policy and was ignored.",
-        "To trust the key, get it from its owner through a channel other than the registry, and add it to the policy.",
+        "A cosign or Sigstore signature was ignored because the policy does not list its signer.",
+        "To trust the signer, get their public key from them directly, not from the registry. Then add a "
+        "`signing_key` block for it to the policy.",
         severity=Severity.NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_BAD: ProblemDescription(
         "bad non-GPG signature",
-        "Signature verification failed. The content does not match what the key signed.",
-        "Do not use the release until the publisher has explained the mismatch.",
+        "A cosign or Sigstore signature failed verification. The release or its signature may have been altered.",
+        "Ask the publisher why the signature fails verification, and do not use the release until you know the cause.",
         severity=Severity.ERROR,
         severity_note=_SEVERITY_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_MALFORMED: ProblemDescription(
         "malformed signature",
-        "The signature, its bundle or its payload cannot be parsed.",
-        _CONTACT_SIGNER,
+        "A cosign or Sigstore signature is malformed, so Lockwarden cannot verify it.",
+        "Ask the publisher to sign the release again and replace the malformed signature.",
         severity=Severity.ERROR,
         severity_note=_SEVERITY_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_UNSUPPORTED: ProblemDescription(
         "unsupported signature",
-        "Lockwarden cannot verify this type of signature.",
-        "Install the dependency given in the message, or ask the publisher for a supported signature.",
+        "Lockwarden cannot verify a cosign or Sigstore signature because its format is unsupported or an optional "
+        "dependency is missing.",
+        "To verify keyless signatures, install Lockwarden with the `sigstore` extra. If the signature is still "
+        "unsupported, ask the publisher to sign with a cosign key.",
         severity=Severity.WARNING,
         severity_note=_SEVERITY_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_OF_SOMETHING_ELSE: ProblemDescription(
         "signature for different content",
-        "The signature is valid but signs something other than the OCI index or package being checked.",
-        _CONTACT_SIGNER,
+        "A cosign or Sigstore signature is valid, but it was made for something other than the release being checked.",
+        "Contact the publisher directly, not through the registry. Ask them to confirm that the release is theirs "
+        "and to sign it.",
         severity=Severity.ERROR,
         severity_note=_SEVERITY_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_KEY_NOT_VALID: ProblemDescription(
         "key not valid",
-        "The signing key is expired, revoked or not yet valid.",
+        "The release has a cosign signature from a key that is expired, revoked or not yet valid.",
         "Ask the publisher to sign with a current key, and add that key to the policy.",
         severity=Severity.ERROR,
         severity_note=_SEVERITY_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_CERTIFICATE: ProblemDescription(
         "certificate not valid at signing",
-        "No verified timestamp shows that the signature was made while its certificate was valid.",
-        _CONTACT_SIGNER,
+        "A Sigstore signature was rejected because no verified timestamp shows that it was made while the "
+        "signer's certificate was valid.",
+        "Ask the publisher to sign the release again and to include a trusted timestamp with the signature.",
         severity=Severity.ERROR,
         severity_note=_SEVERITY_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_IDENTITY: ProblemDescription(
         "identity not in policy",
-        "The signature is valid, but the policy does not list its identity for this provider.",
-        "Compare the signature's issuer and subject with those in the policy.",
+        "A Sigstore signature is valid, but it was ignored because the policy does not trust its signer for this "
+        "provider.",
+        "If you trust the signer, make sure that `issuer` and `subject` in the policy's `signing_identity` block "
+        "match the signature exactly.",
         severity=Severity.NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_LOG: ProblemDescription(
         "no transparency log proof",
-        "The signature has no proof of inclusion in a trusted transparency log, so its signing time is unverified.",
-        "Ask the publisher for an inclusion proof, or update the trusted root.",
+        "Lockwarden cannot verify when a Sigstore signature was made, because there is no proof that a trusted "
+        "transparency log recorded it.",
+        "Ask the publisher for a Sigstore bundle that includes a transparency log proof. If the bundle already "
+        "has one, update the `trusted_root` file named in the policy.",
         severity=Severity.WARNING,
         severity_note=_SEVERITY_NOTE,
     ),

@@ -15,52 +15,52 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.TWO_H1: ProblemDescription(
         "two h1 hashes",
-        "The archive and the extracted directory have different h1 hashes because of directory entries or "
-        "unusual paths. `init` records the directory's hash.",
+        "The package has different h1 hashes when zipped and when extracted, because its archive has directory "
+        "entries or unusual paths. `init` locks the hash of the extracted files.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
     ProblemCode.PACKAGE_NOT_AN_ARCHIVE: ProblemDescription(
         "invalid package archive",
-        "The download is not an archive that can be hashed.",
-        "Check the URL, and whether a proxy or login page is intercepting the request.",
+        "The package is not a readable zip archive, so its h1 hash cannot be computed.",
+        "Check the package's download URL, and whether a proxy or login page is intercepting the request.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PACKAGE_FAILED: ProblemDescription(
-        "package failed",
+        "package download or hashing failed",
         "The package could not be downloaded or hashed.",
-        "Fix the cause given in the message and run the check again.",
+        "Check that this machine can download or read the package, then run the check again.",
     ),
     ProblemCode.STORE_FAILED: ProblemDescription(
         "package not stored",
         "The package could not be written to disk.",
-        "Free some space in the cache directory, or disable the cache.",
+        "Free up disk space for Lockwarden's cache directory, or pass `--no-cache`.",
     ),
     ProblemCode.LONG_BODY: ProblemDescription(
         "download larger than declared",
         "The server sent more data than the declared package size.",
-        "Try again. If it persists, check your proxy.",
+        "Run the command again. If the download is still too large, check whether a proxy is altering it.",
     ),
     ProblemCode.URL_MISSING: ProblemDescription(
         "missing download URL",
-        "The source's response is missing a download URL.",
-        "Ask the source's operator to fix the release metadata.",
+        "The registry or mirror did not provide a download URL for a package, checksum file or signature.",
+        "Ask the registry or mirror operator to add the missing download URL to the release.",
     ),
     # Local packages
     ProblemCode.PACKAGE_BROKEN_LINK: ProblemDescription(
         "broken symlink",
         "The package contains a symlink whose target does not exist.",
-        "Replace the symlink with the file itself.",
+        "Replace the broken symlink with the file that it should point to.",
     ),
     ProblemCode.PACKAGE_CHANGED: ProblemDescription(
         "package changed during hashing",
         "A file in the package was modified while it was being read.",
-        "Wait for other processes to finish writing, then run the check again.",
+        "Wait until no other process is writing to the package, then run the check again.",
     ),
     ProblemCode.PACKAGE_LINE_FEED_IN_NAME: ProblemDescription(
         "newline in file name",
         "A file name in the package contains a newline, so no h1 hash can be computed.",
-        "Ask the publisher to rename the file.",
+        "Ask the publisher to remove the newline from the file name.",
     ),
     ProblemCode.PACKAGE_LINK_TO_FOLDER: ProblemDescription(
         "symlink to a directory",
@@ -69,136 +69,149 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PACKAGE_NOT_A_FILE: ProblemDescription(
         "package is not a file",
-        "A path named like a package archive is not a regular file.",
-        "Put the provider's zip archive at that path.",
+        "A local path that should be a provider's zip archive is not a regular file.",
+        "Put the provider's zip archive at the reported path.",
     ),
     ProblemCode.PACKAGE_NOT_A_FOLDER: ProblemDescription(
         "package is not a directory",
-        "A path named like an unpacked package is not a directory.",
-        "Put the extracted provider package at that path.",
+        "A local path that should contain an extracted provider package is not a directory.",
+        "Extract the provider's zip archive into a directory at the reported path.",
     ),
     ProblemCode.PACKAGE_SPECIAL_FILE: ProblemDescription(
         "special file in package",
         "The package contains a special file, such as a device or named pipe.",
-        "Remove the file and find out how it got there.",
+        "Remove the special file from the package directory, and find out who created it.",
     ),
     ProblemCode.PACKAGE_STOPPED: ProblemDescription(
-        "hashing cancelled", "Hashing was cancelled before it finished.", "Run the check again."
+        "hashing cancelled",
+        "Hashing of a local package was cancelled, so the package was not checked.",
+        "Run the check again and let it finish.",
     ),
     ProblemCode.PACKAGE_TOO_LARGE: ProblemDescription(
         "package too large",
-        "The local package exceeds the size limit and was not checked.",
-        "Check that the path contains only the provider package.",
+        "The local package exceeds Lockwarden's size limit and was not checked.",
+        "Check that the package's directory or zip archive contains only the provider's files.",
     ),
     ProblemCode.PACKAGE_TOO_MANY_FILES: ProblemDescription(
         "too many files",
-        "The number of entries in the package directory exceeds the limit.",
+        "The package directory has more files than Lockwarden allows, so it was not checked.",
         "Remove the files that do not belong to the provider package.",
     ),
     ProblemCode.PACKAGE_UNREADABLE: ProblemDescription(
-        "unreadable package", "The local package cannot be read.", "Check its file permissions."
+        "unreadable package",
+        "The local package cannot be read.",
+        "Check that you have permission to read the package's files.",
     ),
     # Container images
     ProblemCode.IMAGE_UNUSABLE: ProblemDescription(
         "invalid image",
-        "The image's manifest, configuration and layers are inconsistent.",
-        "Ask the publisher to rebuild and push the image.",
+        "The provider's container image was not checked because its metadata is invalid or does not match its layers.",
+        "Ask the publisher to rebuild and push the provider's container image.",
     ),
     ProblemCode.IMAGE_DIGEST_MISMATCH: ProblemDescription(
         "layer digest mismatch",
-        "An image layer does not match its digest.",
-        "Do not use this registry until the mismatch has been investigated.",
+        "A layer of the provider's container image does not match its digest (checksum), so it is corrupt or was "
+        "altered.",
+        "Report the mismatched image layer to the OCI registry's operator. Do not install from that registry "
+        "until they have found the cause.",
         severity=Severity.ERROR,
     ),
     ProblemCode.IMAGE_BROKEN_LINK: ProblemDescription(
         "broken link in image",
-        "The image contains a dangling or circular link.",
-        "Ask the publisher to replace the link with the file itself.",
+        "The provider's container image has a file link that points to a missing file or forms a loop.",
+        "Ask the publisher to replace the broken link in the container image with a regular file.",
     ),
     ProblemCode.IMAGE_BROKEN_TAR: ProblemDescription(
         "invalid layer",
-        "An image layer is not a valid tar archive.",
-        "Ask the publisher to rebuild and push the image.",
+        "A layer of the provider's container image is not a valid tar archive.",
+        "Ask the publisher to rebuild and push the provider's container image.",
     ),
     ProblemCode.IMAGE_CLIMBING_NAME: ProblemDescription(
         "path traversal in image",
-        "A path in the image escapes its root directory.",
-        "Do not use the image. Report it to the publisher.",
+        "A path in the provider's container image escapes the extraction directory.",
+        "Do not use the provider's container image. Report it to the publisher.",
     ),
     ProblemCode.IMAGE_CONFLICTING_NAMES: ProblemDescription(
         "conflicting paths in image",
-        "The image uses the same path for a file and a directory.",
-        "Ask the publisher to rename or remove one of the entries.",
+        "The provider's container image uses the same path for a file and a directory.",
+        "Ask the publisher to rename the file or directory so that their paths differ.",
     ),
     ProblemCode.IMAGE_LEAVING_LINK: ProblemDescription(
         "escaping link in image",
-        "A link in the image points outside its root directory.",
-        "Do not use the image. Report it to the publisher.",
+        "A file link in the provider's container image points outside the extraction directory.",
+        "Do not use the provider's container image. Report it to the publisher.",
     ),
     ProblemCode.IMAGE_LINE_FEED_IN_NAME: ProblemDescription(
         "newline in image path",
-        "A path in the image contains a newline, so no h1 hash can be computed.",
-        "Ask the publisher to rename the file.",
+        "A path in the provider's container image contains a newline, so no h1 hash can be computed.",
+        "Ask the publisher to remove the newline from the file name.",
     ),
     ProblemCode.IMAGE_LINK_TO_FOLDER: ProblemDescription(
         "directory symlink in image",
-        "The image contains a symlink to a directory, which Terraform and OpenTofu cannot hash.",
+        "The provider's container image has a symlink to a directory, which Terraform and OpenTofu cannot hash.",
         "Ask the publisher to replace the symlink with the directory itself.",
     ),
     ProblemCode.IMAGE_NUL_IN_NAME: ProblemDescription(
         "NUL byte in image path",
-        "A path in the image contains a NUL byte.",
-        "Do not use the image. Report it to the publisher.",
+        "A path in the provider's container image contains a NUL byte, which is not valid in a file name.",
+        "Do not use the provider's container image. Report it to the publisher.",
     ),
     ProblemCode.IMAGE_RATIO: ProblemDescription(
         "decompression bomb",
-        "An image layer's compression ratio exceeds the limit, which is typical of a decompression bomb.",
-        "Do not use the image. Report it to the publisher.",
+        "A layer of the provider's container image expands more than Lockwarden allows, which is typical of a "
+        "decompression bomb.",
+        "Do not use the provider's container image. Report it to the publisher.",
     ),
     ProblemCode.IMAGE_SPECIAL_FILE: ProblemDescription(
         "special file in image",
-        "The image contains a special file, such as a device or named pipe.",
-        "Ask the publisher to remove the file.",
+        "The provider's container image has a special file, such as a device or named pipe.",
+        "Ask the publisher to remove the special file from the container image.",
     ),
     ProblemCode.IMAGE_STOPPED: ProblemDescription(
-        "image hashing cancelled", "Hashing of the image was cancelled before it finished.", "Run the check again."
+        "image hashing cancelled",
+        "Hashing of the provider's container image was cancelled, so the image was not checked.",
+        "Run the check again and let it finish.",
     ),
     ProblemCode.IMAGE_THROUGH_LINK: ProblemDescription(
         "write through a symlink",
-        "Extracting the image would write a file through a symlink.",
-        "Do not use the image. Report it to the publisher.",
+        "Extracting the provider's container image would write through a symlink, which could overwrite other files.",
+        "Do not use the provider's container image. Report it to the publisher.",
     ),
     ProblemCode.IMAGE_TOO_LARGE: ProblemDescription(
         "image too large",
-        "The image's extracted size exceeds the limit.",
-        "Ask the publisher for an image that contains only the provider.",
+        "The extracted size of the provider's container image exceeds Lockwarden's limit.",
+        "Ask the publisher for a smaller container image that has only the provider's files.",
     ),
     ProblemCode.IMAGE_TOO_LONG_NAME: ProblemDescription(
         "image file name too long",
-        "A name in the image exceeds the filesystem's length limit.",
-        "Ask the publisher to shorten the name.",
+        "A file name in the provider's container image is too long for common filesystems.",
+        "Ask the publisher to shorten the file name.",
     ),
     ProblemCode.IMAGE_TOO_MANY_LAYERS: ProblemDescription(
-        "too many layers", "The number of image layers exceeds the limit.", "Ask the publisher to squash the layers."
+        "too many layers",
+        "The provider's container image has more layers than Lockwarden allows.",
+        "Ask the publisher to rebuild the container image with fewer layers.",
     ),
     ProblemCode.IMAGE_TOO_MANY_MEMBERS: ProblemDescription(
         "too many image entries",
-        "The image exceeds the limit on entries or on their total path length.",
-        "Ask the publisher for an image that contains only the provider.",
+        "The provider's container image exceeds Lockwarden's limit on the number of files or the total length of "
+        "their paths.",
+        "Ask the publisher for a smaller container image that has only the provider's files.",
     ),
     ProblemCode.IMAGE_UNREADABLE: ProblemDescription(
         "unreadable layer",
-        "A downloaded layer cannot be read from disk.",
+        "A downloaded layer of the provider's container image cannot be read from disk.",
         "Check the cache directory's permissions, then run the check again.",
     ),
     ProblemCode.IMAGE_WRONG_DATA: ProblemDescription(
         "corrupt layer",
-        "A layer cannot be decompressed or does not match the image configuration.",
-        "Do not use the image until the publisher has explained the mismatch.",
+        "A layer of the provider's container image cannot be decompressed, or does not match the image's metadata.",
+        "Do not use the provider's container image. Ask the publisher to investigate the corrupt layer and push "
+        "the image again.",
     ),
     ProblemCode.WRONG_PLATFORM: ProblemDescription(
         "image platform mismatch",
-        "The image's configuration declares a different platform.",
-        "Ask the publisher to push the image under the correct platform.",
+        "The provider's container image is listed for one platform, but its own metadata names another.",
+        "Ask the publisher to push the container image under the correct platform.",
     ),
 }

@@ -10,25 +10,27 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Registry responses
     ProblemCode.ANSWER_FOR_OTHER_RELEASE: ProblemDescription(
         "response for the wrong release",
-        "The registry returned a file from a different release, so the response was not trusted.",
-        "Ask the registry operator to correct the download metadata.",
+        "The registry returned a file for a different provider or version than requested, so Lockwarden ignored "
+        "the response.",
+        "Ask the registry operator to link this version to its own packages.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ANSWER_FOR_OTHER_PLATFORM: ProblemDescription(
         "response for the wrong platform",
-        "The registry returned a package for a different platform, so the response was not trusted.",
-        "Ask the registry operator to correct the download metadata.",
+        "The registry returned a package for a different platform than requested, so Lockwarden did not trust the "
+        "response.",
+        "Ask the registry operator to serve the correct package for the requested platform.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ANSWER_WITHOUT_DIGEST: ProblemDescription(
         "missing package checksum",
         "The registry's response has no SHA-256 checksum for the package, so `init` rejects it.",
-        "Ask the registry operator to provide the `shasum` field.",
+        "Ask the registry operator to provide the package's SHA-256 checksum in the `shasum` field.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ANSWER_MALFORMED: ProblemDescription(
         "malformed response",
-        "The response does not follow the registry protocol.",
+        "Lockwarden cannot use the registry's response because it does not follow the registry protocol.",
         "Check whether a proxy or login page is intercepting the request, or contact the registry operator.",
     ),
     ProblemCode.PROTOCOL_UNSUPPORTED: ProblemDescription(
@@ -38,23 +40,24 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.TOO_MANY_SIGNING_KEYS: ProblemDescription(
         "too many signing keys",
-        "The registry lists more signing keys than the limit, so some were ignored.",
-        "Ask the registry operator to remove unused keys.",
+        "The registry lists more signing keys than Lockwarden allows, so some were ignored.",
+        "Ask the registry operator to remove the provider's unused signing keys.",
     ),
     ProblemCode.PACKAGES_INCOMPLETE: ProblemDescription(
         "platform missing from package list",
-        "The registry's `packages` field omits the platform, so OpenTofu rejects the package.",
-        "Ask the registry operator to add the platform.",
+        "The `packages` field in the registry's response omits the requested platform, so OpenTofu rejects the "
+        "package.",
+        "Ask the registry operator to add the missing platform to the release's `packages` field.",
     ),
     ProblemCode.PACKAGE_SIZE_INVALID: ProblemDescription(
         "invalid package size",
-        "The registry's `packages` field has an invalid size, so OpenTofu rejects the package.",
-        "Ask the registry operator to correct the size.",
+        "The registry reports an invalid size for the package, so OpenTofu rejects the package.",
+        "Ask the registry operator to correct the package size in the release's metadata.",
     ),
     ProblemCode.PACKAGE_SIZE_DIFFERS: ProblemDescription(
         "package size mismatch",
-        "The package's size differs from the registry's `packages` field, so OpenTofu rejects it.",
-        "Ask the registry operator to re-index the release.",
+        "The downloaded package does not have the size that the registry reports, so OpenTofu rejects it.",
+        "Ask the registry operator to check the package and correct its size in the release's metadata.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PACKAGE_NOT_LISTED: ProblemDescription(
@@ -66,13 +69,14 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.PACKAGE_LISTED_OTHERWISE: ProblemDescription(
         "package file name mismatch",
         "The registry and SHA256SUMS use different file names for the package, so `init` rejects it.",
-        "Ask the registry operator to correct the file name.",
+        "Ask the registry operator to use the package's file name exactly as it appears in SHA256SUMS.",
     ),
     ProblemCode.SHASUM_CONTRADICTS_SUMS: ProblemDescription(
         "registry checksum differs from SHA256SUMS",
         "The registry's response and SHA256SUMS list different checksums for the package. One is stale or "
         "has been altered.",
-        "Do not use the release until the registry operator has explained the mismatch.",
+        "Report the conflicting checksums to the registry operator, and do not use the release until they have "
+        "found the cause.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PACKAGE_CONTRADICTS_SHASUM: ProblemDescription(
@@ -84,7 +88,7 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.REPORTED_HASHES_CONTRADICT_SUMS: ProblemDescription(
         "registry hashes differ from SHA256SUMS",
         "The hashes reported by the registry do not match SHA256SUMS. One list is stale or has been altered.",
-        "Compare both hash lists with the publisher's original release.",
+        "Compare the registry's hashes and its SHA256SUMS file with the checksums on the publisher's release page.",
         severity=Severity.ERROR,
     ),
     ProblemCode.REPORTED_HASHES_UNREADABLE: ProblemDescription(
@@ -95,7 +99,7 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.REGISTRY_WARNING: ProblemDescription(
         "registry warning",
         "The registry returned a warning about this provider.",
-        "Check whether the registry's warning affects your configuration.",
+        "Read the registry's warning in the report. It may say that the provider is deprecated or has moved.",
         severity=Severity.NOTE,
     ),
     ProblemCode.VERSIONS_INVALID: ProblemDescription(
@@ -106,33 +110,34 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.VERSION_WITHDRAWN: ProblemDescription(
         "version not listed",
         "The registry does not list the locked version. It was withdrawn, or came from another registry.",
-        "Choose a listed version and run `init -upgrade`.",
+        "Set the provider's version constraint to a version that the registry lists, then run `init -upgrade`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PROVIDER_UNKNOWN: ProblemDescription(
         "provider not found",
-        "The source does not have the provider.",
-        "Check the address. If the provider is private, configure credentials for the host.",
+        "The registry or mirror does not have a provider with this address.",
+        "Check the provider address for typos. If the provider is private, configure credentials for its registry.",
     ),
     ProblemCode.PLATFORM_UNKNOWN: ProblemDescription(
         "platform not found",
-        "The registry has no package of this release for the platform.",
-        "Omit the platform, or choose a version that supports it.",
+        "The registry has no package of this provider version for the requested platform.",
+        "Choose a provider version that supports the platform, or use `--platform` to check only other platforms.",
     ),
     ProblemCode.NO_PROVIDER_REGISTRY: ProblemDescription(
         "no provider registry",
-        "The host does not offer a provider registry.",
-        "Check the host in the provider address. If it is a mirror, pass its URL with `--source`.",
+        "The host in the provider address does not offer a provider registry.",
+        "Check the hostname in the provider address for typos. If the host is a mirror, pass its URL with `--source`.",
     ),
     ProblemCode.REGISTRY_PROTOCOL_UNKNOWN: ProblemDescription(
         "unsupported registry protocol",
         "The host offers only an unsupported version of the provider registry protocol.",
-        "Upgrade Lockwarden, or ask the registry operator to offer `providers.v1`.",
+        "Ask the registry operator to enable the `providers.v1` protocol, which Terraform and OpenTofu require.",
     ),
     ProblemCode.HOST_BLOCK_UNUSABLE: ProblemDescription(
         "invalid host block",
         "A `host` block in the CLI configuration has an unusable service URL.",
-        "Fix the block, or remove it to use service discovery.",
+        "Correct the service URL in the CLI configuration's `host` block, or remove the block to use service "
+        "discovery.",
     ),
     # SHA256SUMS files
     ProblemCode.SUMS_CONFLICT: ProblemDescription(
@@ -143,19 +148,22 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SUMS_OF_ANOTHER_RELEASE: ProblemDescription(
         "SHA256SUMS for the wrong release",
-        "SHA256SUMS lists only packages from a different release.",
-        "Do not trust these checksums. Ask the registry operator to correct `shasums_url`.",
+        "The SHA256SUMS file that the registry serves for this release lists only packages of another provider or "
+        "version.",
+        "Do not use this release. Ask the registry operator to point `shasums_url` to the release's own "
+        "SHA256SUMS file.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SUMS_OF_NO_RELEASE: ProblemDescription(
         "unidentified release in SHA256SUMS",
-        "The file names in SHA256SUMS do not identify a release.",
+        "The file names in SHA256SUMS do not identify the provider and version, so the checksums could belong to "
+        "another release.",
         "Ask the publisher to name packages `terraform-provider-TYPE_VERSION_OS_ARCH.zip`.",
     ),
     ProblemCode.SUMS_FOREIGN_FILES: ProblemDescription(
         "unrelated files in SHA256SUMS",
         "SHA256SUMS also lists files from other providers or versions, and `init` locks those hashes too.",
-        "Ask the publisher why these files are included.",
+        "Ask the publisher why SHA256SUMS lists files from other providers or versions.",
     ),
     ProblemCode.SUMS_RELEASE_SPELLED_OTHERWISE: ProblemDescription(
         "non-standard release name",
@@ -166,31 +174,32 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.SUMS_RELEASE_AMBIGUOUS: ProblemDescription(
         "ambiguous release names",
         "The file names in SHA256SUMS could belong to another version, because some Git hosts replace `+` with `.`.",
-        "Compare the checksums with the publisher's original release.",
+        "Compare the registry's SHA256SUMS file with the one on the publisher's release page.",
     ),
     ProblemCode.SUMS_BAD_LINE: ProblemDescription(
         "invalid line in SHA256SUMS",
         "SHA256SUMS has an invalid line, so Terraform and OpenTofu discard the whole list.",
-        "Ask the publisher to list one checksum and one file name per line.",
+        "Ask the publisher to list one checksum and one file name on each line of SHA256SUMS.",
     ),
     ProblemCode.SUMS_BYTE_ORDER_MARK: ProblemDescription(
         "byte order mark in SHA256SUMS",
         "SHA256SUMS starts with a byte order mark, so Terraform and OpenTofu discard the whole list.",
-        "Ask the publisher to save the file without a BOM.",
+        "Ask the publisher to save SHA256SUMS without a byte order mark.",
     ),
     ProblemCode.SUMS_EMPTY_LINE: ProblemDescription(
         "empty line in SHA256SUMS",
         "SHA256SUMS has an empty line, which crashes Terraform and OpenTofu.",
-        "Ask the publisher to remove the empty line.",
+        "Ask the publisher to remove the empty line from SHA256SUMS.",
     ),
     ProblemCode.SUMS_BINARY_MARKER: ProblemDescription(
         "binary markers in SHA256SUMS",
-        "File names in SHA256SUMS start with `*`, so Terraform and OpenTofu cannot find them.",
-        "Ask the publisher to run `sha256sum` without `-b`.",
+        "File names in SHA256SUMS start with `*`, so Terraform and OpenTofu cannot find the checksums of those "
+        "packages.",
+        "Ask the publisher to regenerate SHA256SUMS by running `sha256sum` without `-b`.",
     ),
     ProblemCode.SUMS_EXTRA_WORDS: ProblemDescription(
         "extra fields in SHA256SUMS",
-        "Some SHA256SUMS lines have text after the file name, which is ignored.",
+        "Some lines in SHA256SUMS have extra text after the file name. The extra text is ignored.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
@@ -198,17 +207,17 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "extra unsigned SHA256SUMS",
         "The registry serves both a signed and an unsigned SHA256SUMS. The unsigned file has extra hashes, which "
         "Lockwarden does not trust but `init` may accept.",
-        "Ask the registry operator where the unsigned file came from.",
+        "Ask the registry operator where the unsigned SHA256SUMS file came from.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SUMS_TOO_LARGE: ProblemDescription(
         "SHA256SUMS too large",
-        "SHA256SUMS exceeds the line or size limit and was not used.",
-        "Ask the registry operator whether `shasums_url` points to the right file.",
+        "Lockwarden ignored the release's SHA256SUMS file because it is too large or has too many lines.",
+        "Ask the registry operator whether `shasums_url` points to the release's SHA256SUMS file.",
     ),
     ProblemCode.TOO_MANY_SIGNERS: ProblemDescription(
         "too many signers",
-        "The release has too many checksums and signing keys to list every signer for every hash.",
+        "The report omits some signers of each hash because the release has too many checksums and signing keys.",
         "Run `lockwarden keys` to see every signer, and ask the registry operator why there are so many.",
     ),
 }

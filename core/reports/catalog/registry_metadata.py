@@ -9,106 +9,124 @@ from lockwarden.core.values import ProblemCode, Severity
 REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.METADATA_UNREADABLE: ProblemDescription(
         "unreadable metadata",
-        "A metadata file was not checked because it is invalid, is a symlink or cannot be read.",
-        "Restore the file from the registry's repository.",
+        "A registry metadata file was not checked because it is invalid, is a symlink or cannot be read.",
+        "Restore the metadata file from the registry's Git repository.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_FORM: ProblemDescription(
         "non-standard metadata format",
-        "The file's formatting, key names or key order differ from the registry's canonical output.",
-        "Find out which tool wrote the file, and reformat it in a separate commit.",
-        severity_note="An error for duplicate or wrongly capitalised keys, which are ambiguous.",
+        "A metadata file's JSON formatting, key names or key order differ from what the registry's own tools write.",
+        "Reformat the metadata file to match the registry's other files. Use a separate commit to keep later "
+        "diffs small.",
+        severity_note="This warning becomes an error if a JSON key is duplicated or wrongly capitalised, because "
+        "tools may read the file differently.",
     ),
     ProblemCode.METADATA_RULE: ProblemDescription(
         "invalid metadata",
-        "The file fails the registry's validation, for example because of an invalid version, platform or "
+        "A metadata file breaks the registry's validation rules, for example with an invalid version, platform or "
         "download URL.",
-        "Re-index the version in the registry.",
+        "Regenerate the version's metadata with the registry's indexing tool.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_PATH: ProblemDescription(
         "provider name mismatch",
-        "A download URL or file name does not match the provider in the metadata file's path.",
-        "Confirm that the provider has moved, or correct the URL.",
+        "A download URL or package name in a provider's metadata file appears to belong to a different provider.",
+        "Check whether the provider was renamed or moved to another repository. If not, correct the download URL "
+        "or package name.",
     ),
     ProblemCode.METADATA_TWIN: ProblemDescription(
         "metadata path collision",
-        "Two metadata paths differ only in case, so only one of them is published.",
-        "Remove the file that is not being published.",
+        "The paths of two metadata files differ only in case, so the registry publishes only one of them.",
+        "Remove the duplicate metadata file that the registry does not publish.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_HASH: ProblemDescription(
         "invalid hash or size",
-        "`shasum`, `h1` or `size` is malformed, or only one of `h1` and `size` is set.",
+        "A package's `shasum`, `h1` or `size` in the registry metadata is malformed, or only one of `h1` and "
+        "`size` is set.",
         "Download the package and recompute its `shasum`, `h1` and `size`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_EMPTY: ProblemDescription(
         "hash of empty content",
-        "A hash matches empty content, which suggests that a missing file was hashed.",
-        "Recompute the hash from the package.",
+        "The registry metadata lists the hash of empty content for a package. A failed download may have been "
+        "hashed by mistake.",
+        "Download the package again, recompute its hash and correct the metadata file.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_UNFILLED: ProblemDescription(
         "missing h1 hashes",
-        "Some packages have no `h1` and `size`, so OpenTofu 1.12 and later cannot install them.",
-        "Run `lockwarden registry backfill`.",
+        "Some packages have no `h1` and `size` in the registry metadata, so OpenTofu 1.12 and later cannot "
+        "install them.",
+        "Run `lockwarden registry backfill` to compute the missing h1 hashes and sizes.",
     ),
     ProblemCode.METADATA_REPEATED: ProblemDescription(
         "same hash for two platforms",
-        "Two targets of one version have the same `shasum` or `h1`, which can crash Terraform and OpenTofu.",
-        "Find out which platform the package is for, and correct the other target.",
+        "The registry metadata lists the same `shasum` or `h1` for two platforms of one version, which can crash "
+        "Terraform and OpenTofu.",
+        "Find out which platform the duplicated hash belongs to, and correct the other platform's metadata.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_ORDER: ProblemDescription(
         "unsorted metadata",
-        "Versions or platforms are not sorted as the registry sorts them.",
-        "Find out which tool wrote the file, and restore the order.",
+        "The versions or platforms in a metadata file are not in the registry's standard order.",
+        "Sort the metadata file like the registry's other files, with the newest version first.",
     ),
     ProblemCode.METADATA_RELEASE: ProblemDescription(
         "inconsistent release URLs",
-        "A version's URLs point to several directories, or to a directory whose path lacks the version number.",
-        "Check that all URLs belong to this release.",
+        "A version's download URLs may belong to another release. They point to different directories, or their "
+        "directory lacks the version number.",
+        "In the metadata file, correct any `download_url`, `shasums_url` or `shasums_signature_url` that points "
+        "to another release.",
     ),
     ProblemCode.METADATA_DISCOVERED: ProblemDescription(
         "invalid discovery time",
-        "A `discovered` timestamp is invalid or in the future.",
-        "Correct or remove the field.",
+        "A version's `discovered` timestamp in the registry metadata is invalid or in the future.",
+        "Correct or remove the version's `discovered` timestamp in the metadata file.",
     ),
     ProblemCode.METADATA_CONTRADICTION: ProblemDescription(
         "conflicting metadata",
-        "The same URL has two checksums, or the same checksum has two h1 hashes or sizes.",
-        "Recompute the package's hashes and size, then correct the wrong entry.",
+        "The registry metadata contradicts itself. One download URL has two checksums, or one checksum has two h1 "
+        "hashes or sizes.",
+        "Recompute the package's hashes and size, then correct the metadata entry that does not match.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_LISTED: ProblemDescription(
         "blacklisted or failed version",
-        "A published version is also listed in `versions_blacklist.json` or `versions_errors`.",
-        "Find out why the version is on that list. The blacklist does not remove versions that are already published.",
-        severity_note="A note if it is only in `versions_errors`.",
+        "The registry publishes a version that it also lists as blocked (`versions_blacklist.json`) or as failed "
+        "(`versions_errors`).",
+        "If the version should not be installed, remove it from the metadata file. The blacklist does not remove "
+        "versions that are already published.",
+        severity_note="This warning becomes a note if the version is listed in `versions_errors` but is not "
+        "blacklisted.",
     ),
     ProblemCode.METADATA_KEY: ProblemDescription(
         "registry key problem",
-        "A key file is invalid, cannot be read, is a symlink or does not match any provider.",
-        "Ask the publisher to resubmit the key, or remove the file.",
+        "A signing key file in the registry's repository is invalid, cannot be read, is a symlink or does not "
+        "match any provider.",
+        "Ask the publisher to resubmit their signing key, or remove the key file from the registry.",
         severity=Severity.ERROR,
-        severity_note="A warning for an expired or unused key, and a note for a provider without keys.",
+        severity_note="An expired or unused signing key is only a warning. A provider without signing keys is "
+        "only a note.",
     ),
     ProblemCode.METADATA_SAMPLE_DIFFERS: ProblemDescription(
         "sample mismatch",
-        "A sampled package was downloaded again and does not match its metadata.",
-        "Find the backfill run that wrote the wrong value, and recompute all of its results.",
+        "A package that `--sample` downloaded as a spot check does not match the registry metadata.",
+        "Find the `lockwarden registry backfill` run that wrote the wrong hash or size, and recompute every value "
+        "from that run.",
         severity=Severity.ERROR,
     ),
     ProblemCode.METADATA_SAMPLE_OPEN: ProblemDescription(
         "sample not checked",
-        "Some sampled packages could not be downloaded, or there was nothing to sample.",
-        "Retry with the same `--seed` when the servers are available.",
+        "The `--sample` spot check is incomplete. Some packages could not be downloaded, or no package has an h1 "
+        "hash and size to check.",
+        "When the download servers are available, run the command with the same `--seed` to retry the same packages.",
     ),
     ProblemCode.METADATA_SAMPLED: ProblemDescription(
         "sample result",
-        "This reports how many sampled packages matched their metadata, with an upper bound on the error rate.",
-        "Increase `--sample` for a more precise estimate of the error rate.",
+        "This note shows how many packages in the `--sample` spot check matched the registry metadata. It also "
+        "estimates the highest likely error rate across all packages.",
+        "Increase `--sample` to check more packages and get a more precise estimate of how much metadata is wrong.",
         severity=Severity.NOTE,
     ),
 }

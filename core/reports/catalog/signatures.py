@@ -10,8 +10,8 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.SIGNING_SKIPPED: ProblemDescription(
         "signature check skipped",
         "The registry has no signing key for the provider, so OpenTofu accepts its checksums without a signature.",
-        "Compare with a registry that has the publisher's key. Set `OPENTOFU_ENFORCE_GPG_VALIDATION=true` "
-        "to reject unsigned releases.",
+        "Compare the hashes with those from a registry that has the publisher's signing key. To reject unsigned "
+        "releases, set `OPENTOFU_ENFORCE_GPG_VALIDATION=true`.",
     ),
     ProblemCode.SIGNING_KEY_MISSING: ProblemDescription(
         "signing key missing",
@@ -23,67 +23,70 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "bad signature",
         "The signature on SHA256SUMS failed verification. The file may have been modified or may belong to another "
         "version. A signature that uses an unsupported feature also fails.",
-        "Do not use the release until the publisher has explained the failure.",
+        "Ask the publisher why the signature fails verification, and do not use the release until you know the cause.",
         severity=Severity.ERROR,
-        severity_note="Lowered to a warning if another key's signature is accepted.",
+        severity_note="This error becomes a warning if the release also has an accepted signature from another key.",
     ),
     ProblemCode.SIGNING_KEY_REVOKED: ProblemDescription(
         "signing key revoked",
         "SHA256SUMS is signed by a revoked key.",
         "Ask the publisher for a release signed with their current key.",
         severity=Severity.ERROR,
-        severity_note="Lowered to a warning if another key's signature is accepted.",
+        severity_note="This error becomes a warning if the release also has an accepted signature from another key.",
     ),
     ProblemCode.SIGNING_KEY_EXPIRED: ProblemDescription(
         "signing key expired",
-        "The key or the signature has expired. The registry may serve an outdated copy of the key.",
+        "The release's GPG signing key or signature has expired. If the publisher renewed the key, the registry "
+        "may still serve the old copy.",
         "Set `public_key` in the policy's `signing_key` block to the renewed key, or ask the publisher to upload the "
         "renewed key to the registry.",
-        severity_note="An error with `unexpired_keys` or "
-        "`OPENTOFU_ENFORCE_GPG_EXPIRATION`, unless another key is valid.",
+        severity_note="This warning becomes an error if the policy sets `unexpired_keys = true`, or if you use "
+        "OpenTofu with `OPENTOFU_ENFORCE_GPG_EXPIRATION=true`. It stays a warning if a valid key also signed the "
+        "release.",
     ),
     ProblemCode.SIGNED_OUTSIDE_VALIDITY: ProblemDescription(
         "invalid signature date",
-        "The key or the signature is dated in the future, or the signature predates its key.",
+        "The release's signing key or signature is dated in the future, or the signature is older than the key.",
         "Check this machine's clock. If it is correct, ask the publisher to sign the release again.",
         severity=Severity.ERROR,
-        severity_note="Lowered to a warning if another key's signature is accepted.",
+        severity_note="This error becomes a warning if the release also has an accepted signature from another key.",
     ),
     ProblemCode.SIGNATURE_UNDECODABLE: ProblemDescription(
         "malformed GPG signature",
-        "The signature cannot be decoded.",
+        "The GPG signature on SHA256SUMS is malformed, so it cannot be verified.",
         "Ask the publisher for a binary detached signature (`gpg --detach-sign` without `--armor`).",
         severity=Severity.ERROR,
-        severity_note="Lowered to a warning if another key's signature is accepted.",
+        severity_note="This error becomes a warning if the release also has an accepted signature from another key.",
     ),
     ProblemCode.SIGNING_KEY_UNDECODABLE: ProblemDescription(
         "malformed signing key",
-        "A signing key from the registry cannot be decoded. `init` fails unless a key listed before it verifies the "
-        "signature.",
-        "Ask the registry operator to replace the key.",
-        severity_note="An error if `init` would fail.",
+        "One of the signing keys that the registry lists is malformed. `init` fails unless an earlier key in the "
+        "list verifies the signature.",
+        "Ask the registry operator to replace the malformed signing key.",
+        severity_note="This warning becomes an error if the malformed key would make `init` fail.",
     ),
     ProblemCode.SIGNATURE_UNKNOWN_ISSUER: ProblemDescription(
         "signed by an unknown key",
         "SHA256SUMS is signed by a key that the registry does not list. The key was rotated, or someone "
         "else made the release.",
-        "Ask the publisher to confirm the fingerprint.",
+        "Ask the publisher whether the signing key is theirs. If it is, they must add it to the registry.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SIGNATURE_WEAK_DIGEST: ProblemDescription(
         "weak signature",
-        "The signature uses a hash algorithm that is vulnerable to forgery.",
+        "The signature on SHA256SUMS uses a weak hash algorithm, so it could be forged.",
         "Ask the publisher to sign with SHA-256 or stronger.",
     ),
     ProblemCode.CLIENT_REFUSES_SIGNATURE: ProblemDescription(
         "signature rejected by init",
-        "The signature is valid, but `init` will reject the release because of another key that the registry lists.",
-        "Ask the registry operator to remove the failing key.",
+        "One of the registry's keys verifies the release's signature, but `init` fails on another listed key and "
+        "rejects the release.",
+        "Ask the registry operator to remove the signing key that makes `init` fail.",
     ),
     ProblemCode.SIGNATURE_NOT_CHECKED: ProblemDescription(
         "signature not checked",
-        "The signature could not be verified on this machine, for example because `gpg` is not installed.",
-        "Install GnuPG, or fix the cause given in the message, and run the check again.",
+        "The signature on SHA256SUMS could not be checked on this machine, for example because `gpg` is not installed.",
+        "Install GnuPG and make sure that `gpg --version` works, then run the check again.",
     ),
     ProblemCode.GPG_TIME_SPENT: ProblemDescription(
         "gpg timed out",

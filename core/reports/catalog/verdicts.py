@@ -9,41 +9,43 @@ from lockwarden.core.values import ProblemCode, Severity
 VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Verdicts
     ProblemCode.DISOWNED: ProblemDescription(
-        "disowned hash",
+        "hash not in the signed checksums",
         "The locked hash is not in the origin registry's complete, signed checksum list. Terraform and "
         "OpenTofu will accept a package that matches it.",
         "Remove the hash unless you know where it came from.",
         severity=Severity.ERROR,
     ),
     ProblemCode.UNEXPLAINED: ProblemDescription(
-        "unexplained hash",
-        "Every relevant source responded, but none confirmed the locked hash. Hashes that can never match a package, "
-        "such as an upper-case zh hash, are also reported as unexplained.",
-        "Remove the hash, or approve it once you know where it came from.",
+        "hash not confirmed by any source",
+        "Every relevant registry and mirror responded, but none confirmed the locked hash. Hashes that can never "
+        "match a package, such as an upper-case zh hash, are also reported as unexplained.",
+        "Remove the hash from the lock file. If you know and trust the package that it belongs to, approve the "
+        "hash in the TUI instead.",
         severity=Severity.ERROR,
     ),
     ProblemCode.UNCHECKED: ProblemDescription(
-        "unchecked hash",
-        "The locked hash was not verified because a source that could confirm it was skipped or did not respond.",
-        "Run `lockwarden check --explain PROVIDER` to see which check is missing.",
+        "hash verification incomplete",
+        "The locked hash was not verified because a registry, mirror or package that could confirm it was skipped "
+        "or unavailable. This does not mean that the hash is wrong.",
+        "Pass the provider's address to `lockwarden check --explain` to see why the hash was not verified.",
     ),
     ProblemCode.INCOMPLETE: ProblemDescription(
         "incomplete check",
-        "A source or package was skipped or unavailable, so verification is incomplete.",
-        "Run the check again when the source or package is available.",
+        "A registry, mirror or package was skipped or unavailable, so verification is incomplete.",
+        "Run the check again when the registry, mirror or package is available.",
     ),
     ProblemCode.APPROVED: ProblemDescription(
         "approved hash",
-        "The hash is accepted by a recorded approval until that approval expires.",
-        "See the approvals file for the approver, date and reason.",
+        "Someone approved this hash manually, so Lockwarden accepts it until the approval expires.",
+        "See `.lockwarden/approvals.hcl` for who approved the hash, when and why.",
         severity=Severity.NOTE,
     ),
     ProblemCode.MORE_RESULTS: ProblemDescription(
         "results omitted",
-        "Some results were omitted because the report reached its size limit.",
+        "Some findings were omitted because the SARIF report reached its size limit.",
         "Use `--format json` to see all results.",
         severity=Severity.ERROR,
-        severity_note="Takes the highest severity among the omitted results.",
+        severity_note="This finding has the same severity as the most severe finding that was omitted.",
     ),
     # Changes against the base
     ProblemCode.CHANGE_HASHES_SWAPPED: ProblemDescription(
@@ -51,16 +53,17 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "The h1 or zh hashes were replaced without a version change. A published release should never change.",
         "Before merging, find out who changed the hashes and why.",
         severity=Severity.ERROR,
-        severity_note="A warning if the base's history shows that all the new hashes "
-        "were locked for this version before.",
+        severity_note="This error becomes a warning if the change restores hashes that the base branch locked for "
+        "this version before. It is also a warning if the removed hashes belonged to another version.",
     ),
     ProblemCode.CHANGE_PROTECTION_REMOVED: ProblemDescription(
         "protection removed",
-        "The change weakens a provider's entry. It removes every usable hash, removes the last h1 or zh hash, leaves "
-        "a platform without a hash, or selects an unsigned release.",
-        "Restore the removed hashes or version unless the change is intended.",
+        "The change weakens how the lock file protects a provider. It removes every usable hash, removes the last "
+        "h1 or zh hash, leaves a platform without a hash, or selects an unsigned release.",
+        "Unless the change is intended, restore the provider's previous hashes or version from Git.",
         severity=Severity.ERROR,
-        severity_note="A warning if only platforms are lost, or if a new version is locked with only one hash scheme.",
+        severity_note="This error becomes a warning if the change only removes some platforms' hashes, or locks a "
+        "new version with only h1 or only zh hashes.",
     ),
     ProblemCode.CHANGE_VERSION_DOWN: ProblemDescription(
         "downgrade",
@@ -70,24 +73,25 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.CHANGE_NEW_SIGNER: ProblemDescription(
         "new signer",
         "The new version is signed by a different key than the previous version.",
-        "Compare the fingerprint with the one that the maintainers publish.",
-        severity_note="A note if the policy pins keys for the provider.",
+        "Compare the new signing key's fingerprint with the one in the publisher's documentation.",
+        severity_note="This warning becomes a note if the policy pins the provider's signing keys, because an "
+        "unexpected key is then reported as `key-changed`.",
     ),
     ProblemCode.CHANGE_NEW_PROVIDER: ProblemDescription(
         "new provider",
         "The change adds a provider to the lock file.",
-        "Check that the configuration needs it and that its address is correct.",
+        "Check that the configuration needs the new provider and that its address is spelled correctly.",
         severity=Severity.NOTE,
     ),
     ProblemCode.CHANGE_NEAR_NAME: ProblemDescription(
         "look-alike name",
-        "A new provider's address closely resembles a known one, which may indicate typosquatting.",
-        "Check the spelling of the host, namespace and type.",
+        "A new provider's address closely resembles that of a known provider, which may indicate typosquatting.",
+        "Check the spelling of the hostname, namespace and name in the new provider's address.",
     ),
     ProblemCode.CHANGE_REGISTRY_MOVED: ProblemDescription(
         "registry changed",
         "The provider moved between registry.terraform.io and registry.opentofu.org.",
-        "Review it as a new provider. The old hashes do not confirm the new ones.",
+        "Review the provider as if it were new, because the two registries may serve different packages.",
         severity=Severity.NOTE,
     ),
     ProblemCode.CHANGE_VERSION_UP: ProblemDescription(
@@ -102,13 +106,13 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.CHANGE_HASHES_ADDED: ProblemDescription(
         "hashes added",
         "Hashes were added without a version change.",
-        "Check the verdict of each new hash.",
+        "Run `lockwarden check -v` and make sure that each added hash is `confirmed`.",
         severity=Severity.NOTE,
     ),
     ProblemCode.CHANGE_HASHES_REMOVED: ProblemDescription(
         "hashes removed",
         "Hashes were removed without a version change.",
-        "Check that the platforms you use are still covered.",
+        "Check that the lock file still has hashes for every platform that you use.",
         severity=Severity.NOTE,
     ),
     ProblemCode.CHANGE_CONSTRAINTS_CHANGED: ProblemDescription(
@@ -121,79 +125,85 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.PROVIDER_REMOVED: ProblemDescription(
         "provider removed",
         "The change removes a provider from the lock file.",
-        "Check that the configuration no longer needs it.",
+        "Check that the configuration no longer needs the removed provider.",
         severity=Severity.NOTE,
     ),
     ProblemCode.ENTRY_REMOVED: ProblemDescription(
         "required provider unlocked",
-        "A lock file or entry was removed, but the configuration still requires the provider. `init` will "
-        "lock any package it downloads.",
-        "Restore the entry, or remove the provider from the configuration too.",
+        "The change removes a provider's entry or the whole lock file, but the configuration still requires the "
+        "provider. `init` will accept any package for it.",
+        "Restore the provider's lock file entry, or remove the provider from the configuration too.",
         severity=Severity.ERROR,
     ),
     ProblemCode.REQUIREMENT_OPEN: ProblemDescription(
         "provider may still be required",
-        "An entry or lock file was removed, and Lockwarden could not determine whether its providers are "
-        "still required.",
-        "Run `terraform providers` or `tofu providers` to list the requirements. If the provider is not listed, run "
-        "the check again with `--allow-removal`.",
+        "The change removes a provider's entry or the whole lock file. Lockwarden could not determine whether the "
+        "configuration still requires the provider.",
+        "Run `terraform providers` or `tofu providers` to list the required providers. If the removed provider is "
+        "listed, restore its lock file entry. Otherwise, pass its address to `--allow-removal`.",
     ),
     ProblemCode.LOCK_FILE_NEW: ProblemDescription(
         "new lock file",
-        "The lock file does not exist at the base revision.",
-        "Review the whole file.",
+        "The lock file does not exist at the base revision, so every provider in it is new.",
+        "Review every provider in the new lock file.",
         severity=Severity.NOTE,
     ),
     ProblemCode.LOCK_FILE_RENAMED: ProblemDescription(
         "renamed lock file",
-        "The lock file has a different path at the base revision.",
-        "Confirm that the move is intended.",
+        "The lock file was moved or renamed since the base revision.",
+        "Confirm that the lock file was moved on purpose.",
         severity=Severity.NOTE,
     ),
     ProblemCode.LOCK_FILE_CLIENT_CHANGED: ProblemDescription(
         "lock file header changed",
-        "The header comment switched between Terraform and OpenTofu. Lockwarden still applies the rules of the tool "
-        "named in the base revision, unless you pass `--client`.",
-        "If you are migrating, also run the check with `--client` set to the new tool.",
+        "The lock file's header comment changed from Terraform to OpenTofu, or the reverse. Unless you pass "
+        "`--client`, Lockwarden still applies the previous tool's rules.",
+        "If you are switching tools, also run the check for the new tool with `--client opentofu` or "
+        "`--client terraform`.",
     ),
     ProblemCode.LOCK_FILE_DISPLACED: ProblemDescription(
         "lock file hidden",
-        "A symlink or submodule replaces a lock file from the base revision. `init` would read a file "
-        "outside this repository, which was not checked.",
-        "Check out the submodule, or replace the symlink with regular files.",
+        "The change replaces a lock file or its directory with a symlink or submodule. The file that `init` would "
+        "now read was not checked.",
+        "For a submodule, run `git submodule update --init`. For a symlink, replace it with regular files.",
         severity=Severity.ERROR,
     ),
     ProblemCode.LOCK_FILE_GONE: ProblemDescription(
         "lock file removed",
         "A lock file from the base revision is no longer tracked by Git.",
-        "Check whether a configuration still requires its providers.",
+        "Check that no configuration still requires the providers in the removed lock file.",
         severity=Severity.NOTE,
     ),
     ProblemCode.LOCK_FILE_NOT_LOOKED_AT: ProblemDescription(
         "lock file not checked",
-        "A changed lock file could not be compared. It is not on disk (for example, in a sparse checkout), "
-        "or was inside a submodule at the base revision.",
-        "Check out the file and run the check again. Compare submodules manually.",
+        "A changed lock file could not be compared with the base revision. The file is not on disk (for example, "
+        "in a sparse checkout), or it used to be inside a submodule.",
+        "Check out the missing lock file and run the check again. If the file used to be in a submodule, compare "
+        "it with the submodule's copy manually.",
     ),
     ProblemCode.BASE_UNREADABLE: ProblemDescription(
         "unreadable base lock file",
         "The lock file cannot be read at the base revision, so no comparison was made.",
-        "Review the whole file, or choose a `--base` where it is valid.",
-        severity_note="An error if the file is missing from both Git and the working tree.",
+        "Review every provider in the lock file, or set `--base` to a revision in which the lock file is valid.",
+        severity_note="This warning becomes an error if the change removes the lock file and Git cannot read its "
+        "previous version.",
     ),
     ProblemCode.HASHES_OF_ANOTHER_VERSION: ProblemDescription(
         "hashes from another version",
-        "The locked hashes do not belong to the locked version.",
-        "Run `lockwarden fix`, or revert `version`.",
+        "The locked hashes belong to a different version of the provider. This can happen when `version` is "
+        "edited by hand or merged incorrectly.",
+        "Run `lockwarden fix` to regenerate the hashes, or revert the provider's `version` in the lock file.",
         severity=Severity.ERROR,
     ),
     # Source comparisons
     ProblemCode.OTHER_BYTES: ProblemDescription(
         "package mismatch",
         "A mirror serves a different package than the origin registry for the same version and platform.",
-        "Ask the mirror operator why the package differs before approving its hash.",
+        "Before approving the mirror's hash, ask the mirror operator why the package differs from the origin "
+        "registry's.",
         severity=Severity.ERROR,
-        severity_note="A warning if the policy trusts the mirror or an approval names this exact package.",
+        severity_note="This error becomes a warning if the policy trusts the mirror, or if someone approved this "
+        "exact package.",
     ),
     ProblemCode.REGISTRY_H1_DIFFERS: ProblemDescription(
         "registry h1 mismatch",
@@ -204,29 +214,29 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MIRROR_LISTS_OTHER: ProblemDescription(
         "trusted mirror lists different hashes",
         "A trusted mirror lists hashes that the origin registry does not have.",
-        "Check that platform's package with `--platform`, and ask the mirror operator why the package differs.",
+        "Run the check with `--platform all` to verify the mirror's packages, and ask the mirror operator why the "
+        "hashes differ.",
     ),
     ProblemCode.NOT_AT_ORIGIN: ProblemDescription(
         "release not at the origin",
-        "The origin registry does not have this release.",
-        "Check the address and version. If they are correct, find out who published the release.",
+        "The origin registry does not have this provider version, so it cannot confirm the locked hashes.",
+        "Check the provider's address and version for typos. If they are correct, find out who published the release.",
     ),
     ProblemCode.PLATFORM_MISSING: ProblemDescription(
         "platform not in the release",
-        "The origin registry has no package for a platform. Either you requested the platform, or the registry lists "
-        "it for this release.",
-        "Omit the platform, or choose a version that supports it.",
+        "The origin registry has no package for a platform that you requested, or that the release claims to support.",
+        "Choose a provider version that supports the platform, or use `--platform` to check only other platforms.",
     ),
     ProblemCode.INTERNATIONAL_HOST: ProblemDescription(
         "non-ASCII hostname",
         "The registry hostname contains non-ASCII characters, which can imitate familiar letters.",
-        "Check that this is the host you intended.",
+        "Check that the hostname in the provider address is the registry that you intended, not a look-alike.",
         severity=Severity.NOTE,
     ),
     ProblemCode.INTERNATIONAL_NAME: ProblemDescription(
         "non-ASCII provider name",
         "The provider's namespace or type contains non-ASCII characters, which can imitate familiar letters.",
-        "Check that this is the provider you intended.",
+        "Check that the address names the provider that you intended, not a look-alike.",
         severity=Severity.NOTE,
     ),
     ProblemCode.H1_MISSING: ProblemDescription(
@@ -238,27 +248,29 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.INSTALL_FAILS: ProblemDescription(
         "provider unusable on a platform",
-        "With this lock file and source, `init` or the commands after it would fail on a requested platform. JSON"
-        " reports show this under `coverage`.",
-        "Check that the source serves the expected package, then add any missing hashes with `lockwarden lock`.",
+        "With this lock file, `init` or later commands would fail on one of the checked platforms. JSON reports "
+        "show this under `coverage`.",
+        "Check that the registry or mirror serves the expected package for the platform, then add any missing "
+        "hashes with `lockwarden lock`.",
         severity=Severity.WARNING,
-        severity_note="An error on a platform that you requested or that the policy requires.",
+        severity_note="This warning becomes an error if you requested the platform with `--platform`, or if the "
+        "policy requires the platform.",
     ),
     ProblemCode.ACCEPTS_ANY_PACKAGE: ProblemDescription(
         "no protection",
-        "The entry has no h1 or zh hash, so Terraform and OpenTofu accept any package.",
-        "Run `lockwarden lock` to add hashes, or remove the entry if the provider is unused.",
+        "The lock file has no h1 or zh hash for the provider, so Terraform and OpenTofu accept any package.",
+        "Run `lockwarden lock` to add hashes, or remove the provider from the lock file if it is unused.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ENTRY_READ_AS_OPENTOFUS: ProblemDescription(
         "entry migrated by OpenTofu",
         "A `hashicorp` provider is locked only under registry.terraform.io. OpenTofu copies the entry to "
         "registry.opentofu.org without its hashes, so `tofu init` will accept any package for that version.",
-        "Run `lockwarden lock` to add the hashes. Then run `tofu init` to remove the unused entry.",
+        "Run `lockwarden lock` to add the hashes from registry.opentofu.org. Then run `tofu init` to remove the "
+        "unused registry.terraform.io entry.",
         severity=Severity.ERROR,
-        severity_note="A warning on the existing entry, because `init "
-        "-lockfile=readonly` fails when the set of providers "
-        "changes.",
+        severity_note="The old registry.terraform.io entry gets a warning instead, because it makes "
+        "`tofu init -lockfile=readonly` fail.",
     ),
     ProblemCode.REFUSES_EVERY_ARCHIVE: ProblemDescription(
         "no package can match",
@@ -269,24 +281,26 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.AUDIT_OUT_OF_TIME: ProblemDescription(
         "audit timed out",
         "The audit of this release reached its time limit before all checks finished.",
-        "Increase `--timeout`, or find out why the source is slow.",
+        "Increase `--timeout`, or find out why the registry or mirror is slow.",
     ),
     ProblemCode.EVIDENCE_UNSIGNED: ProblemDescription(
         "untrusted evidence bundle",
-        "The bundle is not signed by an allowed signer. Lockwarden therefore trusts only the checksums in it that are "
-        "signed by a key pinned in the policy.",
-        "Have the bundle signed and pass `--evidence-signers`, or pin the providers' keys in the policy.",
+        "The evidence bundle passed to `--evidence` is not signed by a trusted key. Lockwarden accepts checksums "
+        "from it only if they are signed by a provider key that the policy pins.",
+        "Create a signed bundle with `lockwarden bundle --sign-key`, and list that key in the "
+        "`--evidence-signers` file. Alternatively, pin the providers' signing keys in the policy.",
     ),
     ProblemCode.NOT_IN_EVIDENCE: ProblemDescription(
         "not in the evidence bundle",
-        "The check needs a server response that is not in the bundle. The response was never recorded, or was omitted "
-        "because it contained sensitive data.",
-        "Run `lockwarden bundle` again with the same options as the check.",
+        "The check needs a server response that is not in the bundle passed to `--evidence`. The response was "
+        "never recorded, or was omitted because it contained sensitive data.",
+        "Recreate the evidence bundle by running `lockwarden bundle` with the same options as `lockwarden check`.",
     ),
     ProblemCode.NO_SOURCE: ProblemDescription(
-        "no source",
+        "no matching installation method",
         "No installation method in the CLI configuration matches the provider, so it was not checked.",
-        "Run `lockwarden config ADDRESS` to see the methods, or pass `--source direct`.",
+        "Pass `--source direct` to check the origin registry, or run `lockwarden config` to list the configured "
+        "installation methods.",
     ),
     ProblemCode.DEV_OVERRIDE: ProblemDescription(
         "development override",

@@ -120,7 +120,7 @@ def test_a_swapped_hash_fails_the_first_case_with_the_whole_reasoning() -> None:
     assert (failure.get("message") or "").endswith("(and 1 more)")
     lines = (failure.text or "").splitlines()
     assert lines[0].startswith("error: hashes swapped: ")
-    (told,) = [line for line in lines if line.startswith("error: unexplained hash: ")]
+    (told,) = [line for line in lines if line.startswith("error: hash not confirmed by any source: ")]
     assert STRANGE.text in told
     assert told.endswith("(line 6)")
     assert any(line.startswith("  → remove this hash") for line in lines)

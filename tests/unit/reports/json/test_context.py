@@ -88,7 +88,7 @@ def test_each_file_has_its_own_answer() -> None:
 
 def test_a_verdict_is_the_loudest_where_nothing_else_is() -> None:
     report = of(review_of([locked(zh("made up"))], audit(origin())))
-    assert (report["loudest"]["code"], report["loudest"]["name"]) == ("disowned", "disowned hash")
+    assert (report["loudest"]["code"], report["loudest"]["name"]) == ("disowned", "hash not in the signed checksums")
     assert report["loudest"]["message"].startswith(zh("made up").text)
 
 

@@ -197,7 +197,7 @@ def test_the_exit_code_is_explained() -> None:
     lines = section(swapped(), "Exit code")
     assert lines[0] == "1 for this provider: failed: the lock file has findings"
     assert lines[1].startswith("  ✗ hashes swapped: ")
-    assert lines[2].startswith("  ✗ unexplained hash: ")
+    assert lines[2].startswith("  ✗ hash not confirmed by any source: ")
     assert lines[-1] == "1 for the lock file: failed: the lock file has findings"
     assert section(well(), "Exit code") == [
         "0 for this provider: passed",
