@@ -78,7 +78,7 @@ def _deduplicate_path(path: str, files: dict[str, PackageFile]) -> str:
     candidate, number = path, 1
     while candidate in files:
         number += 1
-        candidate = f"{path} (member {number} of this name)"
+        candidate = f"{path} (duplicate name, entry {number})"
     return candidate
 
 
@@ -108,7 +108,9 @@ def inspect_package_path(path: Path, name: str) -> InspectedPackage:
     """
     with OpenFile(path, follow=True) as file:
         if not file.regular:
-            raise ArchiveError("not a regular file", code=ArchiveFault.NOT_A_FILE)
+            raise ArchiveError(
+                "expected a zip archive, but the path is not a regular file", code=ArchiveFault.NOT_A_FILE
+            )
         copied = file.copy(Path(tempfile.gettempdir()), None, lambda: False)
     with copied:
         return inspect_package_tree(copied.file, zh_of_digest(copied.digest), name)

@@ -36,8 +36,11 @@ def build_comparison_report(files: Sequence[ComparedFile], exit_code: ExitCode) 
 
 
 def _build_section(file: ComparedFile) -> Section:
-    status = _COMPARISON_LABELS[file.exit_code] if file.comparisons else "no providers from the compared registries"
-    skipped = (Item(f"· skipped {address}: it belongs to another registry") for address in file.skipped)
+    status = _COMPARISON_LABELS[file.exit_code] if file.comparisons else "no locked provider comes from either registry"
+    skipped = (
+        Item(f"· skipped {address}: the provider comes from neither of the compared registries")
+        for address in file.skipped
+    )
     return Section(f"{file.path}: {status}", (*map(_build_item, file.comparisons), *skipped))
 
 
@@ -66,9 +69,9 @@ def _format_availability(release: RegistryRelease) -> str:
 def _format_platform_comparison(compared: RegistryComparison) -> str:
     first, second = compared.first.platforms or frozenset(), compared.second.platforms or frozenset()
     if compared.platforms is Likeness.SAME:
-        return f"✓ the same {format_count(len(first), 'platform')}"
+        return f"✓ both registries list the same {format_count(len(first), 'platform')}"
     if compared.platforms is Likeness.UNKNOWN:
-        return "? a registry does not list its platforms"
+        return "? cannot compare platforms: at least one registry does not list them"
     differences = (
         f"only {host} has {_format_platform_list(extra)}"
         for host, extra in ((compared.first.host, first - second), (compared.second.host, second - first))
@@ -81,7 +84,9 @@ def _format_signer_comparison(compared: RegistryComparison) -> str:
     first, second = (", ".join(sorted(registry.signers)) or "none" for registry in (compared.first, compared.second))
     if compared.signers is Likeness.SAME:
         return (
-            f"✓ the same signers: {first}" if compared.first.signers else "· no accepted signature at either registry"
+            f"✓ the same signers at both registries: {first}"
+            if compared.first.signers
+            else "· no accepted signature at either registry"
         )
     return f"✗ different signers: {first} at {compared.first.host}, {second} at {compared.second.host}"
 

@@ -133,7 +133,7 @@ class _RereleaseFinder:
             ),
             signers_now=collect_origin_signers(audit),
             downloads=downloads,
-            no_diff_reason="the old package is recorded in a backfill journal but is not cached",
+            no_diff_reason="the old package is not in the cache; only the `backfill` journal has a record of it",
         )
 
     async def _add_diff(
@@ -142,14 +142,14 @@ class _RereleaseFinder:
         provider, old = candidate.provider, cached.zh
         before = await self._inspect(old)
         if not isinstance(before, InspectedArchive):
-            reason = before or "only the old package's metadata is still cached"
+            reason = before or "the old package's files are no longer in the cache"
             return replace(rerelease, no_diff_reason=reason)
         current = get_current_packages(provider)
         inspected = {zh: await self._inspect(zh) for zh in select_nearest_by_size(cached.size, current)}
         trees = {zh: package for zh, package in inspected.items() if isinstance(package, InspectedArchive)}
         new = find_most_similar(before.tree, ((zh, package.tree) for zh, package in trees.items()))
         if new is None:
-            return replace(rerelease, no_diff_reason="no current package is cached for comparison")
+            return replace(rerelease, no_diff_reason="the cache has no readable copy of the current package")
         after = trees[new]
         return replace(
             rerelease,

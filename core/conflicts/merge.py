@@ -39,7 +39,8 @@ class VersionPreference(StrEnum):
 VersionChoice = VersionPreference | Version | str
 """A preference, a version or a side name."""
 _TAKE_HINT: Final = (
-    "pass `--take` one of higher, lower, ours, theirs or a version. Prefix it with `ADDRESS=` to select one provider"
+    "set `--take` to higher, lower, ours, theirs or a version number. For a single provider, add its "
+    "address, as in `--take hashicorp/aws=ours`"
 )
 
 
@@ -159,20 +160,22 @@ def select_version(
     address = next(candidate.entry.address for candidate in candidates)
     choice, is_explicit = choices.get_choice(address)
     if isinstance(choice, Version) and choice in versions:
-        return choice, "the selected version"
+        return choice, "the version you selected"
     if isinstance(choice, str) and not isinstance(choice, VersionPreference) and choice in by_side:
         return by_side[choice], f"selected from {choice}"
     if is_explicit and not isinstance(choice, VersionPreference):
         locked = ", ".join(f"{version} ({side})" for side, version in by_side.items())
         raise InputError(
-            f"cannot select “{choice}” for {address}: it is not one of the conflicting versions or a side that has"
-            " this provider",
+            f"cannot select “{choice}” for {address}: expected a conflicting version, or a side of the "
+            "merge that locks this provider",
             hint=f"choose one of: {locked}",
         )
     if len(versions) == 1:
-        return versions[0], "the only version" if len(by_side) > 1 else f"only in {next(iter(by_side))}"
+        return versions[0], "the only version in the conflict" if len(
+            by_side
+        ) > 1 else f"locked only in {next(iter(by_side))}"
     if choice is VersionPreference.LOWER:
-        return versions[0], "the lower version, as selected"
+        return versions[0], "the lower version, as you requested"
     if choice is not VersionPreference.HIGHER:
         versions = list(filter(allows, versions)) or versions
         if len(versions) == 1:

@@ -30,8 +30,10 @@ def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
         if result.providers
         else "no providers in conflict"
     )
-    yield f"  {summary}, {len(result.unchanged)} identical"
-    yield from (f"  {address}: removed on one side since the merge base" for address in result.removed)
+    yield f"  {summary}, {len(result.unchanged)} unaffected"
+    yield from (
+        f"  {address}: left out because one side of the merge removed this provider" for address in result.removed
+    )
     for provider in result.providers:
         yield ""
         yield from render_resolved_provider(provider)
@@ -85,7 +87,10 @@ def format_row_verdicts(rows: Iterable[HashRow]) -> str:
 
 def format_selected_version(provider: ResolvedProvider) -> str:
     if provider.may_be_replaced:
-        return f"✗ {provider.version} may have been replaced. Review the rejected hashes and resolve it in an editor"
+        return (
+            f"✗ the packages of {provider.version} may have been replaced since they were locked. Review the "
+            "omitted hashes, then resolve the conflict in an editor"
+        )
     if provider.entry is None and provider.has_withheld_hashes:
         return f"✗ {provider.version}, {provider.reason}: no hash can be accepted automatically"
     if provider.entry is None:
@@ -104,7 +109,7 @@ def render_omitted_hashes(provider: ResolvedProvider) -> Iterator[str]:
         yield f"omitted: {format_hash_row(omitted.row)}, from {' and '.join(omitted.sides)}"
         yield from (f"  {line}" for line in format_reasons(omitted.row.reasons))
     if other_version_count:
-        yield f"omitted: {format_count(other_version_count, 'hash', 'hashes')} for another version"
+        yield f"omitted: {format_count(other_version_count, 'hash', 'hashes')} for a version that was not selected"
 
 
 def format_diff_line(line: DiffLine) -> str:
