@@ -54,7 +54,7 @@ from lockwarden.tui.write_controller import LockFileWriter
 if TYPE_CHECKING:
     from lockwarden.tui.conflicts.controller import ConflictController
     from lockwarden.tui.launchers import Launcher
-    from lockwarden.tui.modules.controller import ModulesController, SourceAnswered
+    from lockwarden.tui.modules.controller import ModulesController, SourceQueried
     from lockwarden.tui.policy_controller import PolicyController
 
 _UNWRAPPED_WIDTH: Final = 10_000
@@ -192,7 +192,7 @@ class LockwardenApp(App[int]):
     def on_events_arrived(self) -> None:
         self.audits.schedule_flush()
 
-    def on_source_answered(self, message: SourceAnswered) -> None:
+    def on_source_queried(self, message: SourceQueried) -> None:
         self.modules_controller.update_progress(message)
 
     def on_mount(self) -> None:

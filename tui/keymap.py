@@ -92,7 +92,9 @@ def validate_keymap(raw_keymap: Mapping[str, str]) -> dict[str, str]:
     for name in keymap:
         for key in _iter_keys(name, keymap):
             if others := sorted(other for other in _find_bindings_with_key(key, name, keymap) if other != name):
-                raise KeymapError(name, f"{key} is already bound to {others[0]}; assign a different key to one of them")
+                raise KeymapError(
+                    name, f"{key} is already bound to {others[0]}; assign a different key to one of the two actions"
+                )
     return keymap
 
 

@@ -20,7 +20,7 @@ from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.session import apply_context
 
-NO_PROGRAMS = "external programs are not available in this session"
+NO_PROGRAMS = "this session cannot open an editor or a browser"
 
 
 class Launcher:
@@ -96,7 +96,7 @@ class Launcher:
             data = await asyncio.to_thread(export_review, result, path)
             await asyncio.to_thread(self._app.setup.store.save_new, Path.cwd() / path, data)
         except FileChangedError:
-            exists_error = LockwardenError(f"{path} already exists", hint="choose another name")
+            exists_error = LockwardenError(f"{path} already exists", hint="choose another file name")
             self._host.push_screen(build_error_dialog("Nothing was written", exists_error))
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Nothing was written", error))

@@ -178,6 +178,6 @@ def _build_diff_notes(resolved: ResolvedFile) -> list[str]:
         omitted.row for provider in resolution.providers for omitted in provider.omitted if not omitted.other_version
     ]
     if omitted_rows:
-        notes.append(f"Hashes omitted because they were not confirmed: {format_row_verdicts(omitted_rows)}")
+        notes.append(f"Hashes left out of the resolved lock file: {format_row_verdicts(omitted_rows)}")
     notes += [f"{provider.address}: " + note for provider in resolution.providers for note in provider.notes]
     return notes

@@ -41,13 +41,18 @@ def render_conflict_row(provider: ResolvedProvider, width: int) -> Content:
     short = f"{provider.address.namespace}/{provider.address.type}"
     name = render_plain(shorten_start(short, max(_MIN_NAME_WIDTH, width - version.cell_length - 4)), "bold")
     if provider.entry is None:
-        text = "no acceptable hashes" if provider.has_withheld_hashes else "no confirmed hashes"
+        text = _describe_unresolved(provider)
     else:
         text = format_count(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
     omitted_count = sum(not omitted.other_version for omitted in provider.omitted)
     suffix = f", {omitted_count} omitted" if omitted_count else ""
     second_line = Content.styled(shorten(f"{text}{suffix}", max(_MIN_NAME_WIDTH, width - 2)), QUIET)
     return join_spaced(render_glyph(indicator) + Content(" ") + name, version) + Content("\n  ") + second_line
+
+
+def _describe_unresolved(*providers: ResolvedProvider) -> str:
+    refused = any(provider.has_withheld_hashes or provider.may_be_replaced for provider in providers)
+    return "no acceptable hashes" if refused else "no confirmed hashes"
 
 
 def render_conflict_summary(state: ConflictState, width: int) -> Content:
@@ -63,12 +68,14 @@ def render_conflict_summary(state: ConflictState, width: int) -> Content:
             f"{provider.address.namespace}/{provider.address.type}" for provider in resolved.resolution.unresolved
         )
         rows += render_message(
-            TONES[Tone.AGAINST], f"cannot write the lock file: no confirmed hashes for {names}", width
+            TONES[Tone.AGAINST],
+            f"cannot write the lock file: {_describe_unresolved(*resolved.resolution.unresolved)} for {names}",
+            width,
         )
     elif resolved is not None:
         key_hint = expand_keys("press ⟨write resolved⟩ to preview and write")
-        identical = len(resolved.resolution.unchanged)
-        text = f"{format_count(len(state.providers), 'provider')} in conflict, {identical} identical; {key_hint}"
+        unaffected = len(resolved.resolution.unchanged)
+        text = f"{format_count(len(state.providers), 'provider')} in conflict, {unaffected} unaffected; {key_hint}"
         rows += render_message(TONES[Tone.FOR], text, width)
     return join_lines(*rows)
 
@@ -85,7 +92,7 @@ def render_conflict_detail(provider: ResolvedProvider, width: int) -> Iterator[C
     indicator = TONES[Tone.AGAINST if provider.entry is None else Tone.FOR]
     yield from render_field("Selected", render_plain(f"{provider.version}, {provider.reason}", indicator.style), width)
     if len(list_candidate_versions(provider)) > 1:
-        yield from render_field("", render_plain(expand_keys("press ⟨take⟩ to switch version"), QUIET), width)
+        yield from render_field("", render_plain(expand_keys("press ⟨switch version⟩ to switch version"), QUIET), width)
     for note in provider.notes:
         yield from render_message(TONES[Tone.NOTE], note, width)
     rejected = [omitted for omitted in provider.omitted if not omitted.other_version]
@@ -102,7 +109,7 @@ def render_conflict_detail(provider: ResolvedProvider, width: int) -> Iterator[C
     if other_version_count:
         yield from render_message(
             TONES[Tone.NOTE],
-            f"omitted {format_count(other_version_count, 'hash', 'hashes')} belonging to another version",
+            f"omitted {format_count(other_version_count, 'hash', 'hashes')} for a version that was not selected",
             width,
         )
     if provider.retained:

@@ -110,13 +110,13 @@ class ConflictScreen(BaseScreen):
     def explain_disabled(self, action: str) -> str:
         state, name = self.state, action.partition("(")[0]
         if name in _ACTIONS_REQUIRING_AUDIT and (state.resolved_file is None or state.placeholder is not None):
-            return "the sides of the conflict have not been audited yet"
+            return "the conflicting versions have not been audited yet"
         match name:
             case "take":
                 several = state.provider is not None and len(list_candidate_versions(state.provider)) > 1
-                return "" if several else "all sides lock the same version of this provider"
+                return "" if several else "no version to switch to: the conflict has only one version of this provider"
             case "diff" | "write" if state.resolved_file is not None and state.resolved_file.after is None:
-                return "cannot write the lock file: a provider has no confirmed hashes"
+                return "cannot write the lock file: a provider has no acceptable hashes"
         return ""
 
     @on(ConflictList.ResolvedProviderChosen)

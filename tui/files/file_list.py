@@ -55,7 +55,9 @@ class FileList(LineList[Path]):
         listed = files.listed
         is_filtered = len(listed) < len(files.sessions)
         title = f"Lock files: {len(listed):,} of {len(files.sessions):,}" if is_filtered else "Lock files"
-        subtitle = expand_keys("no matches, ⟨files back⟩ to clear") if files.path_terms and not listed else ""
+        subtitle = (
+            expand_keys("no matches, ⟨files back⟩ to clear the filter") if files.path_terms and not listed else ""
+        )
         retitle(self, Content(title), Content(subtitle))
         self.show_entries(listed, files.current if files.current in listed else None)
 

@@ -144,7 +144,7 @@ class FilesScreen(BaseScreen):
             case "back":
                 is_filtered = self.files.path_terms or self.files.status_filter
                 busy = self.files.progress.running or is_filtered or not self._is_list_focused
-                return "" if busy else "no audit is running; press ⟨files leave⟩ to quit"
+                return "" if busy else "no audit is running; press ⟨files quit⟩ to quit"
             case "objection":
                 summary = self._lines.get_summary(self.files)
                 return "" if summary.worst.is_blocking or summary.changed else "no lock file has findings"
@@ -164,7 +164,7 @@ class FilesScreen(BaseScreen):
             case "drift":
                 session = self.files.session
                 drift = self.files.get_drifts(session) or self.files.get_registry_duplicates(session)
-                return "" if drift else "this lock file has no drift from the other lock files"
+                return "" if drift else "no drift: the other lock files do not lock these providers differently"
             case _:
                 return ""
 

@@ -32,11 +32,11 @@ _SEVERE_STATES: Final = frozenset(
     }
 )
 _INVALID_HINT: Final = (
-    "no policy can make this signature acceptable. Contact the signer through a channel other than this registry"
+    "this signature is invalid, so the policy cannot trust it. Contact the signer directly, not through the registry"
 )
 _UNTRUSTED_HINT: Final = (
-    "registries do not publish keys for this scheme. To trust the signature, get the key or identity "
-    "directly from its owner and add it to your policy"
+    "registries do not publish keys for this type of signature. To trust the signature, get the key or "
+    "identity directly from its owner and add it to your policy"
 )
 _UNVERIFIED_STATES: Final = frozenset(
     {EvidenceState.UNSUPPORTED, EvidenceState.LOG_PROOF_MISSING, EvidenceState.LOG_UNKNOWN}
@@ -76,7 +76,7 @@ def _render_detail_lines(signing: OtherSigning, width: int) -> Iterator[Content]
     source = format_source(signing.source, signing.address)
     release = f"{format_provider_name(signing.address)} {signing.version} at {source}"
     yield from render_message(_get_indicator(signing), f"{release}: {describe_other_signature(signature)}", width)
-    yield from render_field("scheme", str(signature.scheme), width)
+    yield from render_field("signature type", str(signature.scheme), width)
     signer = signature.signer
     if signer.fingerprint:
         key_label = "claimed key" if signature.state is EvidenceState.NO_KNOWN_KEY else "key"
@@ -89,12 +89,14 @@ def _render_detail_lines(signing: OtherSigning, width: int) -> Iterator[Content]
     ):
         if value:
             yield from render_field(label, value, width)
-    yield from render_field("document", f"{signature.document.kind} {signature.document.digest}", width)
+    yield from render_field("signed content", f"{signature.document.kind} {signature.document.digest}", width)
     yield from render_field("location", signature.found_at, width)
     yield from render_field(
-        "time", f"{signature.signed_at:%Y-%m-%d %H:%M} UTC" if signature.signed_at else "not verified", width
+        "signed on",
+        f"{signature.signed_at:%Y-%m-%d %H:%M} UTC" if signature.signed_at else "no verified timestamp",
+        width,
     )
-    yield from render_field("log", signature.log.label, width)
+    yield from render_field("transparency log", signature.log.label, width)
     for name, value in signature.claims:
         yield from render_field("signer's claim", f"{name}: {value}", width)
     yield from render_heading("Trust", width)

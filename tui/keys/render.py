@@ -57,13 +57,13 @@ def render_key_row(use: KeyUse, policy: Policy, width: int) -> Content:
     states = ["not trusted"] if distrusted else ["trusted"] if is_trusted(policy, use) else []
     states += [] if key.state is KeyState.VALID else [key.state.label]
     signature_count = sum(signing.is_issuer and signing.state is not SignatureState.BAD for signing in use.signings)
-    text = ", ".join([*states, f"signed {signature_count}" if signature_count else "no signatures"])
+    text = ", ".join([*states, format_count(signature_count, "signature") if signature_count else "no signatures"])
     return render_key_list_row(indicator, _get_owner(key), key.key_id, text, width)
 
 
 def render_unknown_issuer_row(unknown_issuer: UnknownIssuer, width: int) -> Content:
     return render_key_list_row(
-        _ALARM, "unknown issuer", unknown_issuer.issuers[0][-16:], unknown_issuer.address.short, width
+        _ALARM, "unknown signing key", unknown_issuer.issuers[0][-16:], unknown_issuer.address.short, width
     )
 
 
@@ -130,7 +130,7 @@ def _render_key_lines(use: KeyUse, others: Sequence[KeyUse], policy: Policy, wid
     yield from _render_trust(use, policy, width)
     yield from render_heading("Signatures", width)
     if not use.signings:
-        yield from wrap_hanging(Content(""), render_plain("not published for any audited release", QUIET), width)
+        yield from wrap_hanging(Content(""), render_plain("no audited release lists this key", QUIET), width)
     for signing in use.signings:
         yield from _render_signature(signing, use, width)
     yield from _render_hashes(use, width)
@@ -166,13 +166,13 @@ def _render_trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
         elif trust is False:
             rules = ", ".join(dict.fromkeys(str(key.rule) for key in policy.keys_for(signing.address)))
             if signing.is_issuer:
-                messages[f"signed {name}, but {rules} pins a different key"] = _ALARM
+                messages[f"this key signed {name}, but {rules} pins a different key"] = _ALARM
             else:
                 messages.setdefault(f"not trusted for {name}: {rules} pins a different key", _NEUTRAL)
     for text, indicator in messages.items():
         yield from render_message(indicator, text, width)
     if _ALARM in messages.values():
-        hint = "confirm the key change with the maintainers through a channel other than the registry"
+        hint = "confirm the key change directly with the provider's maintainers, not through the registry"
         yield from wrap_hanging(Content("→ "), render_plain(hint), width)
     if not messages:
         yield from wrap_hanging(
@@ -189,15 +189,17 @@ def _render_signature(signing: SignedByKey, use: KeyUse, width: int) -> Iterator
     document = f"{signing.document} from {format_source(signing.source, signing.address)}"
     if not signing.is_issuer:
         reason = "" if signing.state is SignatureState.UNKNOWN_ISSUER else f": {signing.state.label}"
-        yield from render_message(_NEUTRAL, f"{release}: key is published, but did not sign {document}{reason}", width)
+        yield from render_message(
+            _NEUTRAL, f"{release}: this key is published, but did not sign {document}{reason}", width
+        )
         return
     indicator = _SIGNATURES.get(signing.state, _ALARM)
     state = "good signature" if signing.state is SignatureState.GOOD else signing.state.label
-    reason = f", {signing.detail}" if signing.detail else ""
-    yield from render_message(indicator, f"{release}: {state}{reason}, on {document}", width)
+    reason = f" ({signing.detail})" if signing.detail else ""
+    yield from render_message(indicator, f"{release}: {state} on {document}{reason}", width)
     if signing.state is SignatureState.BAD:
         yield from wrap_hanging(
-            Content("  "), render_plain("the signature names this key but does not match the document"), width
+            Content("  "), render_plain("the signature names this key, but does not match the file's contents"), width
         )
         return
     validity = "key valid at that time" if signing.valid_when_signed else "key not valid at that time"
@@ -216,7 +218,9 @@ def _render_hashes(use: KeyUse, width: int) -> Iterator[Content]:
     """Render the full hashes that the key signed, grouped by release."""
     for signing in use.signings:
         if signing.hashes:
-            yield from render_heading(f"Hashes of {format_provider_name(signing.address)} {signing.version}", width)
+            yield from render_heading(
+                f"Signed hashes of {format_provider_name(signing.address)} {signing.version}", width
+            )
             for hash_ in sorted(signing.hashes):
                 yield from wrap_hanging(Content(""), render_plain(hash_.text), width)
 
@@ -233,7 +237,7 @@ def _render_unknown_issuer_lines(signature: UnknownIssuer, width: int) -> Iterat
     )
     yield from render_message(_ALARM, f"{document} is signed by a key that the registry does not publish", width)
     for issuer in signature.issuers:
-        yield from render_field("claimed issuer", format_fingerprint(issuer), width)
+        yield from render_field("claimed signer", format_fingerprint(issuer), width)
     for offered in signature.offered or ("none",):
         yield from render_field("published key", format_fingerprint(offered) if signature.offered else offered, width)
     hint = "the signature cannot be verified without its key. Ask the provider's maintainers to publish the key"
@@ -243,10 +247,14 @@ def _render_unknown_issuer_lines(signature: UnknownIssuer, width: int) -> Iterat
 def render_keyless_detail(keyless: KeylessRelease, width: int) -> Content:
     if keyless.outcome is not Outcome.ANSWERED:
         hint = join_hints(("could not determine whether this release is signed", keyless.hint))
-        rows = [*render_message(OUTCOMES[keyless.outcome], f"Key unknown for {keyless.name}: {keyless.reason}", width)]
+        rows = [
+            *render_message(
+                OUTCOMES[keyless.outcome], f"Cannot get the signing key for {keyless.name}: {keyless.reason}", width
+            )
+        ]
         return join_lines(*rows, *wrap_hanging(Content("→ "), render_plain(render_hint_text(hint), QUIET), width))
     hint = "no verified signature covers these hashes. Ask the provider's maintainers to publish their key"
-    rows = [*render_message(_UNSIGNED, f"No key for {keyless.name}: {keyless.reason}", width)]
+    rows = [*render_message(_UNSIGNED, f"No signing key for {keyless.name}: {keyless.reason}", width)]
     return join_lines(*rows, *wrap_hanging(Content("→ "), render_plain(hint, QUIET), width))
 
 

@@ -154,7 +154,7 @@ class SigningKeysScreen(BaseScreen):
             case KeyUse():
                 return "Key", lambda width: render_key_detail(item, others, policy, width)
             case UnknownIssuer():
-                return "Signature without a key", lambda width: render_unknown_issuer_detail(item, width)
+                return "Signature by an unpublished key", lambda width: render_unknown_issuer_detail(item, width)
             case OtherSigning():
                 return f"Signature: {item.signature.scheme}", lambda width: render_signature_detail(item, width)
             case KeylessRelease():
@@ -200,7 +200,10 @@ class SigningKeysScreen(BaseScreen):
                     f"The ASCII-armored key from the registry will be saved to {path}.",
                     "an existing file will not be overwritten",
                 ),
-                (format_fingerprint(use.key.fingerprint), "the key's user IDs have not been verified"),
+                (
+                    format_fingerprint(use.key.fingerprint),
+                    "the names and email addresses in the key have not been verified",
+                ),
             ),
             safe="Cancel",
             risky="Save",
@@ -283,5 +286,5 @@ def _render_empty_state(session: Session) -> Content:
         return Content("No keys found yet. The audit is still running.")
     return join_lines(
         render_plain("No keys found. Only origin registries publish GPG keys."),
-        render_plain(expand_keys("→ go back and press ⟨sources⟩ to choose sources"), "$text-muted"),
+        render_plain(expand_keys("→ go back, press ⟨sources⟩ and make sure that `direct` is a source"), "$text-muted"),
     )

@@ -27,7 +27,7 @@ _FIXED_COLUMNS_WIDTH: Final = 44
 _INTRODUCTION: Final = (
     "Enter the mirror's URL or directory, and press enter.",
     "Review how its packages compare with the origin registry.",
-    "Approve them. You see a preview before anything is written.",
+    "Approve the packages. You see a preview before anything is written.",
 )
 
 
@@ -67,7 +67,7 @@ def render_rows(packages: Sequence[MirrorPackage], selected: frozenset[int], wid
         name = shorten_start(format_release(package), name_width)
         style = QUIET if package.status is MirrorStatus.MISSING else ""
         missing = {hash_.scheme for hash_ in package.required_hashes - package.provider.entry.hash_set}
-        addition = f"adds {missing.pop() if len(missing) == 1 else len(missing)}" if index in selected else ""
+        addition = f"adds {'+'.join(sorted(missing)) or 'none'}" if index in selected else ""
         state = "approved" if package.approved else "locked" if package.locked else addition
         yield Content.assemble(
             "[x] " if index in selected else "[ ] " if is_selectable(package) else "    ",
@@ -92,15 +92,18 @@ def render_detail(package: MirrorPackage, width: int) -> Iterator[Content]:
 def _suggest_action(package: MirrorPackage) -> str:
     if package.status.needs_reason and not package.approved:
         diff = "⟨mirror diff⟩ to compare the files, " if package.at_origin else ""
-        return expand_keys(f"press {diff}⟨select package⟩ to select it (needs a reason)")
+        return expand_keys(f"press {diff}⟨select package⟩ to select (approval needs a reason)")
     if package.status is MirrorStatus.MISSING:
-        return "`init` cannot install these from the mirror; add them to it if you need them"
+        return "`init` cannot install these packages from the mirror; upload any you need"
     return package.hint
 
 
 def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[MirrorPackage]) -> str:
     if not any(map(is_selectable, packages)):
-        return expand_keys("nothing can be approved; press ⟨edit mirror⟩ to change the URL or try again")
+        return expand_keys(
+            "nothing to approve: every package is missing, rejected or unchecked. Press ⟨edit mirror⟩ to edit "
+            "the URL, then enter to compare again"
+        )
     if not selected:
         return expand_keys("press ⟨select package⟩ to select the packages to approve")
     counts = Counter(package.status for package in selected)

@@ -201,11 +201,13 @@ class MirrorScreen(BaseScreen):
         if action not in {"approve", "select", "select_repackaged", "diff", "save_source"}:
             return ""
         if (package := self._highlighted) is None:
-            return "compare a mirror first"
+            return "type the mirror's URL and press enter first"
         reasons = {
-            "approve": "" if self._selected else "select at least one package",
+            "approve": "" if self._selected else "select at least one package (press ⟨select package⟩)",
             "select": "" if render.is_selectable(package) else f"{package.status} packages cannot be approved",
-            "select_repackaged": "" if self._find_indexes(MirrorStatus.REPACKAGED) else "no package is repackaged",
+            "select_repackaged": ""
+            if self._find_indexes(MirrorStatus.REPACKAGED)
+            else "there are no repackaged packages to select",
             "diff": "" if package.at_origin else "select a package that differs from the origin first",
         }
         return reasons.get(action, "")
@@ -228,13 +230,16 @@ class MirrorScreen(BaseScreen):
 
     def action_diff(self) -> None:
         if self._mirror is not None and self._highlighted is not None:
-            self._start(partial(self._diff, self._mirror, self._highlighted), "downloading both packages")
+            self._start(
+                partial(self._diff, self._mirror, self._highlighted),
+                "downloading the package from the mirror and the origin registry",
+            )
 
     async def _diff(self, mirror: SourceSpec, package: MirrorPackage) -> None:
         diff = await self._access.diff(self._review, mirror, package, self._record_event)
         title = f"{render.format_release(package)} ({render.format_platforms(package)})"
         if not diff.files:
-            self.show_message("no file differs in name, content or permissions")
+            self.show_message("both packages have the same file names, contents and permissions")
             return
         hosts = replace(diff, before=package.provider.address.hostname.display, after=mirror.location)
         notes = summarize_package_diff(hosts, before="- origin", after="+ mirror")

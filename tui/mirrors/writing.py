@@ -108,17 +108,23 @@ def _list_consequences(
     review: Review, packages: Sequence[MirrorPackage], selected: Sequence[MirrorPackage], *, save_source: bool
 ) -> Iterator[str]:
     added = sum(len(change.add) for change in review.changes.values())
-    yield f"· Adds {format_count(added, 'hash', 'hashes')}" if added else "· Their hashes are already locked"
+    yield (
+        f"· Adds {format_count(added, 'hash', 'hashes')} to the lock file"
+        if added
+        else "· The hashes of these packages are already in the lock file"
+    )
     recorded = sum(package.status.needs_reason and not package.approved for package in selected)
     if recorded:
-        yield f"· Records your reason for {format_count(recorded, 'package')} that the origin does not confirm"
+        yield (
+            f"· Records your reason for {format_count(recorded, 'package')} that the origin registry does not confirm"
+        )
     if save_source:
         yield "· Saves the mirror in the policy, so that `check` compares it with the origin"
     mismatching = {MirrorStatus.DIFFERENT, MirrorStatus.REPACKAGED, MirrorStatus.REJECTED}
     if left := sum(
         package.status in mismatching and not package.approved and package not in selected for package in packages
     ):
-        yield f"▲ Leaves {format_count(left, 'mismatch', 'mismatches')} unapproved, which can fail `check` and `init`"
+        yield f"▲ Leaves {format_count(left, 'mismatch', 'mismatches')} unapproved, so `check` and `init` may fail"
     gaps = [
         review.platforms.intersection(package.platforms)
         for package in packages
@@ -132,9 +138,9 @@ def _list_consequences(
         for requirement in review.context.policy.requirements_for(package.provider.address)
     )
     if recorded and (needs_signature or review.context.editable_approvals.serial):
-        yield "▲ Sign the approvals afterwards with the `approve-sign` command"
+        yield "▲ Run `lockwarden approve-sign` afterwards to sign the approvals"
     if recorded or (save_source and review.context.has_base):
-        yield "▲ Checks against a base revision ignore these edits until they are merged"
+        yield "▲ `check --base` ignores new approvals and policy rules until they are merged"
 
 
 def _save(edits: Sequence[_Edit]) -> None:
@@ -143,4 +149,4 @@ def _save(edits: Sequence[_Edit]) -> None:
             edit.save(edit.after)
         except LockwardenError as error:
             written = ", ".join(earlier.path.name for earlier in edits[:index]) or "nothing"
-            raise LockwardenError(f"{error.message} (wrote {written})", hint=error.hint) from error
+            raise LockwardenError(f"{error.message} (written before this error: {written})", hint=error.hint) from error

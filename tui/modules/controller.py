@@ -30,7 +30,7 @@ from lockwarden.tui.state.ports import ModuleAccess
 _GROUP = "modules"
 
 
-class SourceAnswered(Message):
+class SourceQueried(Message):
     """Another module source has responded."""
 
     def __init__(self, run: object, completed: int, total: int) -> None:
@@ -39,7 +39,7 @@ class SourceAnswered(Message):
 
     def can_replace(self, message: Message) -> bool:
         """Coalesce messages, since only the latest count matters."""
-        return isinstance(message, SourceAnswered)
+        return isinstance(message, SourceQueried)
 
 
 class ModulesController:
@@ -119,7 +119,7 @@ class ModulesController:
         self._app.modules = transitions.with_query_progress(self._state, 0, 0)
 
         def report_progress(completed: int, total: int) -> None:
-            self._host.post_message(SourceAnswered(run, completed, total))
+            self._host.post_message(SourceQueried(run, completed, total))
 
         try:
             resolved = await self._files.resolve(listing, report_progress)
@@ -132,7 +132,7 @@ class ModulesController:
             if run is self._run:
                 self._app.modules = transitions.clear_query_progress(self._state)
 
-    def update_progress(self, message: SourceAnswered) -> None:
+    def update_progress(self, message: SourceQueried) -> None:
         if message.run is self._run and self._state.query_progress is not None:
             self._app.modules = transitions.with_query_progress(self._state, message.completed, message.total)
 
@@ -150,7 +150,9 @@ class ModulesController:
         if listing is None:
             return
         self._track_progress()
-        self._app.show_message(expand_keys("downloading both packages; press ⟨modules back⟩ to cancel"))
+        self._app.show_message(
+            expand_keys("downloading the accepted and current revisions; press ⟨modules back⟩ to cancel")
+        )
         self._app.modules = transitions.with_fetching(self._state, fetching=True)
         try:
             diff = (await self._files.diff(listing, listed)).diff
@@ -266,13 +268,13 @@ def _build_acceptance_notes(
     replaced = sum(module is not None for module in locked_entries)
     headline = f"Accepts {format_count(len(acceptance.entries), 'module source')}"
     base_notes = (
-        (f"The module lock file at {state.base} applies until this change is merged there",) if state.base else ()
+        (f"Checks against {state.base} use its module lock file until this change is merged",) if state.base else ()
     )
     return (
-        f"{headline}{', replacing earlier entries' if replaced else ''}",
+        f"{headline}{', replacing earlier entries in the module lock file' if replaced else ''}",
         *moved,
         *changed,
         *((expand_keys("To see the changed files, go back and press ⟨module diff⟩"),) if moved else ()),
-        "Any installed files are recorded as they are. They have not been compared with the upstream source",
+        "Installed module files, if any, are recorded without being compared with the upstream source",
         *base_notes,
     )

@@ -27,8 +27,10 @@ from lockwarden.tui.render.styles import TONES, WAITING, ColorRole, Indicator, r
 from lockwarden.tui.render.text import join_lines, join_spaced, render_plain, shorten, shorten_start
 from lockwarden.tui.state.modules import ModulesState
 
-_RELOAD_HINT: Final = "press ⟨ask modules⟩ to reload"
-_PARTIAL_RELOAD_HINT: Final = "the other module calls are still listed; press ⟨ask modules⟩ to reload"
+_RELOAD_HINT: Final = "fix the error above, then press ⟨query modules⟩ to reload"
+_PARTIAL_RELOAD_HINT: Final = (
+    "the list of modules may be incomplete; fix the error above, then press ⟨query modules⟩ to reload"
+)
 _PINNING_COLORS: Final = {
     Pinning.IMMUTABLE: ColorRole.SUCCESS,
     Pinning.NAMED: ColorRole.WARNING,
@@ -100,7 +102,7 @@ def render_modules_summary(state: ModulesState, width: int) -> Content:
     parts = [Content.styled(format_count(len(listing.calls), "module call"), "bold")]
     if state.query_progress is not None:
         done, total = state.query_progress
-        parts.append(Content.assemble(render_glyph(WAITING), f" queried {done} of {total}"))
+        parts.append(Content.assemble(render_glyph(WAITING), f" queried {done} of {format_count(total, 'source')}"))
     if state.fetching:
         parts.append(Content.assemble(render_glyph(WAITING), " downloading packages"))
     if failing_count := sum(
@@ -108,7 +110,9 @@ def render_modules_summary(state: ModulesState, width: int) -> Content:
     ):
         parts.append(Content.styled(f"✗ {format_count(failing_count, 'finding')}", TONES[Tone.AGAINST].style))
     if listing.problems:
-        parts.append(Content.styled(f"✗ {len(listing.problems)} unreadable", TONES[Tone.AGAINST].style))
+        parts.append(
+            Content.styled(f"✗ {format_count(len(listing.problems), 'read error')}", TONES[Tone.AGAINST].style)
+        )
     parts += [
         Content.styled(
             f"{PINNING_INDICATORS[pinning].glyph} {counts[pinning]} {pinning.label}", PINNING_INDICATORS[pinning].style
@@ -131,7 +135,7 @@ def render_read_error(problem: ReadingProblem, width: int, *, alone: bool) -> It
 def render_call_detail(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:
     call, classification = listed.call, listed.classification
     indicator = PINNING_INDICATORS[classification.pinning]
-    yield from render_field("Call", render_plain(f"{format_call_name(listed)}  {call.path}:{call.line}"), width)
+    yield from render_field("Module call", render_plain(f"{format_call_name(listed)}  {call.path}:{call.line}"), width)
     if call.source:
         yield from render_field("Source", redact_source(call.source), width)
     if call.version:
@@ -175,7 +179,7 @@ def _render_acceptance(listed: ListedCall, state: ModulesState, width: int) -> I
     base = f" at {lock.base_revision}" if lock is not None and lock.base_revision else ""
     entry = None if listed.lock_comparison is None else listed.lock_comparison.entry
     if entry is not None:
-        yield from render_field("Accepted", entry.revision or "revision was unknown", width)
+        yield from render_field("Accepted", entry.revision or "yes, but no revision was recorded", width)
         for line in _describe_lock_entry(entry, base):
             yield from render_field("", render_plain(line, QUIET), width)
     else:
@@ -187,7 +191,7 @@ def _render_acceptance(listed: ListedCall, state: ModulesState, width: int) -> I
 def _describe_lock_entry(entry: LockedModule, base: str) -> Iterator[str]:
     if entry.files:
         yield f"{entry.h1} of {format_count(len(entry.files), 'file')}"
-    yield f"by {entry.by} on {entry.at:%Y-%m-%d}{f', in the module lock{base}' if base else ''}"
+    yield f"by {entry.by} on {entry.at:%Y-%m-%d}{f', in the module lock file{base}' if base else ''}"
 
 
 def _render_resolution(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:
@@ -198,14 +202,14 @@ def _render_resolution(listed: ListedCall, state: ModulesState, width: int) -> I
                 yield from render_field("", render_plain(f"package {resolution.package}", QUIET), width)
             yield from render_field("", render_plain(render_hint_text(resolution.description), QUIET), width)
             if resolution.pinned:
-                yield from render_field("Pinned", redact_source(resolution.pinned), width)
+                yield from render_field("Source if pinned", redact_source(resolution.pinned), width)
         case Unresolved():
             yield from render_field("Resolves to", "unknown", width)
         case None:
             status = (
                 "querying…"
                 if state.query_progress is not None
-                else expand_keys("not queried yet (press ⟨ask modules⟩)")
+                else expand_keys("not queried yet (press ⟨query modules⟩)")
             )
             yield from render_field("Resolves to", status, width)
 

@@ -132,7 +132,7 @@ class ModulesScreen(BaseScreen):
             self.query_one("#module-summary", ProseView).show(lambda width: render_modules_summary(state, width))
         self.query_one(ModuleList).show(state)
         detail = self.query_one("#module-detail", VerticalScroll)
-        detail.border_title = Content("Read error" if isinstance(state.entry, ReadingProblem) else "Call")
+        detail.border_title = Content("Read error" if isinstance(state.entry, ReadingProblem) else "Module call")
         self.query_one("#module-detail ProseView", ProseView).show(lambda width: _render_detail(state, width))
         if previous is None or previous.selected != state.selected:
             detail.scroll_home(animate=False)
@@ -151,7 +151,7 @@ class ModulesScreen(BaseScreen):
                 return "packages are being downloaded; press ⟨modules back⟩ to cancel"
             case "diff":
                 moved = state.call is not None and get_outdated_entry(state.call) is not None
-                return "" if moved else "this module's source is not known to have changed since it was accepted"
+                return "" if moved else "no diff to show: no change from an accepted revision has been detected"
             case "accept":
                 return "select a module call first" if state.call is None else find_acceptance_blocker(state.call)
             case "accept_all":
@@ -163,7 +163,7 @@ class ModulesScreen(BaseScreen):
                 return (
                     ""
                     if self._bulk_targets.pinnable
-                    else "no modules can be pinned; press ⟨ask modules⟩ to query their sources first"
+                    else "no modules can be pinned; press ⟨query modules⟩ to query their sources first"
                 )
             case "finding(1)" | "finding(-1)":
                 return "" if self._bulk_targets.finding_indexes else "no module call has findings"
@@ -236,9 +236,9 @@ class ModulesScreen(BaseScreen):
 
         def cancel() -> None:
             self.lockwarden.modules_controller.cancel()
-            self.show_message(expand_keys("cancelled; press ⟨ask modules⟩ to retry") if is_querying else "cancelled")
+            self.show_message(expand_keys("cancelled; press ⟨query modules⟩ to retry") if is_querying else "cancelled")
 
-        self._confirm_cancel("Cancel the running queries?" if is_querying else "Cancel the download?", cancel)
+        self._confirm_cancel("Cancel querying the module sources?" if is_querying else "Cancel the download?", cancel)
 
     @property
     def _busy(self) -> bool:

@@ -38,7 +38,7 @@ def _compare_signers(bump: Bump) -> tuple[Indicator, str]:
     if not new.signers:
         return _UNKNOWN, f"no verified GPG signature on {new.entry.version}"
     if not old.signers:
-        return _UNKNOWN, f"no verified GPG signature on {old.entry.version} to compare with"
+        return _UNKNOWN, f"cannot compare keys: no verified GPG signature on {old.entry.version}"
     if new.signers <= old.signers:
         return _GOOD, "same signing key"
     return _WARNING, "additional signing key" if new.signers & old.signers else "different signing key"
@@ -53,16 +53,16 @@ def _compare_platforms(bump: Bump) -> tuple[Indicator, str]:
     else:
         gained, lost = new.platforms - old.platforms, old.platforms - new.platforms
         indicator = _WARNING if lost else _GOOD
-        parts = [*_describe("lost", lost), *_describe("gained", gained)] or [f"the same {len(new.platforms)}"]
+        parts = [*_describe("removed", lost), *_describe("added", gained)] or [f"unchanged ({len(new.platforms)})"]
     if old.h1_platforms is not None and new.h1_platforms is not None:
         lost_h1 = old.h1_platforms - new.h1_platforms - lost
-        parts += _describe("lost the h1 for", lost_h1)
-        parts += _describe("gained an h1 for", new.h1_platforms - old.h1_platforms - gained)
+        parts += _describe("h1 hash removed for", lost_h1)
+        parts += _describe("h1 hash added for", new.h1_platforms - old.h1_platforms - gained)
         fewer = bool(lost_h1)
     else:
-        parts += _describe("h1 now for", new.h1_platforms or ())
+        parts += _describe("h1 hash locked for", new.h1_platforms or ())
         if old.h1_count != new.h1_count:
-            parts.append(f"h1 count {old.h1_count} → {new.h1_count}")
+            parts.append(f"number of h1 hashes {old.h1_count} → {new.h1_count}")
         fewer = new.h1_count < old.h1_count
     return _WARNING if fewer else indicator, f"platforms: {'; '.join(parts)}"
 
@@ -79,14 +79,14 @@ def describe_head_rejection(review: Review) -> str:
     codes = [change.kind.code for provider in review.providers for change in provider.changes if change.relaxed]
     codes += (problem.code for problem in _list_head_file_errors(review))
     titles = ", ".join(describe_problem_code(code).title for code in dict.fromkeys(codes))
-    return titles and f"a check against HEAD would fail: {titles}"
+    return titles and f"`check --base HEAD` would fail: {titles}"
 
 
 def render_head_file_errors(review: Review, width: int) -> Iterator[Content]:
     """Render the errors against HEAD that concern the whole file, such as a removed entry."""
     for problem in _list_head_file_errors(review):
         yield from render_message(
-            SEVERITIES[Severity.ERROR], f"a check against HEAD would fail: {problem.message}", width
+            SEVERITIES[Severity.ERROR], f"`check --base HEAD` would fail: {problem.message}", width
         )
 
 

@@ -31,4 +31,4 @@ def format_status_label(status: ReviewStatus, *, mirror_only: bool, short: bool 
     """Return the status label, qualified if a pass rests on an untrusted mirror."""
     if status is not ReviewStatus.GOOD or not mirror_only:
         return status.label
-    return "Mirror only" if short else f"{status.label} (mirror only; origin, signatures unchecked)"
+    return "Mirror only" if short else f"{status.label} (mirror only; origin and signatures unchecked)"

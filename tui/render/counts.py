@@ -49,6 +49,10 @@ class Count(Struct, frozen=True, kw_only=True):
 
     @property
     def text(self) -> str:
+        if self.kind in {CountKind.SEVERE, CountKind.ERROR, CountKind.WARNING}:
+            # Problem titles, such as "hashes swapped", are not countable nouns.
+            suffix = f" ({self.number})" if self.number > 1 else ""
+            return f"{self.indicator.glyph} {self.label}{suffix}"
         return f"{self.indicator.glyph} {self.number} {self.label}"
 
 
@@ -172,7 +176,7 @@ def build_count_variants(counts: Counts) -> tuple[Counts, ...]:
 
 def build_unsaved_count(number: int) -> Counts:
     """Return the count of unsaved decisions, or an empty tuple if there are none."""
-    label = f"{_pluralize('decision', number)} unsaved"
+    label = f"unsaved {_pluralize('decision', number)}"
     return (
         (Count(kind=CountKind.UNWRITTEN, number=number, label=label, indicator=UNWRITTEN, action="diff"),)
         if number

@@ -24,11 +24,11 @@ COVERAGE_INDICATORS: Final = {
     Installability.UNUSED: Indicator(DASH, ColorRole.MUTED),
 }
 _SUMMARY_LABELS: Final = {
-    Installability.FAILS: "with failing installs",
-    Installability.ANYTHING: "with unverified installs",
+    Installability.FAILS: "would fail to install",
+    Installability.ANYTHING: "would install unverified",
     Installability.NEEDS_WRITING: "missing an h1 hash",
     Installability.OPEN: "not fully checked",
-    Installability.WORKS: "fully covered",
+    Installability.WORKS: "would install",
     Installability.UNUSED: "not installed from these sources",
 }
 _PLATFORM_WIDTH: Final = 16

@@ -140,7 +140,7 @@ def _render_unsaved(line: FileLine, available: int) -> Content:
 
 
 def _render_drift_marker(line: FileLine, available: int) -> Content:
-    label = f"{DRIFT.glyph} drifts" if available > 1 else DRIFT.glyph
+    label = f"{DRIFT.glyph} drift" if available > 1 else DRIFT.glyph
     return Content.styled(label, DRIFT.style) if line.drifts else Content("")
 
 
@@ -163,11 +163,10 @@ def render_summary(
         text += expand_keys(" (⟨files changes⟩ shows all)") if changes_only else ""
         parts.append(_render_clickable(text, CHANGED.style, {META_ACTION: "changes_only"}, active=changes_only))
     if summary.drifting:
-        verb = "drifts" if summary.drifting == 1 else "drift"
-        text = f"{DRIFT.glyph} {summary.drifting:,} {verb}"
+        text = f"{DRIFT.glyph} {summary.drifting:,} with drift"
         parts.append(_render_clickable(text, DRIFT.style, {META_STATUS: DRIFTING}, active=status_filter == DRIFTING))
     if summary.unwritten:
-        text = f"{UNWRITTEN.glyph} {format_count(summary.unwritten, 'decision')} unsaved"
+        text = f"{UNWRITTEN.glyph} {format_count(summary.unwritten, 'unsaved decision')}"
         parts.append(_render_clickable(text, UNWRITTEN.style, {META_ACTION: "diff"}, active=False))
     return join_lines(*_wrap_parts(parts, width))
 
@@ -246,7 +245,7 @@ def render_drift(drift: Drift, path: str, width: int) -> Iterator[Content]:
     if current is None:
         return
     differences = " and ".join(DRIFT_LABELS[kind] for kind in current.kinds)
-    suffix = f", unlike most files: {differences}" if current.is_notable else ""
+    suffix = f" and differs from most lock files ({differences})" if current.is_notable else ""
     yield from render_message(
         DRIFT if current.is_notable else NO_DRIFT, f"{drift.address} is locked here at {current.version}{suffix}", width
     )
@@ -271,7 +270,7 @@ def _describe_variant(variant: DriftVariant, current: DriftVariant) -> str:
         parts.append(
             f"without {format_count(len(missing), 'hash', 'hashes')} that this file has ({_format_hashes(missing)})"
         )
-    return f"the same version {' and '.join(parts)} in {locations}"
+    return f"the same version, but {' and '.join(parts)}, in {locations}"
 
 
 def _format_paths(texts: Iterable[str]) -> str:

@@ -29,9 +29,15 @@ COLUMNS: Final[Definitions] = (
     ("Chg", "whether the hash was added (+) or removed (-) since the base revision"),
     ("Platform", "the platform of the package with this hash"),
     ("Reg", "the origin registry lists this hash"),
-    ("Loc", "the hash was computed locally from a package that passed its source's checks"),
+    (
+        "Loc",
+        (
+            "Lockwarden computed the hash locally, from a package that passed any checksum and signature checks of "
+            "its source"
+        ),
+    ),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
-    ("via KEY", "the h1 is not signed itself, but was computed from an archive that this key signed"),
+    ("via KEY", "the h1 hash is not signed itself, but was computed from an archive that this key signed"),
     ("blank platform", "the hash belongs to the same package as the row above"),
     (
         UNKNOWN_PLATFORM,
@@ -41,7 +47,7 @@ COLUMNS: Final[Definitions] = (
         NOT_A_PACKAGE,
         "in the Platform column: the checksum of another release file, such as a manifest, which `init` also records",
     ),
-    (DASH, "no value, or no decision needed"),
+    (DASH, "the column has no value for this hash, or no decision is needed"),
     ("+1 after a name", "the number of additional platforms or keys; press ⟨open⟩ to see them"),
     ("▸ before a hash", "the hash is marked; the next decision applies to all marked hashes"),
 )
@@ -61,7 +67,7 @@ STATUSES: Final[Mapping[ReviewStatus, str]] = MappingProxyType(
         ReviewStatus.INCOMPLETE: "no findings, but some checks could not be completed",
         ReviewStatus.CHECKING: "the audit is still running, with no findings so far",
         ReviewStatus.READING: "the lock file is being read",
-        ReviewStatus.EMPTY: "there is nothing to review",
+        ReviewStatus.EMPTY: "the lock file has no providers, so there is nothing to review",
         ReviewStatus.GOOD: "all checks completed with no findings",
     }
 )
@@ -96,12 +102,16 @@ SUMMARIES: Final[Mapping[Summary, str]] = MappingProxyType(
 )
 SIGNATURES: Final[Mapping[SignatureState, str]] = MappingProxyType(
     {
-        SignatureState.GOOD: "the key signed this document",
+        SignatureState.GOOD: "the signature is valid: this key signed the checksums",
         SignatureState.EXPIRED_KEY: "the signature matches, but the key has expired or is not yet valid",
-        SignatureState.EXPIRED_SIGNATURE: "the signature matches, but has expired or is not yet valid",
-        SignatureState.REVOKED: "the signature matches, but its key, subkey or every user ID was revoked",
-        SignatureState.BAD: "the key is available, but the signature does not match the document",
-        SignatureState.UNKNOWN_ISSUER: "no published key made the signature, or the key is not allowed to sign",
+        SignatureState.EXPIRED_SIGNATURE: (
+            "the signature matches the signed file, but the signature has expired or is not yet valid"
+        ),
+        SignatureState.REVOKED: "the signature matches, but the signing key (or each of its user IDs) was revoked",
+        SignatureState.BAD: "the key is available, but the signature does not match the file's contents",
+        SignatureState.UNKNOWN_ISSUER: (
+            "the signature was made by a key that the registry does not publish, or that is not allowed to sign"
+        ),
         SignatureState.UNDECODABLE_KEY: "the published key could not be parsed",
         SignatureState.UNDECODABLE_SIGNATURE: "the published signature could not be parsed",
     }
@@ -118,9 +128,9 @@ COVERAGE: Final[Mapping[Installability, str]] = MappingProxyType(
         Installability.FAILS: "`init` or later commands fail",
         Installability.ANYTHING: "`init` accepts any package from the source without verifying it",
         Installability.NEEDS_WRITING: "`init` succeeds, but later commands fail unless it can add a missing h1 hash",
-        Installability.OPEN: "the package was not checked",
+        Installability.OPEN: "the package was not checked, so the result of `init` is unknown",
         Installability.WORKS: "`init` and later commands succeed",
-        Installability.UNUSED: "`init` skips this cache, which is harmless",
+        Installability.UNUSED: "`init` would not use this cache for the package; no action is needed",
     }
 )
 PINNING: Final[Mapping[Pinning, str]] = MappingProxyType(
@@ -128,7 +138,7 @@ PINNING: Final[Mapping[Pinning, str]] = MappingProxyType(
         Pinning.IMMUTABLE: "the module source is pinned to a digest or commit",
         Pinning.NAMED: "the module source refers to a version or tag, which its owner can move",
         Pinning.FLOATING: "the module source resolves to the latest content, which can change at any time",
-        Pinning.LOCAL: "the module source is a directory in the same package",
+        Pinning.LOCAL: "the module source is a local path, such as ./modules/network",
         Pinning.UNKNOWN: "the module source cannot be determined without evaluating the configuration",
         Pinning.REFUSED: "`init` rejects the module source",
     }
@@ -136,9 +146,9 @@ PINNING: Final[Mapping[Pinning, str]] = MappingProxyType(
 INSTALLED: Final[Mapping[InstalledState, str]] = MappingProxyType(
     {
         InstalledState.INSTALLED: "the module is installed locally",
-        InstalledState.NOT_INSTALLED: "the module is not recorded as installed",
+        InstalledState.NOT_INSTALLED: "`init` has no record of installing the module",
         InstalledState.MISSING: "the module is recorded as installed, but its directory is missing",
-        InstalledState.OTHER_SOURCE: "the module was installed from a different source than the call now specifies",
+        InstalledState.OTHER_SOURCE: "the module's `source` has changed since `init` installed it",
     }
 )
 AUDIT: Final[Definitions] = (
@@ -147,8 +157,8 @@ AUDIT: Final[Definitions] = (
     ("packages inspected", "packages downloaded or read from the cache, hashed and inspected file by file"),
     ("3/5 platforms hashed", "how many of the release's platform packages were hashed"),
     ("retries", "requests that were or will be repeated after a temporary failure"),
-    ("cancelled, failed", "the audit ended early with partial results; press ⟨ask again⟩ to re-run it"),
-    ("changed on disk", "the lock file was modified; press ⟨ask again⟩ to reload it and keep your decisions"),
+    ("cancelled, failed", "the audit ended early with partial results; press ⟨rerun⟩ to re-run it"),
+    ("changed on disk", "the lock file was modified; press ⟨rerun⟩ to reload it and keep your decisions"),
     ("trusted", "the policy lists this key or mirror for the provider"),
     ("not trusted", "the policy pins different keys for the provider, so a signature by this key is an error"),
     ("checked against", "the policy, approvals and base revision used to evaluate the lock file"),
@@ -159,11 +169,11 @@ GLYPHS: Final[Definitions] = (
     ("▲", "a warning, or a change to review"),
     ("!", "needs attention, but is not a failure"),
     ("?", "not checked, or no response"),
-    ("+", "would be added"),
-    (REMOVED.glyph, "was removed"),
+    ("+", "would be added to the lock file"),
+    (REMOVED.glyph, "was removed from the lock file"),
     ("·", "a note; no decision needed"),
     ("●", "unsaved decisions"),
-    ("…", "still waiting"),
+    ("…", "waiting for a result"),
     ("→", "suggested next step"),
 )
 
@@ -171,7 +181,15 @@ GLYPHS: Final[Definitions] = (
 def iter_glossary_sections() -> Iterator[tuple[str, Definitions]]:
     """Yield each section's title and definitions. Verdicts are excluded because they are styled separately."""
     yield "Columns", _expand_definitions(COLUMNS)
-    yield "Filter", (("/", f"{EXAMPLES}, {MORE_EXAMPLES}; different fields must all match, and ! negates a term"),)
+    yield (
+        "Filter",
+        (
+            (
+                "/",
+                f"{EXAMPLES}, {MORE_EXAMPLES}. Combine fields to narrow the list. Put ! before a term to exclude it",
+            ),
+        ),
+    )
     yield "Symbols", GLYPHS
     yield "Decisions", _to_definitions(DECISIONS)
     yield "Review status", _to_definitions(STATUSES)

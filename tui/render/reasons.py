@@ -116,7 +116,9 @@ def render_oci_chains(audit: Audit, row: HashRow, width: int) -> Iterator[Conten
     """Render the steps from each OCI registry to the package."""
     for result, chain in find_oci_chains(audit, row.hash):
         yield from render_message(
-            TONES[Tone.NOTE], f"{result.source.id} resolves the {chain.platform} package as follows", width
+            TONES[Tone.NOTE],
+            f"{result.source.id} serves the {chain.platform} package through these OCI references",
+            width,
         )
         steps = tuple(f"{name} {value}" for name, value in describe_chain_steps(result, chain))
         yield from render_evidence(steps, width, wrap=False)
@@ -176,7 +178,8 @@ def render_source_results(provider: ProviderReview, width: int) -> Iterator[Cont
     for result in () if provider.audit is None else provider.audit.source_answers:
         indicator, label = describe_source_result(provider, result)
         source = format_source(result.source.id, provider.address)
-        text = ": ".join(part for part in (source, label or "responded", result.detail) if part)
+        prefix = "" if result.detail.startswith(f"{source} ") else source
+        text = ": ".join(part for part in (prefix, label or "responded", result.detail) if part)
         yield from render_message(indicator, text, width)
 
 

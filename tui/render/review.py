@@ -37,7 +37,7 @@ def format_table_subtitle(marked: int, shown: int, total: int) -> str:
     return f"{shown} of {total} shown" if shown != total else ""
 
 
-STALE = "The lock file changed on disk. Press ⟨ask again⟩ to reload it; decisions that still apply are kept"
+STALE = "The lock file changed on disk. Press ⟨rerun⟩ to reload it; decisions that still apply are kept"
 
 
 def render_banner(session: Session) -> Content:
@@ -56,14 +56,14 @@ def _render_notice(session: Session) -> Content:
         )
     if session.progress.phase is Phase.CANCELLED:
         return render_plain(
-            expand_keys("! The audit was cancelled, so results are partial. Press ⟨ask again⟩ to re-run it")
+            expand_keys("! The audit was cancelled, so results are partial. Press ⟨rerun⟩ to re-run it")
         )
     if session.review is None:
         return Content("")
     notes = collect_banner_notes(session.review)
     if not notes:
         return Content("")
-    suffix = f" (and {len(notes) - 1} more, press i to see all)" if len(notes) > 1 else ""
+    suffix = expand_keys(f" (and {len(notes) - 1} more, press ⟨about⟩ to see all)") if len(notes) > 1 else ""
     first = render_plain(
         f"{notes[0].indicator.glyph} {render_hint_text(notes[0].text)}{suffix}", notes[0].indicator.style
     )
@@ -86,7 +86,7 @@ def format_base_label(session: Session) -> str:
 
 def _format_retry_hint(session: Session) -> str:
     hint = "" if session.failure is None else session.failure.hint
-    retry = expand_keys("press ⟨ask again⟩ to retry")
+    retry = expand_keys("press ⟨rerun⟩ to retry")
     return f"  {render_hint_text(hint)}; {retry}" if hint else f"  {retry}"
 
 

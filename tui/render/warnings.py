@@ -29,9 +29,7 @@ def render_write_warnings(warnings: Sequence[WriteWarning], width: int, *, hint:
     if len(warnings) > _MAX_ABOVE_DIFF:
         yield Content(f"  and {format_count(len(warnings) - _MAX_ABOVE_DIFF, 'more warning')} below the diff")
     if any(warning.consequence is Consequence.SIGNED_OTHERWISE for warning in warnings):
-        yield from render_hint(
-            "verify the key's fingerprint with its owner through a channel other than the registry", width
-        )
+        yield from render_hint("verify the key's fingerprint directly with its owner, not through the registry", width)
     if any(warning.consequence not in {Consequence.SIGNED_OTHERWISE, Consequence.STILL_FAILS} for warning in warnings):
         yield from render_hint(expand_keys(hint), width)
 

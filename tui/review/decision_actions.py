@@ -66,7 +66,7 @@ class DecisionActions:
     def apply(self, decisions: Decisions, summary: str) -> None:
         """Apply decisions to every file with the same entry and show a summary."""
         other_file_count = self._app.decide(decisions)
-        propagation = f"also applied to {format_count(other_file_count, 'other file')}" if other_file_count else ""
+        propagation = f"also applied to {format_count(other_file_count, 'other lock file')}" if other_file_count else ""
         if message := "; ".join(part for part in (summary, propagation) if part):
             self._app.show_message(message)
 

@@ -84,9 +84,11 @@ def _render_hash_lines(
     yield from render_heading("Reasons", width)
     yield from render_reasons(row, width, wrap=True)
     yield from _render_rereleases(rereleases, width)
-    yield from _render_disposition(provider, row, width)
+    yield from _render_verification(provider, row, width)
     for number, observation in enumerate(row.observations, 1):
-        yield from render_heading(f"Observation {number} of {len(row.observations)}: {observation.kind.label}", width)
+        yield from render_heading(
+            f"Result {number} of {len(row.observations)} for this hash: {observation.kind.label}", width
+        )
         yield from _render_observation(observation, width)
     if provider.audit is not None:
         yield from _render_packages(provider.audit, row, width)
@@ -106,7 +108,7 @@ def _render_rereleases(rereleases: Sequence[Rerelease], width: int) -> Iterator[
             yield from wrap_hanging(Content(" " * (len(line) - len(text))), render_plain(text, style), width)
 
 
-def _render_disposition(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
+def _render_verification(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
     disposition = row.disposition
     signers = [format_fingerprint(fingerprint) for fingerprint in sorted(disposition.signed_by_fingerprints)]
     signers += [f"{signer.label} ({signer.scheme})" for signer in sorted(disposition.signed_otherwise_by)]
@@ -170,12 +172,14 @@ def _render_other_signature(signature: SeenSignature, width: int) -> Iterator[Co
     yield from render_field("signature", f"{signature.scheme}: {signature.state.label}", width)
     if signature.detail:
         yield from render_field("reason", signature.detail, width)
-    yield from render_field("trusted by", signature.rule or "no policy rule, so the signature is not accepted", width)
+    yield from render_field(
+        "trusted by", signature.rule or "nothing in the policy, so the signature is not accepted", width
+    )
     yield from render_field(
         "signed on", _format_time(signature.signed_at) if signature.signed_at else "no verified timestamp", width
     )
-    yield from render_field("log", signature.log.label, width)
-    yield from render_field("document", f"{signature.document.kind} {signature.document.digest}", width)
+    yield from render_field("transparency log", signature.log.label, width)
+    yield from render_field("signed content", f"{signature.document.kind} {signature.document.digest}", width)
     yield from render_field("location", signature.found_at, width)
     for name, value in signature.claims:
         yield from render_field("signer's claim", f"{name}: {value}", width)
@@ -183,7 +187,7 @@ def _render_other_signature(signature: SeenSignature, width: int) -> Iterator[Co
 
 def _render_document(document: Document, line: int | None, file_name: str, width: int) -> Iterator[Content]:
     location = document.name if line is None else f"{document.name} line {line}"
-    yield from render_field("document", f"{location} {file_name}".rstrip(), width)
+    yield from render_field("file", f"{location} {file_name}".rstrip(), width)
     yield from render_field("SHA-256", document.sha256, width)
     yield from render_field("URL", render_link(document.url), width)
 
@@ -208,7 +212,7 @@ def _render_package(result: SourceResult, package: PackageFacts, width: int) -> 
     text = (
         f"{indicator.glyph} {package.outcome.label}{f': {render_hint_text(package.detail)}' if package.detail else ''}"
     )
-    yield from render_field("outcome", render_plain(text, indicator.style), width)
+    yield from render_field("status", render_plain(text, indicator.style), width)
     for name, value in (
         ("location", package.location),
         ("size", "" if package.size is None else f"{format_size(package.size)} ({package.size:,} bytes)"),
@@ -222,7 +226,7 @@ def _render_package(result: SourceResult, package: PackageFacts, width: int) -> 
 
 
 def _render_oci_chain(result: SourceResult, chain: OciChain, width: int) -> Iterator[Content]:
-    yield from render_heading(f"Digest chain from {result.source.kind.label}", width)
+    yield from render_heading(f"Tag and digests from {result.source.kind.label}", width)
     yield from render_field("source", result.source.id, width)
     if chain.platform is not None:
         yield from render_field("platform", str(chain.platform), width)
@@ -245,7 +249,7 @@ def render_provider_detail(
     ]
     for result in () if provider.audit is None else provider.audit.source_answers:
         if result.token_hosts:
-            rows += [*render_heading(f"Token for {result.source.kind.label}", width)]
+            rows += [*render_heading(f"Access token for {result.source.kind.label}", width)]
             rows += [
                 *render_field("source", result.source.id, width),
                 *render_field("sent to", format_token_hosts(result), width),
@@ -276,7 +280,9 @@ def _render_provider(provider: ProviderReview, width: int, review_context: Revie
         )
         previous_state = "unknown (the lock file cannot be read)" if side.unreadable else previous_state
         yield from render_field(
-            "before", join_spaced(render_plain(previous_state), render_plain(f"at {side.name}"), gap=1), width
+            "before this change",
+            join_spaced(render_plain(previous_state), render_plain(f"at {side.name}"), gap=1),
+            width,
         )
     if provider.audit is not None and provider.audit.summary is not None:
         yield from render_field("init would report", provider.audit.summary.label, width)

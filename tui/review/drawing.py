@@ -112,10 +112,12 @@ class ReviewRenderer:
         listed = transitions.get_visible_providers(state, review)
         failing_count = sum(provider.has_failed for provider in listed)
         title = (
-            f"Findings in {failing_count} of {len(listed)}" if failing_count else format_count(len(listed), "provider")
+            f"{failing_count} of {format_count(len(listed), 'provider')} failed"
+            if failing_count
+            else format_count(len(listed), "provider")
         )
         hidden = transitions.count_hidden_providers(state, review)
-        hidden_hint = expand_keys(f"⟨changes⟩ shows {hidden} more") if hidden else ""
+        hidden_hint = expand_keys(f"press ⟨changes⟩ for {hidden} more") if hidden else ""
         wide = self._width >= 100
         listing = ProviderListing(
             providers=listed,

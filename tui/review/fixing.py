@@ -21,7 +21,7 @@ from lockwarden.tui.screens.workers import run_in_worker
 def explain_fix_disabled(screen: BaseScreen) -> str:
     if screen.lockwarden.setup.fixes is None:
         return "lock files cannot be fixed in this session"
-    return "write or undo your decisions first" if screen.lockwarden.files.unwritten else ""
+    return "write or undo your unsaved decisions before running the fix" if screen.lockwarden.files.unwritten else ""
 
 
 def open_fix(screen: BaseScreen, paths: Sequence[Path]) -> None:
@@ -37,7 +37,7 @@ async def _preview(screen: BaseScreen, paths: Sequence[Path]) -> None:
     try:
         result = await fixes.preview(paths, app.session.sources, app.session.platforms)
     except LockwardenError as error:
-        _show_dialog(screen, "Cannot fix", ((error.message, error.hint),))
+        _show_dialog(screen, "Cannot fix the lock file", ((error.message, error.hint),))
         return
     changed, refusals = [file for file in result.files if file.after is not None], _list_refusals(result)
 
@@ -55,13 +55,13 @@ async def _preview(screen: BaseScreen, paths: Sequence[Path]) -> None:
             run_in_worker(screen.app, save, group="write")
 
     if not screen.is_attached or screen.app.screen is not screen or app.files.unwritten:
-        app.show_message("the fix was cancelled because you continued the review")
+        app.show_message("the fix was cancelled because you changed screens or made a decision")
     elif changed:
         screen.app.push_screen(_build_diff_screen(changed, refusals), on_dismiss)
     elif refusals:
-        _show_dialog(screen, "Cannot fix", refusals)
+        _show_dialog(screen, "Cannot fix the lock file", refusals)
     else:
-        app.show_message("nothing to fix")
+        app.show_message("nothing to fix automatically")
 
 
 def _list_refusals(result: FixResult) -> tuple[tuple[str, str], ...]:

@@ -13,7 +13,7 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state.review_state import ReviewState
 
-_NO_MODULES: Final = "no configuration is available to read modules from"
+_NO_MODULES: Final = "cannot list modules: this session has no access to the Terraform configuration"
 
 
 def explain_modules_disabled(screen: BaseScreen) -> str:

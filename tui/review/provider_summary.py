@@ -123,7 +123,7 @@ def _render_authentication(provider: ProviderReview, audit: Audit) -> Content:
     if provider.key_changed:
         text, color = "✗ unexpected signing key", ColorRole.ERROR
     elif audit.summary is None:
-        return Content("" if audit.source_answers else "? no source")
+        return Content("" if audit.source_answers else "? no source to check")
     else:
         text, color = _LABELS[audit.summary]
     return Content.styled(text, STYLES[color])

@@ -173,7 +173,7 @@ class ReviewScreen(BaseScreen):
     def explain_disabled(self, action: str) -> str:
         name = action.partition("(")[0]
         if name == "browse" and not availability.explain_disabled(name, self.session, self.state):
-            return "" if self.links else "there is no URL for this selection"
+            return "" if self.links else "the selected hash or provider has no URL to open"
         if name == "modules":
             return explain_modules_disabled(self)
         if name == "fix":

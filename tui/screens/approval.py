@@ -27,7 +27,7 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 _NO_IDENTITY_WARNING: Final = "Git's user.name and user.email are not set. Enter your name for the approval."
 _MAX_NAME_LENGTH: Final = 300
-_KEY_CHANGED_WARNING: Final = "The signing key has changed. An approval does not resolve that finding."
+_KEY_CHANGED_WARNING: Final = "The signing key has changed. Approving hashes does not trust the new key."
 
 
 class ApprovalDraft(Struct, frozen=True, kw_only=True):
@@ -78,7 +78,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
                 yield LineInput(id="reason", placeholder="why you trust these hashes", compact=True)
             with Horizontal(id="expiry", classes="line"):
                 yield Label("Until")
-                yield LineInput(id="until", placeholder="YYYY-MM-DD (default: one year)", compact=True)
+                yield LineInput(id="until", placeholder="YYYY-MM-DD (default: in one year)", compact=True)
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
                 yield Button("Cancel", id="cancel")
@@ -135,7 +135,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
         elif text and until is None:
             self._show_error("enter the date as YYYY-MM-DD, for example 2027-01-31", "#until")
         elif until is not None and self._today is not None and until < self._today:
-            self._show_error(f"the date is in the past (today is {self._today} in UTC)", "#until")
+            self._show_error(f"the expiry date is in the past (today is {self._today} in UTC)", "#until")
         else:
             self.dismiss(ApprovalDraft(reason=reason, until=until, by=by))
 

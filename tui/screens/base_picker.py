@@ -96,7 +96,7 @@ class BasePickerScreen(ModalScreen[str]):
             return
         rows = {_NO_BASE: render_plain("no base (review the whole lock file)")} if self._base else {}
         if past or suggestions:
-            rows[_HEAD] = _render_option(_HEAD, "", "uncommitted changes", width)
+            rows[_HEAD] = _render_option(_HEAD, "", "last commit (review uncommitted changes)", width)
         rows |= {
             suggestion.revision.name: _render_revision(suggestion.revision, suggestion.reason, width)
             for suggestion in suggestions

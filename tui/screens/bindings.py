@@ -38,7 +38,7 @@ def bind_help(screen: str, *, show: bool = True) -> Binding:
 
 REVIEW_BINDINGS: Final = [
     _bind_review("space", "decide", "Decide", DECISIONS, "Keep, add or drop this hash or the marked range", show=True),
-    _bind_review("a", "accept", "Accept", DECISIONS, "Accept the suggestions for this provider", show=True),
+    _bind_review("a", "accept", "Accept", DECISIONS, "Accept the suggested hashes for this provider", show=True),
     _bind_review("w", "write", "Write", WRITING, "Preview and write the lock file", show=True),
     _bind_review("s", "sources", "Sources", AUDIT, "Choose sources and platforms", show=True),
     _bind_review("K", "keys", "Keys", INSPECTION, "Inspect and trust signing keys", show=True),
@@ -60,9 +60,9 @@ REVIEW_BINDINGS: Final = [
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
     _bind_review("v", "changes_only", "Changes", INSPECTION, "Toggle between changed providers and all providers"),
     _bind_review(
-        "A", "accept_all", "Accept all", DECISIONS, "Accept the suggestions for all providers, except findings"
+        "A", "accept_all", "Accept all", DECISIONS, "Accept the suggested hashes for all providers, skipping findings"
     ),
-    _bind_review("x", "mark", "Mark", DECISIONS, "Start or clear a marked range of hashes"),
+    _bind_review("x", "mark", "Mark", DECISIONS, "Start or stop marking several hashes to decide on together"),
     _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write"),
     _bind_review("Z", "redo", "Redo", DECISIONS, "Redo the last undone decision"),
     Binding(
@@ -77,12 +77,14 @@ REVIEW_BINDINGS: Final = [
     _bind_review("enter", "detail", "Open", INSPECTION, "Show details of this hash or provider"),
     _bind_review("i", "about", "About", INSPECTION, "Show details of this provider and the lock file"),
     _bind_review("y", "copy", "Copy", INSPECTION, "Copy the full hash to the clipboard"),
-    _bind_review("o", "browse", "Browse", INSPECTION, "Open a related URL in the browser"),
-    _bind_review("f", "fix", "Fix", WRITING, "Preview and apply automatic repairs"),
+    _bind_review("o", "browse", "Browse", INSPECTION, "Open a package, checksum or signature URL in the browser"),
+    _bind_review("f", "fix", "Fix", WRITING, "Preview and apply automatic fixes to the lock file"),
     _bind_review("e", "edit", "Edit", WRITING, "Open the lock file in your editor at this line"),
     _bind_review("E", "export", "Export", WRITING, "Export the review and decisions as Markdown, JSON or HTML"),
     _bind_review("left,h", "pane_left", "Providers", NAVIGATION, "Move to the list of providers"),
-    _bind_review("right,l", "pane_right", "Hashes", NAVIGATION, "Move to the hash table, then to the evidence pane"),
+    _bind_review(
+        "right,l", "pane_right", "Hashes", NAVIGATION, "Move to the hash table, then to the explanation below it"
+    ),
     _bind_review("escape", "back", "Back", APP, "Cancel the running audit, or go back"),
     _bind_review("question_mark,f1", "help", "Help", APP, "Show keyboard shortcuts and the glossary", show=True),
     _bind_review("q", "leave", "Quit", APP, "Quit the review", show=True),
@@ -112,8 +114,10 @@ SIGNING_KEY_BINDINGS: Final = [
 MIRROR_BINDINGS: Final = [
     _bind_mirror("a", "approve", "Approve", "Preview and write the approval of the selected packages"),
     _bind_mirror("space", "select", "Select", "Select or deselect this package"),
-    _bind_mirror("d", "diff", "Diff", "Compare this package's files with the origin's"),
-    _bind_mirror("A", "select_repackaged", "All repackaged", "Select all repackaged packages"),
+    _bind_mirror("d", "diff", "Diff", "Compare this package's files with the origin registry's copy"),
+    _bind_mirror(
+        "A", "select_repackaged", "All repackaged", "Select all repackaged packages (same files, different archive)"
+    ),
     _bind_mirror("i", "edit", "URL", "Enter another mirror, or compare this one again"),
     _bind_mirror("p", "save_source", "Policy", "Choose whether to save the mirror in the policy"),
     _bind_mirror("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
@@ -143,7 +147,7 @@ MODULES_BINDINGS: Final = [
         tooltip="Go to the previous module with a finding",
         group=MODULES,
     ),
-    _bind_modules("A", "accept_all", "Accept all", "Accept all modules, except those that moved or changed"),
+    _bind_modules("A", "accept_all", "Accept all", "Accept all modules, except those changed since they were accepted"),
     _bind_modules("P", "pin_all", "Pin all", "Pin all module sources to their current revisions"),
     Binding(
         "escape",
@@ -160,17 +164,21 @@ MODULES_BINDINGS: Final = [
 RESOLVING_BINDINGS: Final = [
     _bind_conflict("space", "take", "Switch", "Switch to another version of this provider"),
     _bind_conflict("w", "write", "Write", "Preview and write the resolved lock file"),
-    _bind_conflict("d", "diff", "Diff", "Show the diff of the resolution"),
+    _bind_conflict("d", "diff", "Diff", "Show the diff that would resolve the conflict"),
     _bind_conflict(
-        "o", "take_all('ours')", "All ours", "Use our side's version of every provider that it locks", name="take_ours"
+        "o", "take_all('ours')", "All ours", "Use our side of the merge for every provider's version", name="take_ours"
     ),
     _bind_conflict(
-        "t", "take_all('theirs')", "All theirs", "Use their side's version of every provider", name="take_theirs"
+        "t",
+        "take_all('theirs')",
+        "All theirs",
+        "Use their side of the merge for every provider's version",
+        name="take_theirs",
     ),
     _bind_conflict(
         "u", "take_all('higher')", "All higher", "Use the higher version of every provider", name="take_higher"
     ),
-    _bind_conflict("r", "read_again", "Reload", "Reload the lock file and audit both sides again"),
+    _bind_conflict("r", "read_again", "Reload", "Reload the lock file and audit both sides of the merge again"),
     _bind_conflict("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
     _bind_conflict("escape,q", "close", "Back", "Go back without writing"),
 ]
@@ -181,11 +189,11 @@ FILES_BINDINGS: Final = [
     _bind_files("v", "changes_only", "Changes", "Toggle between changed lock files and all lock files"),
     _bind_files("w", "write", "Write", "Preview and write all lock files with unsaved decisions"),
     _bind_files("d", "diff", "Diff", "Show the changes and unsaved decisions in all lock files"),
-    _bind_files("D", "drift", "Drift", "Show providers that other files lock differently"),
+    _bind_files("D", "drift", "Drift", "Show providers whose version or hashes differ in other lock files"),
     _bind_files("s", "sources", "Sources", "Choose sources and platforms for all lock files"),
     _bind_files("r", "ask_again", "Re-run", "Reload unreadable lock files and run the audit again"),
     _bind_files("e", "edit", "Edit", "Open this lock file in your editor"),
-    _bind_files("f", "fix", "Fix", "Preview and apply automatic repairs to all files"),
+    _bind_files("f", "fix", "Fix", "Preview and apply automatic fixes to all lock files"),
     _bind_files("E", "export", "Export", "Export all reviews and decisions as Markdown, JSON or HTML"),
     _bind_files("O", "with_origin", "Origin", "Add the origin registry to the sources and audit again"),
     _bind_files("m", "resolve", "Resolve", "Resolve a merge conflict in the lock file"),

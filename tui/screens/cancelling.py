@@ -20,7 +20,7 @@ def cancel_audit(screen: BaseScreen) -> None:
 
     def cancel() -> None:
         app.audits.cancel()
-        screen.show_message(expand_keys("audit cancelled; press ⟨ask again⟩ to re-run it"))
+        screen.show_message(expand_keys("audit cancelled; press ⟨rerun⟩ to re-run it"))
 
     def is_still_running() -> bool:
         # The audit may have finished or been replaced while the dialog was open.

@@ -43,7 +43,10 @@ def _build_confirmation(warnings: tuple[WriteWarning, ...]) -> Confirmation | No
     )
     return Confirmation(
         title=f"Remove checksum protection from {subject}?",
-        rows=(*rows, ("Anyone who can modify a source would then control which package is installed.", "")),
+        rows=(
+            *rows,
+            ("Anyone who can modify the registry or a mirror would then control which package is installed.", ""),
+        ),
         safe="Cancel",
         risky="Write unprotected",
     )

@@ -27,7 +27,7 @@ _STYLES: Final = {
     Sign.ADDED: "$text-success",
     Sign.REMOVED: "$text-error",
 }
-RESULTS_CHANGED: Final = "the results changed, so nothing was written; review the diff again"
+RESULTS_CHANGED: Final = "the audit results changed, so nothing was written; review the diff again"
 MAX_LINES: Final = 5000
 """The maximum number of diff lines to draw. The rest are counted."""
 

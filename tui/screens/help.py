@@ -52,7 +52,7 @@ VERDICT_DEFINITIONS: Final = {
 }
 _APPROVED: Final = "a finding approved in .lockwarden/approvals.hcl; no source confirms the hash"
 _MARKS: Final = (
-    (f"{DRIFT.glyph} drifts", "a provider's version or zh hashes differ from most other lock files"),
+    (f"{DRIFT.glyph} drift", "a provider's version or zh hashes differ from most other lock files"),
     (f"{UNWRITTEN.glyph} unsaved", "the number of decisions not yet written to the lock file"),
 )
 _TERM_WIDTH: Final = 15

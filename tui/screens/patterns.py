@@ -74,7 +74,7 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
         picker.show((text, render_plain(shorten_start(text, width)), text in self._selected) for text in self._patterns)
         self.query_one("#look", Button).disabled = not self._selected
         problem = self.query_one("#problem", Static)
-        problem.update(render_plain("press space to select at least one", "$text-warning"))
+        problem.update(render_plain("press space to select at least one provider", "$text-warning"))
         problem.display = not self._selected
 
     @on(OptionList.OptionSelected)

@@ -174,7 +174,7 @@ class SourcesScreen(BaseScreen):
             if self._is_mirror_highlighted:
                 await self.perform("approve_mirror")
         elif self._add_source(event.input) and self._is_mirror_highlighted and self.lockwarden.setup.mirrors:
-            self.show_message("press enter to compare and approve this mirror, or esc for the list")
+            self.show_message("press enter to compare and approve this mirror, or esc to return to the sources")
 
     @property
     def _is_mirror_highlighted(self) -> bool:
@@ -326,6 +326,6 @@ class SourcesScreen(BaseScreen):
     def action_remove(self) -> None:
         if (source := self._highlighted_source) is not None:
             if source.saved:
-                self.show_message("this source is saved in the policy; edit its `sources` block to remove it")
+                self.show_message("to remove this source, edit the `sources` block in the policy file")
             self._choice = self._choice.without_source(source)
             self._draw_sources()

@@ -55,7 +55,7 @@ def build_source_lines(
             failed = [address for address, severity in mismatching.items() if severity is Severity.ERROR]
             indicator = SEVERITIES[Severity.ERROR if failed else Severity.WARNING]
             names = ", ".join(map(format_provider_name, failed or mismatching))
-            status = f"{'package' if failed else 'accepted'} mismatch: {names} ({status})"
+            status = f"{'package' if failed else 'accepted'} mismatch: {names}; {status}"
         rows.append(
             SourceLine(
                 spec=spec,

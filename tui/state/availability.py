@@ -21,15 +21,14 @@ _ALWAYS_ENABLED = frozenset({"back", "help", "leave"})
 _NO_REVIEW = "no lock file is loaded"
 _NO_HASH = "no hash is selected"
 _NONE_RECORDABLE = (
-    "none of these hashes can be approved; approvals cover only unexplained hashes, added hashes and hashes "
-    "without a required signature"
+    "none of these hashes can be approved; a hash must be unexplained, newly added or missing a required signature"
 )
 _NOT_RECORDABLE = {
     Verdict.DISOWNED: "a disowned hash cannot be approved; press ⟨decide⟩ to drop it",
-    Verdict.UNCHECKED: "an unchecked hash cannot be approved; complete the audit first",
+    Verdict.UNCHECKED: "an unchecked hash cannot be approved; re-run the audit to check it first",
     Verdict.CONFIRMED: "this hash is confirmed and satisfies the policy, so it needs no approval",
 }
-_NOT_ADDED = "only locked or added hashes can be approved"
+_NOT_ADDED = "this hash is not in the lock file; press ⟨decide⟩ to add it before approving it"
 _KEY_CHANGED = "the signing key changed; press ⟨keys⟩ to inspect it, then decide on each hash"
 _HASH_NOT_FOCUSED = "select a hash first (press ⟨right⟩)"
 _HASH_ACTIONS = frozenset({"decide", "record", "mark", "copy"})
@@ -54,7 +53,7 @@ def explain_disabled(action: str, session: Session, state: ReviewState) -> str:
         case "accept":
             return _explain_accept_disabled(review, state)
         case "accept_all":
-            return "" if review.list_suggestions(review.providers) else "no suggestions for any provider"
+            return "" if review.list_suggestions(review.providers) else "no suggested hashes to accept for any provider"
         case "about" | "browse":
             return "" if state.provider is not None else "no provider is selected"
         case "mark" | "copy":
@@ -87,7 +86,7 @@ def _explain_accept_disabled(review: Review, state: ReviewState) -> str:
     provider = get_selected_provider(state, review)
     if provider is not None and provider.key_changed:
         return _KEY_CHANGED
-    return "" if provider and review.list_suggestions([provider]) else "no suggestions for this provider"
+    return "" if provider and review.list_suggestions([provider]) else "no suggested hashes to accept for this provider"
 
 
 def _explain_record_disabled(review: Review, state: ReviewState) -> str:

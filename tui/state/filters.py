@@ -121,7 +121,9 @@ def _parse_terms(terms: Iterable[str]) -> Filter:
             else:
                 text_terms.append(term.lower())
         elif not values:
-            problem = f"{name.lower()}: needs a value, for example {name.lower()}:{_PROPERTIES[name.lower()]}"
+            problem = (
+                f"the {name.lower()}: filter needs a value, for example {name.lower()}:{_PROPERTIES[name.lower()]}"
+            )
         elif name.lower() == "verdict":
             approved = approved or APPROVED in values
             matched, unknown = _parse_verdicts([item for item in values if item != APPROVED])
@@ -130,10 +132,12 @@ def _parse_terms(terms: Iterable[str]) -> Filter:
             problem = f"unknown verdict “{unknown}”; expected one of {valid}" if unknown else problem
         elif name.lower() == "change":
             moves |= {_CHANGES[item] for item in values if item in _CHANGES}
-            problem = problem if set(values) <= set(_CHANGES) else "expected change:added or change:removed"
+            problem = (
+                problem if set(values) <= set(_CHANGES) else "unknown filter value; use change:added or change:removed"
+            )
         elif name.lower() == "is":
             waiting = waiting or "waiting" in values
-            problem = problem if set(values) <= set(_STATES) else f"expected is:{', '.join(_STATES)}"
+            problem = problem if set(values) <= set(_STATES) else f"unknown filter value; use is:{', '.join(_STATES)}"
         elif name.lower() == "problem":
             problems.extend(values)
         elif name.lower() == "platform":

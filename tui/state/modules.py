@@ -19,7 +19,7 @@ from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 if TYPE_CHECKING:
     from lockwarden.core.module_audit.files import RootModuleState
 
-_KEYS = (("⟨ask modules⟩", "reload"), ("⟨modules back⟩", "go back"))
+_KEYS = (("⟨query modules⟩", "reload"), ("⟨modules back⟩", "go back"))
 
 
 class ModulesState(Struct, frozen=True, kw_only=True):

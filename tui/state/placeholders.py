@@ -9,8 +9,8 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.values.errors import GitError, LockFileInvalidError, LockwardenError, OwnFileError
 
-_RELOAD: Final = ("⟨ask again⟩", "reload")
-_QUIT: Final = ("⟨leave⟩", "quit")
+_RELOAD: Final = ("⟨rerun⟩", "reload")
+_QUIT: Final = ("⟨quit⟩", "quit")
 
 
 class PlaceholderKind(Enum):
@@ -58,8 +58,8 @@ def build_error_placeholder(error: LockwardenError) -> Placeholder:
     if isinstance(error, LockFileInvalidError | OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
         return _build_failure(f"Cannot load {error.path}", *rows)
-    verb = "compared" if isinstance(error, GitError) else "read"
-    return _build_failure(f"The lock file cannot be {verb}", (error.message, error.hint))
+    title = "Cannot compare with the base revision" if isinstance(error, GitError) else "Cannot read the lock file"
+    return _build_failure(title, (error.message, error.hint))
 
 
 def build_empty_placeholder(lock_file: LockFile) -> Placeholder:

@@ -14,7 +14,7 @@ from lockwarden.core.values import Version
 from lockwarden.core.values.errors import LockFileInvalidError, LockwardenError
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 
-_KEYS = (("⟨read conflict again⟩", "reload"), ("⟨resolving back⟩", "go back"))
+_KEYS = (("⟨reload conflict⟩", "reload"), ("⟨resolving back⟩", "go back"))
 
 
 class ConflictState(Struct, frozen=True, kw_only=True):
@@ -72,7 +72,7 @@ def apply_error(state: ConflictState, error: LockwardenError) -> ConflictState:
     if isinstance(error, LockFileInvalidError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
     placeholder = Placeholder(
-        kind=PlaceholderKind.FAILED, title=f"{state.path} cannot be resolved", rows=rows, keys=_KEYS
+        kind=PlaceholderKind.FAILED, title=f"Cannot resolve the conflict in {state.path}", rows=rows, keys=_KEYS
     )
     return replace(state, placeholder=placeholder)
 
