@@ -11,7 +11,7 @@ from lockwarden.core.values.errors import ArchiveError
 
 _MAX_STREAMS: Final = 200_000
 """Maximum streams per file. Block-based compressors write one stream every few tens of kilobytes."""
-_HINT: Final = "report this to the package's publisher"
+_HINT: Final = "ask the package's publisher to rebuild the archive"
 
 
 class Compression(StrEnum):
@@ -67,7 +67,9 @@ def decompress_streams(
                 stream_count += 1
             if stream_count > _MAX_STREAMS:
                 raise ArchiveError(
-                    f"{what} has too many {compression} members", code=ArchiveFault.TOO_MANY_MEMBERS, hint=_HINT
+                    f"{what} has too many concatenated {compression} streams to unpack safely",
+                    code=ArchiveFault.TOO_MANY_MEMBERS,
+                    hint=_HINT,
                 )
             budget.spend(0)
             try:

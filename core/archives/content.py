@@ -121,7 +121,7 @@ def read_member(file: int, placed: LocatedMember, budget: UnpackBudget, log: Ano
         if member.size:
             raise MemberError(
                 OddityCode.FOLDER_WITH_CONTENT,
-                f"directory entry “{format_member_name(member.name)}” contains file data",
+                f"archive entry “{format_member_name(member.name)}” is a directory but contains file data",
             )
         return
     crc = 0
@@ -136,7 +136,8 @@ def read_member(file: int, placed: LocatedMember, budget: UnpackBudget, log: Ano
         yield chunk
     if size != member.size:
         raise MemberError(
-            OddityCode.WRONG_SIZE, f"“{format_member_name(member.name)}” does not match its declared size"
+            OddityCode.WRONG_SIZE,
+            f"“{format_member_name(member.name)}” does not unpack to the size that the archive declares",
         )
     _check_crc(file, placed, crc, log)
 
@@ -173,7 +174,8 @@ def _inflate(file: int, placed: LocatedMember, budget: UnpackBudget, log: Anomal
     if decompressor.unused_data or next(source, b""):
         log.add(
             OddityCode.UNUSED_DATA,
-            f"unexpected bytes after the compressed data of “{format_member_name(placed.member.name)}”",
+            "the archive has unexpected data after the compressed contents of "
+            f"“{format_member_name(placed.member.name)}”",
         )
 
 
@@ -186,11 +188,19 @@ def _check_crc(file: int, placed: LocatedMember, crc: int, log: AnomalyLog) -> N
     member = placed.member
     if member.has_descriptor:
         if descriptor_crc(file, placed.data_end) != member.crc or crc != member.crc:
-            raise MemberError(OddityCode.CHECKSUM, f"CRC checksum mismatch for “{format_member_name(member.name)}”")
+            raise MemberError(
+                OddityCode.CHECKSUM,
+                f"archive entry “{format_member_name(member.name)}” is corrupt (CRC checksum mismatch)",
+            )
     elif member.crc == 0 and crc != 0:
-        log.add(OddityCode.MISSING_CHECKSUM, f"“{format_member_name(member.name)}” has no checksum")
+        log.add(
+            OddityCode.MISSING_CHECKSUM,
+            f"archive entry “{format_member_name(member.name)}” has no CRC checksum to detect corruption",
+        )
     elif crc != member.crc:
-        raise MemberError(OddityCode.CHECKSUM, f"CRC checksum mismatch for “{format_member_name(member.name)}”")
+        raise MemberError(
+            OddityCode.CHECKSUM, f"archive entry “{format_member_name(member.name)}” is corrupt (CRC checksum mismatch)"
+        )
 
 
 # Aliases for backward compatibility.

@@ -10,6 +10,7 @@ from msgspec import Struct
 
 from lockwarden.core.archives.end import EndRecord
 from lockwarden.core.archives.oddities import format_member_name
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
@@ -91,7 +92,8 @@ def read_directory(file: int, end: EndRecord) -> tuple[ArchiveMember, ...]:
     members = tuple(_parse_entries(data, end.members))
     if len(members) != end.members:
         raise ArchiveError(
-            f"the zip end record declares {end.members} entries, but the central directory has {len(members)}",
+            f"invalid zip archive: it declares {format_count(end.members, 'entry', 'entries')} but lists "
+            f"{len(members)}",
             code=ArchiveFault.DIRECTORY_COUNT,
         )
     return members
@@ -103,12 +105,15 @@ def _parse_entries(data: bytes, declared_count: int) -> Iterator[ArchiveMember]:
         if offset == len(data):
             return
         if len(data) - offset < _CENTRAL_STRUCT.size or data[offset : offset + 4] != _CENTRAL:
-            raise ArchiveError("the zip central directory is corrupt", code=ArchiveFault.DIRECTORY_DAMAGED)
+            raise ArchiveError(
+                "invalid zip archive: its file list (central directory) is corrupt", code=ArchiveFault.DIRECTORY_DAMAGED
+            )
         member, offset = _parse_entry(data, offset)
         yield member
     if offset != len(data):
         raise ArchiveError(
-            "the zip central directory has extra data after its last entry", code=ArchiveFault.DIRECTORY_COUNT
+            "invalid zip archive: its file list (central directory) has extra data after the last entry",
+            code=ArchiveFault.DIRECTORY_COUNT,
         )
 
 
@@ -120,7 +125,9 @@ def _parse_entry(data: bytes, start: int) -> tuple[ArchiveMember, int]:
     extra_start = name_start + name_length
     end = extra_start + extra_length + comment_length
     if end > len(data):
-        raise ArchiveError("the zip central directory is truncated", code=ArchiveFault.DIRECTORY_DAMAGED)
+        raise ArchiveError(
+            "invalid zip archive: its file list (central directory) is truncated", code=ArchiveFault.DIRECTORY_DAMAGED
+        )
     name = data[name_start:extra_start]
     size, compressed, offset = resolve_zip64_values(
         data[extra_start : extra_start + extra_length], (size, compressed, offset), name
@@ -157,14 +164,16 @@ def resolve_zip64_values(extra: bytes, values: tuple[int, int, int], name: bytes
             continue
         if len(field) < 8 * len(missing):
             raise ArchiveError(
-                f"the Zip64 field of “{format_member_name(name)}” is too short", code=ArchiveFault.DIRECTORY_DAMAGED
+                f"invalid zip archive: the Zip64 size or offset of “{format_member_name(name)}” is truncated",
+                code=ArchiveFault.DIRECTORY_DAMAGED,
             )
         for slot, index in enumerate(missing):
             resolved[index] = struct.unpack_from("<Q", field, 8 * slot)[0]
         missing = []
     if missing and missing != [0]:
         raise ArchiveError(
-            f"the Zip64 field of “{format_member_name(name)}” is missing", code=ArchiveFault.DIRECTORY_DAMAGED
+            f"invalid zip archive: the Zip64 size or offset of “{format_member_name(name)}” is missing",
+            code=ArchiveFault.DIRECTORY_DAMAGED,
         )
     size, compressed, offset = resolved
     return size, compressed, offset

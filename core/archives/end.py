@@ -51,7 +51,9 @@ def read_end_record(file: int, size: int, log: AnomalyLog) -> EndRecord:
     position = tail_start + record_offset
     comment_end = position + _END_STRUCT.size + comment_length
     if comment_end > size:
-        raise ArchiveError("the zip comment extends past the end of the file", code=ArchiveFault.END_RECORD)
+        raise ArchiveError(
+            "invalid zip archive: its comment extends past the end of the file", code=ArchiveFault.END_RECORD
+        )
     if disk not in _NO_DISK or start_disk not in _NO_DISK:
         raise ArchiveError("multi-part zip archives are not supported", code=ArchiveFault.SEVERAL_DISKS)
     declared = (disk_members, members, directory_size, offset)
@@ -61,7 +63,8 @@ def read_end_record(file: int, size: int, log: AnomalyLog) -> EndRecord:
     start = position - directory_size
     if start < offset or start < 0:
         raise ArchiveError(
-            "the zip central directory is not at its declared offset", code=ArchiveFault.DIRECTORY_MISPLACED
+            "invalid zip archive: its file list (central directory) is not at the declared offset",
+            code=ArchiveFault.DIRECTORY_MISPLACED,
         )
     if start > offset:
         start = _locate_shifted_directory(file, start, offset, log)
@@ -69,7 +72,7 @@ def read_end_record(file: int, size: int, log: AnomalyLog) -> EndRecord:
     if comment_end < size:
         log.add(
             OddityCode.TRAILING_BYTES,
-            f"{format_count(size - comment_end, 'unexpected byte')} after the end of the archive",
+            f"the file has {format_count(size - comment_end, 'unexpected byte')} after the end of the archive",
         )
     return EndRecord(directory_start=start, directory_size=directory_size, members=members)
 
@@ -87,17 +90,22 @@ def _resolve_zip64_record(
         raise ArchiveError("multi-part zip archives are not supported", code=ArchiveFault.SEVERAL_DISKS)
     record = os.pread(file, _END64_STRUCT.size, record_offset) if record_offset < locator_offset else b""
     if len(record) != _END64_STRUCT.size or record[:4] != _END64:
-        raise ArchiveError("the Zip64 end record is missing", code=ArchiveFault.END_RECORD)
+        raise ArchiveError("invalid zip archive: the Zip64 end record is missing", code=ArchiveFault.END_RECORD)
     length, _, _, _, _, *numbers = _END64_STRUCT.unpack(record)
     if record_offset + 12 + length != locator_offset:
-        raise ArchiveError("the Zip64 end record has an invalid length", code=ArchiveFault.END_RECORD)
+        raise ArchiveError(
+            "invalid zip archive: the Zip64 end record has the wrong length", code=ArchiveFault.END_RECORD
+        )
     for short, long, sentinel in zip(declared, numbers, (0xFFFF, 0xFFFF, 0xFFFFFFFF, 0xFFFFFFFF), strict=True):
         if short not in (long, sentinel):
-            raise ArchiveError("the zip and Zip64 end records contradict each other", code=ArchiveFault.END_RECORD)
+            raise ArchiveError(
+                "invalid zip archive: the zip and Zip64 end records contradict each other", code=ArchiveFault.END_RECORD
+            )
     _, count, length, start = declared
     if length == 0xFFFFFFFF and count != 0xFFFF and start != 0xFFFFFFFF:
         raise ArchiveError(
-            "Terraform and OpenTofu cannot read the archive's Zip64 end record", code=ArchiveFault.END_RECORD
+            "Terraform and OpenTofu cannot open the archive because it uses an unsupported Zip64 layout",
+            code=ArchiveFault.END_RECORD,
         )
     disk_members, members, directory_size, offset = numbers
     return record_offset, (disk_members, members, directory_size, offset)
@@ -106,9 +114,18 @@ def _resolve_zip64_record(
 def _locate_shifted_directory(file: int, start: int, offset: int, log: AnomalyLog) -> int:
     """Locate the directory as Go does when its declared range stops short of the end record."""
     if os.pread(file, 4, offset) == _CENTRAL:
-        log.add(OddityCode.UNLISTED_BYTES, f"{start - offset} unexpected bytes before the zip end record", fatal=True)
+        log.add(
+            OddityCode.UNLISTED_BYTES,
+            f"the archive has {format_count(start - offset, 'unexpected byte')} after its file list (central "
+            "directory)",
+            fatal=True,
+        )
         return offset
-    log.add(OddityCode.JUNK_PREFIX, f"{start - offset} unexpected bytes before the start of the archive", fatal=True)
+    log.add(
+        OddityCode.JUNK_PREFIX,
+        f"the file has {format_count(start - offset, 'unexpected byte')} before the start of the archive",
+        fatal=True,
+    )
     return start
 
 
@@ -121,7 +138,7 @@ def _check_other_end_records(tail: bytes, chosen: int, directory_end: int, log: 
         if offset != chosen and (offset >= directory_end or offset + _END_STRUCT.size + comment_length == len(tail)):
             log.add(
                 OddityCode.SEVERAL_END_RECORDS,
-                "the archive has more than one end record, so zip tools may see different contents",
+                "the archive has more than one end-of-archive record, so zip tools may unpack different files",
                 fatal=True,
             )
         offset = tail.find(_END, offset + 1)
@@ -131,11 +148,15 @@ def _build_not_zip_error(head: bytes, size: int) -> ArchiveError:
     """Build an error that identifies the file's type from its first bytes."""
     if size == 0:
         return ArchiveError(
-            "the file is empty", code=ArchiveFault.EMPTY_FILE, hint="retry the download, which was probably interrupted"
+            "the archive file is empty (0 bytes)",
+            code=ArchiveFault.EMPTY_FILE,
+            hint="retry the download, which was probably interrupted",
         )
     if head.startswith(_LOCAL):
         return ArchiveError(
-            "the archive is truncated: its end record is missing", code=ArchiveFault.CUT_OFF, hint="retry the download"
+            "the zip archive is truncated",
+            code=ArchiveFault.CUT_OFF,
+            hint="retry the download, which was probably interrupted",
         )
     start = head.lstrip(b"\xef\xbb\xbf \t\r\n")[:64].lower()
     if start.startswith((b"<!doctype html", b"<html", b"<head", b"<body", b"<!--")):
@@ -148,4 +169,4 @@ def _build_not_zip_error(head: bytes, size: int) -> ArchiveError:
         return ArchiveError("the file is a text document, not a zip archive", code=ArchiveFault.NOT_ZIP)
     if head.startswith(b"\x1f\x8b"):
         return ArchiveError("the file is gzip data, not a zip archive", code=ArchiveFault.NOT_ZIP)
-    return ArchiveError("the file is not a zip archive: it has no end record", code=ArchiveFault.NOT_ZIP)
+    return ArchiveError("the file is not a zip archive", code=ArchiveFault.NOT_ZIP)

@@ -46,10 +46,15 @@ def _is_extractable(member: ArchiveMember, path: bytes, log: AnomalyLog) -> bool
     if has_path_traversal(member.name) or b"\0" in path:
         return False  # already logged by check_members
     if len(path) > _MAX_PATH_LENGTH or any(len(part) > _MAX_COMPONENT_LENGTH for part in path.split(b"/")):
-        log.add(OddityCode.TOO_LONG_NAME, f"“{format_member_name(member.name)}” is too long for a file name")
+        log.add(
+            OddityCode.TOO_LONG_NAME, f"cannot unpack “{format_member_name(member.name)}” because its name is too long"
+        )
         return False
     if not path and not member.is_folder:
-        log.add(OddityCode.UNNAMED_FILE, f"cannot unpack a file named “{format_member_name(member.name)}”")
+        log.add(
+            OddityCode.UNNAMED_FILE,
+            f"cannot unpack “{format_member_name(member.name)}” because it is not a valid file name",
+        )
         return False
     return True
 
@@ -61,6 +66,9 @@ def _has_path_conflict(files: dict[bytes, bytes], directories: set[bytes], log: 
         prefix = path + b"/"
         index = bisect_left(paths, prefix)
         if path in directories or (index < len(paths) and paths[index].startswith(prefix)):
-            log.add(OddityCode.CONFLICTING_NAMES, f"“{format_member_name(path)}” is both a file and a directory")
+            log.add(
+                OddityCode.CONFLICTING_NAMES,
+                f"the archive lists “{format_member_name(path)}” as both a file and a directory",
+            )
             return True
     return False

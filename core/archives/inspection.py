@@ -35,7 +35,7 @@ def inspect_archive(
     try:
         file = open_to_read(path, follow=True)
     except OSError as error:
-        raise ArchiveError(f"cannot read the file: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
+        raise ArchiveError(f"cannot read the archive: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
     try:
         return inspect_open_archive(file, limits=limits, stop=stop)
     finally:
@@ -56,11 +56,11 @@ def inspect_open_archive(
     effective_limits = limits or ArchiveLimits()
     status = os.fstat(file)
     if not stat.S_ISREG(status.st_mode):
-        raise ArchiveError("not a regular file", code=ArchiveFault.NOT_A_FILE)
+        raise ArchiveError("the archive is not a regular file", code=ArchiveFault.NOT_A_FILE)
     try:
         return _inspect(file, status.st_size, effective_limits, stop, prehashed)
     except OSError as error:
-        raise ArchiveError(f"cannot read the file: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
+        raise ArchiveError(f"cannot read the archive: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
     except ReadingStoppedError as error:
         raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED) from error
 

@@ -14,6 +14,7 @@ from msgspec import Struct
 from lockwarden.core.archives.directory import ArchiveMember, resolve_zip64_values
 from lockwarden.core.archives.end import EndRecord
 from lockwarden.core.archives.oddities import AnomalyLog, OddityCode, format_member_name
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import ArchiveError
 
 _LOCAL: Final = b"PK\x03\x04"
@@ -54,7 +55,11 @@ def _locate_member(file: int, member: ArchiveMember, directory_start: int, log: 
     in_range = member.header_offset <= directory_start - _LOCAL_STRUCT.size
     header = os.pread(file, _LOCAL_STRUCT.size, member.header_offset) if in_range else b""
     if len(header) < _LOCAL_STRUCT.size or header[:4] != _LOCAL:
-        log.add(OddityCode.LOCAL_HEADER, f"“{format_member_name(member.name)}” has no local header", fatal=True)
+        log.add(
+            OddityCode.LOCAL_HEADER,
+            f"the archive lists “{format_member_name(member.name)}”, but that entry's header is missing",
+            fatal=True,
+        )
         return None
     _, _, flags, method, _, _, crc, compressed, size, name_length, extra_length = _LOCAL_STRUCT.unpack(header)
     rest = os.pread(file, name_length + extra_length, member.header_offset + _LOCAL_STRUCT.size)
@@ -85,7 +90,8 @@ def _compare_headers(member: ArchiveMember, local: ArchiveMember, log: AnomalyLo
     if local.name != member.name:
         log.add(
             OddityCode.LOCAL_HEADER,
-            f"“{format_member_name(member.name)}” is named “{format_member_name(local.name)}” in its local header",
+            f"the archive has two conflicting names for one entry: “{format_member_name(member.name)}” and "
+            f"“{format_member_name(local.name)}”",
             fatal=True,
         )
     pairs = [("compression method", member.method, local.method), ("encryption", member.encrypted, local.encrypted)]
@@ -101,8 +107,8 @@ def _compare_headers(member: ArchiveMember, local: ArchiveMember, log: AnomalyLo
         if central_value != local_value:
             log.add(
                 OddityCode.LOCAL_HEADER,
-                f"the {field} of “{format_member_name(member.name)}” differs between its "
-                "local header and the central directory",
+                f"the archive's headers disagree about the {field} of “{format_member_name(member.name)}”, "
+                "so zip tools may unpack it differently",
                 fatal=True,
             )
 
@@ -116,7 +122,9 @@ def _check_ranges(file: int, locations: Iterable[LocatedMember], directory_start
         offset = max(offset, location.data_end)
         previous = location.member
     if offset > directory_start:
-        log.add(OddityCode.OVERLAP, "an entry's data overlaps the zip central directory", fatal=True)
+        log.add(
+            OddityCode.OVERLAP, "invalid zip archive: an entry overlaps its file list (central directory)", fatal=True
+        )
     else:
         _check_gap(file, offset, directory_start, previous, None, log)
 
@@ -127,12 +135,22 @@ def _check_gap(
     gap = start - previous_end
     if gap < 0 and after is not None:
         log.add(
-            OddityCode.OVERLAP, f"the data of “{format_member_name(after.name)}” overlaps another entry", fatal=True
+            OddityCode.OVERLAP,
+            f"invalid zip archive: “{format_member_name(after.name)}” overlaps another entry",
+            fatal=True,
         )
     elif gap > 0 and before is None:
-        log.add(OddityCode.JUNK_PREFIX, f"{gap} unexpected bytes before the first entry in the archive", fatal=True)
+        log.add(
+            OddityCode.JUNK_PREFIX,
+            f"the archive has {format_count(gap, 'unexpected byte')} before its first entry",
+            fatal=True,
+        )
     elif gap > 0 and before is not None and gap not in _get_descriptor_lengths(file, previous_end, before):
-        log.add(OddityCode.UNLISTED_BYTES, f"{gap} unexpected bytes after “{format_member_name(before.name)}”")
+        log.add(
+            OddityCode.UNLISTED_BYTES,
+            f"the archive has {format_count(gap, 'unexpected byte')} after the entry "
+            f"“{format_member_name(before.name)}”",
+        )
 
 
 def _get_descriptor_lengths(file: int, offset: int, member: ArchiveMember) -> tuple[int, ...]:

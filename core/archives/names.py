@@ -48,23 +48,28 @@ def check_members(members: Iterable[ArchiveMember], log: AnomalyLog) -> None:
 def _check_name(member: ArchiveMember, log: AnomalyLog) -> None:
     name = member.name
     if has_path_traversal(name):
-        log.add(OddityCode.CLIMBING_NAME, f"path traversal: “{format_member_name(name)}” contains `..`")
+        log.add(OddityCode.CLIMBING_NAME, f"path traversal: archive entry “{format_member_name(name)}” contains `..`")
     if name.startswith((b"/", b"\\")) or _DRIVE.match(name):
-        log.add(OddityCode.ABSOLUTE_NAME, f"“{format_member_name(name)}” is an absolute path")
+        log.add(
+            OddityCode.ABSOLUTE_NAME,
+            f"archive entry “{format_member_name(name)}” has an absolute path, so some tools may unpack it "
+            "outside the target directory",
+        )
     if b"\\" in name:
         log.add(
             OddityCode.BACKSLASH_NAME,
-            f"“{format_member_name(name)}” contains a backslash, which is a path separator only on Windows",
+            f"the file name “{format_member_name(name)}” contains a backslash, so it unpacks to a different "
+            "path on Windows",
         )
     if b"\0" in name:
         log.add(
             OddityCode.NUL_IN_NAME,
-            f"“{format_member_name(name)}” contains a NUL byte, so many tools will truncate the name",
+            f"the file name “{format_member_name(name)}” contains a NUL byte, so many tools will truncate it",
         )
     if b"\n" in name:
         log.add(
             OddityCode.LINE_FEED_IN_NAME,
-            f"“{format_member_name(name)}” contains a newline, so no h1 hash can be computed",
+            f"the file name “{format_member_name(name)}” contains a newline, so no h1 hash can be computed",
             fatal=True,
         )
 
@@ -72,11 +77,17 @@ def _check_name(member: ArchiveMember, log: AnomalyLog) -> None:
 def _check_attributes(member: ArchiveMember, log: AnomalyLog) -> None:
     name = format_member_name(member.name)
     if member.encrypted:
-        log.add(OddityCode.ENCRYPTED, f"“{name}” is encrypted", fatal=True)
+        log.add(OddityCode.ENCRYPTED, f"archive entry “{name}” is encrypted and cannot be read", fatal=True)
     if member.method not in (STORED, DEFLATED) and not member.has_trailing_slash:
-        log.add(OddityCode.UNKNOWN_METHOD, f"“{name}” uses unsupported compression method {member.method}", fatal=True)
+        log.add(
+            OddityCode.UNKNOWN_METHOD,
+            f"archive entry “{name}” uses unsupported compression method {member.method}",
+            fatal=True,
+        )
     if member.is_folder and member.size and not member.has_trailing_slash:
-        log.add(OddityCode.FOLDER_WITH_CONTENT, f"“{name}” is marked as a directory but contains file data")
+        log.add(
+            OddityCode.FOLDER_WITH_CONTENT, f"archive entry “{name}” is marked as a directory but contains file data"
+        )
     mode = member.unix_mode
     if mode is None:
         return
@@ -85,11 +96,18 @@ def _check_attributes(member: ArchiveMember, log: AnomalyLog) -> None:
             OddityCode.LINK, f"“{name}” is a symlink and will be unpacked as a regular file containing the target path"
         )
     elif stat.S_IFMT(mode) not in (0, stat.S_IFREG, stat.S_IFDIR):
-        log.add(OddityCode.SPECIAL_FILE, f"“{name}” is a device, a pipe or a socket")
+        log.add(
+            OddityCode.SPECIAL_FILE, f"archive entry “{name}” is a device, a pipe or a socket instead of a regular file"
+        )
     if mode & _SPECIAL_BITS:
-        log.add(OddityCode.SPECIAL_MODE, f"“{name}” has a setuid, setgid or sticky bit")
+        log.add(
+            OddityCode.SPECIAL_MODE, f"archive entry “{name}” has unusual permissions (a setuid, setgid or sticky bit)"
+        )
     if not mode & stat.S_IRUSR and not member.is_folder:
-        log.add(OddityCode.UNREADABLE_MODE, f"“{name}” will not be readable once it is unpacked")
+        log.add(
+            OddityCode.UNREADABLE_MODE,
+            f"archive entry “{name}” has no read permission for its owner, so it will be unreadable once unpacked",
+        )
 
 
 def root_executables(members: Iterable[ArchiveMember]) -> tuple[str, ...]:
@@ -112,8 +130,8 @@ def check_executables(executables: tuple[str, ...], log: AnomalyLog) -> None:
     elif len(executables) > 1:
         log.add(
             OddityCode.SEVERAL_EXECUTABLES,
-            f"the package has {len(executables)} top-level {PROVIDER_PREFIX}* files. Terraform and OpenTofu "
-            "run the first",
+            f"the package has {len(executables)} top-level {PROVIDER_PREFIX}* files, but Terraform and "
+            "OpenTofu run only the first that matches the provider's name",
         )
 
 

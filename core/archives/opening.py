@@ -25,8 +25,8 @@ def open_archive(file: int, size: int, limits: ArchiveLimits, log: AnomalyLog) -
     if end.members > limits.members or end.directory_size > limits.directory_size:
         log.add(
             OddityCode.TOO_MANY_MEMBERS,
-            f"the zip central directory ({end.members} entries, {end.directory_size} bytes) exceeds the "
-            f"limit of {limits.members} entries or {limits.directory_size} bytes",
+            f"the archive's file list ({end.members} entries, {end.directory_size} bytes) exceeds the limit "
+            f"of {limits.members} entries or {limits.directory_size} bytes",
             fatal=True,
         )
         return OpenedArchive(announced=end.members, members=(), placed=())

@@ -23,7 +23,7 @@ _MAX_EXTENSION: Final = 1024 * 1024
 _MAX_NAME: Final = 4096
 _CHUNK_SIZE: Final = 1024 * 1024
 _REGULAR: Final = frozenset({b"0", b"\0", b"7"})
-_HINT: Final = "report this to the package's publisher"
+_HINT: Final = "ask the package's publisher to rebuild the archive"
 
 
 class MemberKind(StrEnum):
@@ -101,7 +101,7 @@ def read_tar_entries(source: TarSource) -> Iterator[tuple[TarEntry, Iterator[byt
                 pass  # skip unread content
             extension = _Extension()
     if extension != _Extension():
-        raise _build_error("an extended header is not followed by an entry")
+        raise _build_error("the last file is missing after its extended header")
 
 
 def _read_header(source: TarSource) -> bytes | None:
@@ -110,11 +110,11 @@ def _read_header(source: TarSource) -> bytes | None:
     if not block or not block.strip(b"\0"):
         return None
     if len(block) < _BLOCK:
-        raise _build_error("truncated header")
+        raise _build_error("a file header is truncated")
     checksum = _parse_number(block[148:156])
     blanked = block[:148] + b" " * 8 + block[156:]
     if checksum != sum(blanked) and checksum != sum(byte - 256 if byte > 127 else byte for byte in blanked):
-        raise _build_error("header checksum mismatch")
+        raise _build_error("a file header is corrupt (checksum mismatch)")
     return block
 
 
@@ -123,14 +123,14 @@ def _parse_entry(header: bytes, extension: _Extension) -> TarEntry:
     type_flag = header[156:157]
     target = _parse_string(header[157:257]) if extension.target is None else extension.target
     if max(len(name), len(target)) > _MAX_NAME:
-        raise _build_error(f"a name is longer than {_MAX_NAME} bytes")
+        raise _build_error(f"a file name or link target is longer than {_MAX_NAME} bytes")
     mode = _parse_number(header[100:108])
     if type_flag in _KINDS:
         # Links and directories have no content, regardless of the declared size.
         return TarEntry(name=name, kind=_KINDS[type_flag], target=target, mode=mode)
     if type_flag not in _REGULAR:
         raise ArchiveError(
-            f"“{format_member_name(name)}” is not a regular file, directory or link",
+            f"cannot unpack “{format_member_name(name)}” because it is not a regular file, directory or link",
             code=ArchiveFault.SPECIAL_FILE,
             hint=_HINT,
         )
@@ -151,10 +151,10 @@ def _read_content(source: TarSource, size: int, name: bytes) -> Iterator[bytes]:
 
 def _read_extension(source: TarSource, size: int) -> bytes:
     if size > _MAX_EXTENSION:
-        raise _build_error(f"a header of {size} bytes exceeds the limit of {_MAX_EXTENSION}")
+        raise _build_error(f"a file header of {size} bytes exceeds the limit of {_MAX_EXTENSION} bytes")
     data = source.read(size)
     if len(data) < size:
-        raise _build_error("truncated header")
+        raise _build_error("a file header is truncated")
     _skip_padding(source, size)
     return data
 
@@ -162,7 +162,7 @@ def _read_extension(source: TarSource, size: int) -> bytes:
 def _skip_padding(source: TarSource, size: int) -> None:
     padding = -size % _BLOCK
     if len(source.read(padding)) < padding:
-        raise _build_error("truncated padding after an entry")
+        raise _build_error("the archive is truncated after an entry")
 
 
 def _parse_name(header: bytes) -> bytes:
@@ -179,11 +179,11 @@ def _parse_number(field: bytes) -> int:
     """Parse an octal number, or the binary encoding that GNU tar uses for large numbers."""
     if field[0] & 0x80:
         if field[0] & 0x40:
-            raise _build_error("negative number in a header")
+            raise _build_error("a file header contains a negative number")
         return int.from_bytes(bytes([field[0] & 0x3F]) + field[1:], "big")
     digits = field.strip(b" \0")
     if digits.strip(b"01234567"):
-        raise _build_error("invalid number in a header")
+        raise _build_error("a file header contains an invalid number")
     return int(digits or b"0", 8)
 
 
@@ -193,12 +193,12 @@ def _parse_pax_records(data: bytes) -> Iterator[tuple[bytes, bytes]]:
     while offset < len(data):
         length_text, space, _ = data[offset : offset + 20].partition(b" ")
         if not space or not length_text.isdigit():
-            raise _build_error("malformed pax header")
+            raise _build_error("an extended (pax) file header is malformed")
         end = offset + int(length_text)
         record = data[offset + len(length_text) + 1 : end]
         name, equals, value = record[:-1].partition(b"=")
         if end > len(data) or not record.endswith(b"\n") or not equals or not name:
-            raise _build_error("malformed pax header")
+            raise _build_error("an extended (pax) file header is malformed")
         yield name, value
         offset = end
 
@@ -212,7 +212,7 @@ def _apply_pax(data: bytes, extension: _Extension) -> None:
             extension.target = value
         elif name == b"size":
             if not value.isdigit() or len(value) > 19:
-                raise _build_error("invalid size in a pax header")
+                raise _build_error("an extended (pax) file header has an invalid file size")
             extension.size = int(value)
 
 
@@ -221,7 +221,9 @@ def _check_global(data: bytes) -> None:
     for name, _ in _parse_pax_records(data):
         _reject_sparse(name)
         if name in {b"path", b"linkpath", b"size"}:
-            raise _build_error("a global pax header sets a name or size")
+            raise _build_error(
+                "a global (pax) header overrides file names or sizes, so tar tools may unpack different files"
+            )
 
 
 def _reject_sparse(name: bytes) -> None:

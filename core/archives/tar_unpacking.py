@@ -53,7 +53,10 @@ def unpack_archive(
         header = os.pread(file, 6, 0)
         compression = next((candidate for magic, candidate in _MAGIC_NUMBERS if header.startswith(magic)), None)
     elif kind != _ZIP and compression is None:
-        raise ArchiveError(f"a single compressed file ({kind}) is not a module package", code=ArchiveFault.NOT_UNPACKED)
+        raise ArchiveError(
+            f"a module package must be a zip or tar archive, not a single compressed file ({kind})",
+            code=ArchiveFault.NOT_UNPACKED,
+        )
     if compression is None:
         return unpack_zip(file, folder, limits=limits, stop=stop)
     return _unpack_tar(file, folder, compression, limits or ArchiveLimits(), stop)
@@ -81,7 +84,7 @@ def _unpack_tar(
     except OSError as error:
         raise ArchiveError(f"cannot unpack the archive: {error.strerror}", code=ArchiveFault.NOT_UNPACKED) from error
     if not files:
-        raise ArchiveError("empty archive", code=ArchiveFault.EMPTY_ARCHIVE)
+        raise ArchiveError("empty archive: there are no files to unpack", code=ArchiveFault.EMPTY_ARCHIVE)
     return files
 
 
@@ -104,7 +107,7 @@ def _extract_entry(directory: bytes, entry: TarEntry, content: Iterator[bytes]) 
     is_directory = entry.kind is MemberKind.FOLDER
     if entry.mode & ~0o7777 not in {0, _KINDS[entry.kind]}:
         raise ArchiveError(
-            f"the entry type of “{format_member_name(entry.name)}” contradicts its file mode",
+            f"invalid tar archive: “{format_member_name(entry.name)}” is declared with two conflicting file types",
             code=ArchiveFault.BROKEN_TAR,
         )
     path = resolve_member_path(entry.name, is_folder=is_directory)

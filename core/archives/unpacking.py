@@ -33,7 +33,7 @@ def unpack_zip(
             anomaly = log.get_anomalies()[0]
             raise ArchiveError(anomaly.message, code=ArchiveFault.NOT_UNPACKED)
         if not archive.members:
-            raise ArchiveError("empty archive", code=ArchiveFault.EMPTY_ARCHIVE)
+            raise ArchiveError("empty archive: there are no files to unpack", code=ArchiveFault.EMPTY_ARCHIVE)
         budget = UnpackBudget(
             max_size=effective_limits.unpacked_size,
             max_ratio=effective_limits.ratio,

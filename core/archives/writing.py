@@ -23,13 +23,19 @@ _WRITING_MODE: Final = 0o600
 def resolve_member_path(name: bytes, *, is_folder: bool) -> bytes:
     """Return a member's path relative to the destination. Raises ArchiveError for an unsafe or invalid name."""
     if has_path_traversal(name):
-        raise ArchiveError(f"entry contains “..”: “{format_member_name(name)}”", code=ArchiveFault.CLIMBING_NAME)
+        raise ArchiveError(
+            f"entry contains “..” (path traversal): “{format_member_name(name)}”", code=ArchiveFault.CLIMBING_NAME
+        )
     path = clean_name(name)
     if b"\0" in path or (not path and not is_folder):
-        raise ArchiveError(f"cannot unpack a file named “{format_member_name(name)}”", code=ArchiveFault.UNNAMED_FILE)
+        raise ArchiveError(
+            f"cannot unpack “{format_member_name(name)}” because it is not a valid file name",
+            code=ArchiveFault.UNNAMED_FILE,
+        )
     if path.count(b"/") > MAX_DIRECTORY_DEPTH:
         raise ArchiveError(
-            f"directories are nested more than {MAX_DIRECTORY_DEPTH} levels deep: “{format_member_name(name)}”",
+            f"cannot unpack “{format_member_name(name)}” because it is nested more than "
+            f"{MAX_DIRECTORY_DEPTH} levels deep",
             code=ArchiveFault.NOT_UNPACKED,
         )
     return path
@@ -53,7 +59,7 @@ def make_directories(folder: bytes, path: bytes) -> None:
             os.mkdir(folder, _DIRECTORY_MODE)  # noqa: PTH102 - names are bytes
         except FileExistsError:
             if not stat.S_ISDIR(os.lstat(folder).st_mode):
-                raise NotADirectoryError(20, "a path is both a file and a directory") from None
+                raise NotADirectoryError(20, "the same path is listed as both a file and a directory") from None
 
 
 def _make_writable(target: bytes) -> None:
