@@ -23,7 +23,9 @@ from lockwarden.core.values.errors import InputError
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
 
-_MOVE_OUTSIDE_HINT: Final = Hint("use a path outside the working tree with `--base`", Action.MOVE_FILE_OUTSIDE)
+_MOVE_OUTSIDE_HINT: Final = Hint(
+    "when you pass `--base`, use a path outside the working tree", Action.MOVE_FILE_OUTSIDE
+)
 _CODE_VARIABLES: Final = ("PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE", "DASK_CONFIG", "DASK_ROOT_CONFIG")
 """Search paths that control which code Python or Dask runs. An empty entry means the current directory."""
 _TLS_VARIABLES: Final = (
@@ -85,7 +87,7 @@ def _build_variable_error(name: str, text: str) -> InputError:
             hint=Hint(f"unset {name} for this command, or omit `--base`", Action.UNSET_VARIABLE, name=name),
         )
     return InputError(
-        f"{name} points to {text} inside the working tree, where the change under review can replace it",
+        f"cannot trust {name}: it points to {text} inside the working tree, which the change under review can modify",
         hint=_MOVE_OUTSIDE_HINT,
     )
 
@@ -118,7 +120,8 @@ def check_helper_path(helper: HelperProgram | None, client_env: ClientEnvironmen
     """Raise InputError if the change under review can modify the credentials helper."""
     if helper is not None and _is_untrusted(str(helper.path), client_env, untrusted):
         raise InputError(
-            f"refusing to run the credentials helper {helper.path}: it is inside the working tree",
+            f"refusing to run the credentials helper {helper.path}: it is inside the working tree, which the "
+            "change under review can modify",
             hint=_MOVE_OUTSIDE_HINT,
         )
 

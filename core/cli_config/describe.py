@@ -31,7 +31,7 @@ from lockwarden.core.values.secret import SECRET_PLACEHOLDER, Secret
 
 _RETRIES: Setting[int] = Setting(1, BY_DEFAULT)
 _SECONDS: Setting[int] = Setting(10, BY_DEFAULT)
-_DEFAULT_RECIPIENTS = ", sent to the host and to its service discovery redirects and service URLs"
+_DEFAULT_RECIPIENTS = ", sent to this host and to any host that its service discovery points to"
 _EMPTY_TOKEN = "empty token"
 
 
@@ -119,13 +119,13 @@ def _describe_files(config: CliConfig, netrc: Netrc | None) -> Iterator[Describe
 
 def _describe_installation(installation: ProviderInstallation) -> Iterator[DescribedLine]:
     for address, override in installation.dev_overrides.items():
-        name, value = "dev_overrides", f"{address} from {override.value}, ignoring the lock file"
+        name, value = "dev_overrides", f"{address} is loaded from {override.value}, ignoring the lock file"
         yield DescribedLine(section=Section.INSTALLATION, name=name, value=value, origin=override.origin)
     for number, method in enumerate(installation.methods, start=1):
         value = f"{describe_method(method)}, {describe_selection(method)}"
         yield DescribedLine(section=Section.INSTALLATION, name=str(number), value=value, origin=method.origin)
     if not installation.methods:
-        value = "no installation methods, so providers cannot be installed"
+        value = "no installation methods are configured, so providers cannot be installed"
         yield DescribedLine(section=Section.INSTALLATION, name="none", value=value, origin=installation.origin)
 
 
@@ -227,7 +227,7 @@ def _describe_oci(resolved: ResolvedConfig) -> Iterator[DescribedLine]:
         value = f"Docker credential helper “{defaults.docker_credentials_helper}”"
         yield DescribedLine(section=Section.OCI, name="any registry", value=value, origin=defaults.origin)
     if defaults is not None and not defaults.discover_ambient_credentials:
-        value = "credential discovery is disabled"
+        value = "not searched for credentials, because `discover_ambient_credentials` is false"
         yield DescribedLine(section=Section.OCI, name="container tools", value=value, origin=defaults.origin)
     for file in resolved.containers.files:
         origin = Origin.of_file(file.path)

@@ -65,7 +65,7 @@ class BaseRevisionFiles(Struct, frozen=True, kw_only=True):
                 self._report_added_file(path, repository, location)
             raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), str(path))
         if working_copy is None or convert_crlf_to_lf(working_copy) != convert_crlf_to_lf(data[: MAX_BYTES + 1]):
-            self._add_note(f"using {path} from {self.base}, ignoring changes in the working tree")
+            self._add_note(f"using {path} as committed in {self.base}, ignoring changes in the working tree")
         return data
 
     def list_names(self, directory: Path) -> list[str]:

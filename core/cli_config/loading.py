@@ -30,7 +30,7 @@ from lockwarden.core.values.origins import OriginKind, UsedFile
 MAX_FILES: Final = 1_000
 """Limit on the number of files in the configuration directory."""
 
-_PERMISSIONS_HINT: Final = "check the read permissions"
+_PERMISSIONS_HINT: Final = "make the CLI configuration readable by the current user"
 _BOTH_CLIENTS: Final = (Client.OPENTOFU, Client.TERRAFORM)
 
 
@@ -74,13 +74,16 @@ class _Loader:
         except (FileNotFoundError, NotADirectoryError):
             if main.variable:
                 self._warn(
-                    path, f"the file set in {main.variable} does not exist. Terraform and OpenTofu continue without it"
+                    path,
+                    f"the CLI configuration file set in {main.variable} does not exist. Terraform and "
+                    "OpenTofu continue without it",
                 )
             return None
         except (OSError, ValueError) as error:
             self._warn(
                 path,
-                f"cannot open the file{_format_reason(error)}. Terraform and OpenTofu continue without it",
+                f"cannot open the CLI configuration file{_format_reason(error)}. Terraform and OpenTofu "
+                "continue without it",
                 hint=_PERMISSIONS_HINT,
             )
             return None
@@ -99,12 +102,18 @@ class _Loader:
             return []
         except OSError as error:
             self._report_unreadable(
-                directory, SyntaxProblem(0, f"cannot read the directory{_format_reason(error)}", hint=_PERMISSIONS_HINT)
+                directory,
+                SyntaxProblem(
+                    0, f"cannot read the CLI configuration directory{_format_reason(error)}", hint=_PERMISSIONS_HINT
+                ),
             )
             return []
         if len(names) > MAX_FILES:
             self._report_unreadable(
-                directory, SyntaxProblem(0, f"the directory contains more than {MAX_FILES} configuration files")
+                directory,
+                SyntaxProblem(
+                    0, f"the CLI configuration directory exceeds the limit of {MAX_FILES} configuration files"
+                ),
             )
             return []
         results = (self._read(directory / name) for name in names)
@@ -117,7 +126,10 @@ class _Loader:
             if isinstance(error, FileNotFoundError) and self._files.get_revision(path):
                 return None  # The file exists only in the working tree, not in the base revision.
             self._report_unreadable(
-                path, SyntaxProblem(0, f"cannot read the file{_format_reason(error)}", hint=_PERMISSIONS_HINT)
+                path,
+                SyntaxProblem(
+                    0, f"cannot read the CLI configuration file{_format_reason(error)}", hint=_PERMISSIONS_HINT
+                ),
             )
         except SyntaxProblem as problem:
             self._report_unreadable(path, problem)
@@ -178,18 +190,19 @@ def _check_directories(config: CliConfig, client_env: ClientEnvironment) -> Iter
             yield Diagnostic(
                 severity=Severity.WARNING,
                 summary="Filesystem mirror not found",
-                message=f"{method.path} {reason}",
+                message=f"the filesystem mirror {method.path} {reason}",
                 origin=method.origin,
                 hint="use an absolute path. Terraform and OpenTofu do not expand `~` or `$HOME` in mirror paths"
                 if method.path.startswith("~") or "$" in method.path
-                else "create the directory, or remove the `filesystem_mirror` block",
+                else "create the mirror directory, or remove the `filesystem_mirror` block",
             )
 
 
 def _describe_missing_mirror(path: str) -> str:
     """Explain why the path is not a usable mirror. Return an empty string if it may be a directory."""
     if _may_exist(path):
-        return "is a file, so `init` will find no providers there" if os.path.isfile(path) else ""  # noqa: PTH113
+        is_file = os.path.isfile(path)  # noqa: PTH113
+        return "is a file instead of a directory, so `init` will find no providers there" if is_file else ""
     if os.path.lexists(path):
         return "is a broken symlink, so `init` will find no providers there"
     return "does not exist, so `init` will fail for every provider that uses this mirror"
@@ -215,8 +228,8 @@ def _check_plugin_cache(cache: Setting[str]) -> Diagnostic | None:
             summary="The specified plugin cache dir cannot be opened",
             message=f"cannot open the plugin cache {cache.value}{_format_reason(error)}",
             origin=cache.origin,
-            hint="create the directory. This setting expands `$HOME`, but not `~`"
+            hint="create the plugin cache directory. In `plugin_cache_dir`, `$HOME` is expanded but `~` is not"
             if from_file
-            else "create the directory. This variable does not expand `~` or `$HOME`",
+            else "create the plugin cache directory. In TF_PLUGIN_CACHE_DIR, `~` and `$HOME` are not expanded",
         )
     return None

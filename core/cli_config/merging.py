@@ -66,9 +66,9 @@ def merge_settings(
     oci = _collect(files, lambda file: file.oci_credentials)
     problems += _check_duplicate_hosts(hosts)
     problems += _check_duplicate_hosts(credentials)
-    problems += _check_single_block(helpers, "credentials_helper", "Terraform and OpenTofu may use either")
-    problems += _check_single_block(installations, installation.NAME, "the first one is used")
-    problems += _check_single_block(defaults, oci_blocks.DEFAULTS, "the first one is used")
+    problems += _check_single_block(helpers, "credentials_helper", "Terraform and OpenTofu may use either block")
+    problems += _check_single_block(installations, installation.NAME, "Only the first block is used")
+    problems += _check_single_block(defaults, oci_blocks.DEFAULTS, "Only the first block is used")
     problems += _check_duplicate_oci_blocks(oci)
     return CliConfig(
         files=tuple(file.path for file in files),
@@ -155,7 +155,7 @@ def _find_ignored_variables(environ: Mapping[str, str]) -> Iterable[IgnoredSetti
                 kind=IgnoredKind.VARIABLE,
                 name=name,
                 origin=Origin.of_variable(name),
-                reason="the variable name does not contain a valid hostname",
+                reason="the text after TF_TOKEN_ is not a valid hostname",
             )
 
 
@@ -168,10 +168,10 @@ def _check_duplicate_hosts(blocks: Sequence[_B]) -> Iterable[Diagnostic]:
             yield Diagnostic(
                 severity=Severity.WARNING,
                 summary="Duplicate host",
-                message=f"“{block.label}” is the same host as “{other.label}” at {other.origin}. Terraform and "
-                "OpenTofu may use either block",
+                message=f"the block for “{block.label}” configures the same host as “{other.label}” at "
+                f"{other.origin}. Terraform and OpenTofu may use either block",
                 origin=block.origin,
-                hint="remove one of the blocks",
+                hint="remove the duplicate block for this host",
             )
 
 
@@ -179,7 +179,7 @@ def _check_single_block(blocks: Sequence[_HasOrigin], name: str, consequence: st
     for block in blocks[1:]:
         yield _build_error(
             f"No more than one {name} block may be specified",
-            f"this block is already defined at {blocks[0].origin}; {consequence}",
+            f"`{name}` is already defined at {blocks[0].origin}. {consequence}",
             block.origin,
         )
 
@@ -191,7 +191,8 @@ def _check_duplicate_oci_blocks(blocks: Sequence[OciCredentials]) -> Iterable[Di
         if other is not block:
             yield _build_error(
                 "Duplicate oci_credentials block",
-                f"ignored because credentials for “{block.label}” are already defined at {other.origin}",
+                f"this `oci_credentials` block is ignored because credentials for “{block.label}” are "
+                f"already defined at {other.origin}",
                 block.origin,
             )
 

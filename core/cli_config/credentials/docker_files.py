@@ -115,5 +115,5 @@ def _parse_credential(decoded: bytes, key: str, path: str) -> BasicCredential | 
     """Parse `username:password`, preserving invalid UTF-8 as surrogates."""
     username, colon, password = decoded.decode("utf-8", "surrogateescape").partition(":")
     if not colon:
-        return InvalidCredential(message=f"the entry “{key}” in {path} is not in username:password format")
+        return InvalidCredential(message=f"the `auth` value for “{key}” in {path} does not decode to username:password")
     return BasicCredential(username=username, password=Secret(password))

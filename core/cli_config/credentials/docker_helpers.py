@@ -48,7 +48,7 @@ def query_docker_helper(
             _PREFIX + name,
             missing,
             code=ProblemCode.HELPER_MISSING,
-            hint="install the credential helper, or remove it from the configuration",
+            hint=f"install `{_PREFIX}{name}`, or remove the helper from your Docker or OpenTofu CLI configuration",
         )
     stdin = f"https://{domain}".encode()
     output = run_helper(program, ("get",), environ=environ, directory=directory, stdin=stdin, limits=limits)
@@ -81,6 +81,7 @@ def _parse_credential(program: Path, stdout: bytes) -> BasicCredential | None:
             program,
             "returned a token, but only a username and password are supported",
             code=ProblemCode.HELPER_TOKEN,
-            hint="log in with a username and password, or use an `oci_credentials` block",
+            hint="run `docker login` with a username and password, or add an `oci_credentials` block to the CLI "
+            "configuration",
         )
     return BasicCredential(username=username, password=Secret(secret)) if username or secret else None

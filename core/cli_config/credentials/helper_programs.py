@@ -16,7 +16,7 @@ from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
-_RUN_MANUALLY_HINT: Final = "run the helper manually to see its output"
+_RUN_MANUALLY_HINT: Final = "run the credentials helper manually to see its output"
 
 
 class HelperLimits(Struct, frozen=True, kw_only=True):

@@ -127,13 +127,18 @@ class OciCredentialStore:
         """
         if error := self.load_files().error:
             raise _build_credentials_error(
-                domain, error, "correct `docker_style_config_files` in `oci_default_credentials`"
+                domain,
+                error,
+                "list only valid Docker configuration files in `docker_style_config_files` (in the "
+                "`oci_default_credentials` block)",
             )
         try:
             chosen = select_candidate(self.list_candidates(domain, repository))
         except MalformedEntryError as failure:
             raise _build_credentials_error(
-                domain, failure.entry.message, "log in again, or remove the entry"
+                domain,
+                failure.entry.message,
+                "log in to the registry again, for example with `docker login`, or remove the invalid credentials",
             ) from failure
         if chosen is None or (chosen.is_catch_all and not catch_all):
             return OciLookupResult(credential=None, candidate=None)

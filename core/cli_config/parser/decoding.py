@@ -139,7 +139,7 @@ def decode_entry_body(item: HclItem, name: str) -> tuple[HclItem, ...]:
 
 def _get_argument_value(item: HclItem) -> Value:
     if item.labels:
-        raise DecodeProblem(item.line, f"“{item.name}” is an argument and takes no labels")
+        raise DecodeProblem(item.line, f"“{item.name}” must be set with `=`, not written as a block with labels")
     return item.value
 
 
@@ -156,7 +156,7 @@ def _decode_integer(value: Value, name: str) -> int:
         number = _parse_integer(value.value)
         if number is not None:
             return number
-        raise DecodeProblem(value.line, f"“{name}” is not a valid 64-bit integer")
+        raise DecodeProblem(value.line, f"the value of “{name}” is not a valid 64-bit integer")
     raise _build_type_error(value, name, "a 64-bit integer")
 
 

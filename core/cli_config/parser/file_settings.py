@@ -125,7 +125,7 @@ def _read_hosts(items: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostic
                 "Duplicate host blocks",
                 f"OpenTofu merges this file's `host` blocks for {block.hostname.display}, but Terraform uses "
                 "only the last one",
-                hint="put all of the host's services in one block",
+                hint="put all of the host's services in one `host` block",
             )
         yield block
 

@@ -37,7 +37,8 @@ def _read_block(
         diagnostics.warning(
             item.line,
             _BLOCK_SUMMARY,
-            "Terraform and OpenTofu ignore methods in this JSON layout, so no providers can be installed",
+            "Terraform and OpenTofu ignore `provider_installation` methods in this JSON layout, so no "
+            "providers can be installed",
             hint=_JSON_HINT,
         )
     elif item.labels:
@@ -70,7 +71,7 @@ class _MethodReader:
             )
             return
         if item.labels and not self._json:
-            self._report_error(item.line, _METHOD_SUMMARY, f"a {item.name} block must not have labels")
+            self._report_error(item.line, _METHOD_SUMMARY, f"the `{item.name}` block must not have labels")
         if item.name == "dev_overrides":
             self._read_overrides(item, item.value.items)
             return
@@ -82,7 +83,7 @@ class _MethodReader:
             self._report_error(problem.line or item.line, problem.summary, problem.message, hint=problem.hint)
             self._method_count += isinstance(problem, PatternProblem)
         except DecodeProblem as problem:
-            self._report_error(problem.line, _METHOD_SUMMARY, f"in this {item.name} block, {problem.message}")
+            self._report_error(problem.line, _METHOD_SUMMARY, f"invalid `{item.name}` block: {problem.message}")
         else:
             self._method_count += 1
 
@@ -95,7 +96,7 @@ class _MethodReader:
         try:
             overrides = [(entry, decode_string(entry.value, entry.name)) for entry in entries]
         except DecodeProblem as problem:
-            self._report_error(problem.line, _METHOD_SUMMARY, f"in this `dev_overrides` block, {problem.message}")
+            self._report_error(problem.line, _METHOD_SUMMARY, f"invalid `dev_overrides` block: {problem.message}")
             return
         for entry, directory in overrides:
             try:

@@ -126,7 +126,10 @@ class _JsonParser:
         token = self._token
         if self._is_at("[") or token.kind == "word":
             description = "a list" if self._is_at("[") else _TOKEN_DESCRIPTIONS["word"]
-            raise SyntaxProblem(token.line, f"Terraform and OpenTofu cannot read {description} inside a list")
+            raise SyntaxProblem(
+                token.line,
+                f"Terraform and OpenTofu cannot read {description} inside a list in a JSON CLI configuration",
+            )
         return self._parse_value(depth)
 
     def _decode_string(self, token: _Token) -> str:
@@ -155,7 +158,7 @@ class _JsonParser:
     def _read_token(self) -> _Token:
         self._token_count += 1
         if self._token_count > MAX_TOKENS:
-            raise SyntaxProblem(self._line, f"the file exceeds the limit of {MAX_TOKENS} tokens")
+            raise SyntaxProblem(self._line, f"the file is too large to parse (more than {MAX_TOKENS} JSON tokens)")
         match = _TOKEN.match(self._text, self._position)
         if match is None:
             raise self._build_character_error()

@@ -132,8 +132,9 @@ def _check_mirror_url(method: NetworkMirror, line: int, diagnostics: Configurati
         diagnostics.warning(
             line,
             "Trailing space in URL",
-            f"Terraform and OpenTofu drop the last path segment of {redacted_url} and use {base} instead",
-            hint=f"use {intended_url}{'' if intended_url.endswith('/') else '/'}",
+            f"the URL “{redacted_url}” ends with a space, so Terraform and OpenTofu drop its last path "
+            f"segment and use {base} instead",
+            hint=f"change the URL to {intended_url}{'' if intended_url.endswith('/') else '/'}",
         )
     else:
         warn_missing_slash(redacted_url, base, line, diagnostics)
@@ -145,8 +146,9 @@ def warn_missing_slash(redacted_url: str, base: str, line: int, diagnostics: Con
         diagnostics.warning(
             line,
             "Missing trailing slash in URL",
-            f"Terraform and OpenTofu drop the last path segment of {redacted_url} and use {base} instead",
-            hint=f"use {redacted_url}/",
+            f"the URL {redacted_url} has no trailing slash, so Terraform and OpenTofu drop its last path "
+            f"segment and use {base} instead",
+            hint=f"change the URL to {redacted_url}/",
         )
 
 
@@ -158,7 +160,7 @@ def _read_oci_mirror(
         template = parse_template(text, include=_try_parse_patterns(lists["include"]))
     except TemplateProblem as problem:
         raise MethodProblem(
-            f"invalid repository template: {problem}", summary=_TEMPLATE_SUMMARY, line=line
+            f"invalid `repository_template`: {problem}", summary=_TEMPLATE_SUMMARY, line=line
         ) from problem
     include, exclude = _read_patterns(items, lists, diagnostics)
     if Client.TERRAFORM in diagnostics.clients:
@@ -166,7 +168,7 @@ def _read_oci_mirror(
             item.line,
             _METHOD_SUMMARY,
             "only OpenTofu supports `oci_mirror`. Terraform reports an error for this file and ignores the block",
-            hint="if you also use Terraform, move the block to .tofurc, which only OpenTofu reads",
+            hint="if you also use Terraform, move the `oci_mirror` block to .tofurc, which only OpenTofu reads",
         )
     if template.unsupported:
         diagnostics.warning(line, _TEMPLATE_SUMMARY, f"cannot expand the repository template: {template.unsupported}")
@@ -175,7 +177,7 @@ def _read_oci_mirror(
             line,
             "Trailing colon in repository template",
             "OpenTofu ignores the colon at the end of the repository template",
-            hint=f"use {template.text.removesuffix(':')} (OpenTofu appends the version tag)",
+            hint=f"change the template to {template.text.removesuffix(':')} (OpenTofu appends the version tag)",
         )
     return OciMirror(origin=diagnostics.locate(item.line), include=include, exclude=exclude, template=template)
 
@@ -191,7 +193,7 @@ _READERS: Final[Mapping[str, Callable[[HclItem, Sequence[HclItem], _Lists, Confi
 def _require_string(items: Sequence[HclItem], name: str) -> tuple[str, int]:
     argument = decode_last_string(items, name)
     if argument is None or not argument[0]:
-        raise MethodProblem(f"the argument `{name}` is required")
+        raise MethodProblem(f"this mirror block requires a non-empty `{name}` argument")
     return argument
 
 

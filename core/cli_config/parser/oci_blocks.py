@@ -94,20 +94,24 @@ def _with_one_label(item: HclItem, *, json: bool) -> HclItem:
 
 def _read_credentials_block(item: HclItem, diagnostics: ConfigurationDiagnostics) -> OciCredentials:
     if len(item.labels) != 1 or not isinstance(item.value, HclBody):
-        raise _BlockProblem("expected a block with one label: the registry or repository prefix")
+        raise _BlockProblem("`oci_credentials` must be a block with one label: the registry or repository prefix")
     label = item.labels[0]
     try:
         prefix = RepositoryPrefix.parse(label)
     except RepositoryAddressError as error:
-        raise _BlockProblem(f"invalid label: {error.message}", hint=error.hint) from error
+        raise _BlockProblem(f"invalid `oci_credentials` label: {error.message}", hint=error.hint) from error
     items = item.value.items
     values = {name: decode_last_string(items, name) for group in _GROUPS for name in group}
     used_groups = [group for group in _GROUPS if any(values[name] is not None for name in group)]
     if len(used_groups) != 1:
-        raise _BlockProblem(f"the block must set {'only ' if used_groups else ''}one of: {_GROUP_CHOICES}")
+        raise _BlockProblem(
+            f"the `oci_credentials` block must set {'only ' if used_groups else ''}one of: {_GROUP_CHOICES}"
+        )
     missing = [name for name in used_groups[0] if values[name] is None]
     if missing:
-        raise _BlockProblem(f"the block must set both {' and '.join(used_groups[0])}, but {missing[0]} is missing")
+        raise _BlockProblem(
+            f"the `oci_credentials` block must set both {' and '.join(used_groups[0])}, but {missing[0]} is missing"
+        )
     texts = tuple(argument[0] for argument in map(values.__getitem__, used_groups[0]) if argument is not None)
     credential = _build_credential(used_groups[0], texts, prefix)
     diagnostics.ignore(filter_unknown(items, values), CREDENTIALS)
@@ -118,8 +122,9 @@ def _build_credential(group: tuple[str, ...], texts: tuple[str, ...], prefix: Re
     if group == (_HELPER,):
         if prefix.path:
             raise _BlockProblem(
-                f"`{_HELPER}` applies to a whole registry, so the label must not include a repository path",
-                hint=f"use the label “{prefix.domain}”",
+                f"`{_HELPER}` applies to a whole registry, so the `oci_credentials` label must not include a "
+                "repository path",
+                hint=f"change the block's label to “{prefix.domain}”",
             )
         _check_helper(texts[0])
         return HelperCredential(name=texts[0])
@@ -143,9 +148,9 @@ def _read_defaults_block(
     item: HclItem, document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics, *, windows: bool
 ) -> OciDefaults:
     if item.assigned or not isinstance(item.value, HclBody):
-        raise _BlockProblem("expected a block without an equals sign")
+        raise _BlockProblem("`oci_default_credentials` must be a block without an equals sign")
     if item.labels and not document.json:
-        raise _BlockProblem("the block must not have labels")
+        raise _BlockProblem("the `oci_default_credentials` block must not have labels")
     items = item.value.items
     discover = decode_last_bool(items, "discover_ambient_credentials")
     files = decode_last_list(items, "docker_style_config_files")
@@ -175,7 +180,7 @@ def _check_default_arguments(
             files[1],
             _DEFAULTS_SUMMARY,
             "`docker_style_config_files` has no effect when `discover_ambient_credentials` is false",
-            hint="remove one of the arguments",
+            hint="remove `docker_style_config_files`, or set `discover_ambient_credentials = true`",
         )
 
 

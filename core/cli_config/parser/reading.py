@@ -23,7 +23,7 @@ def parse_config_file(data: bytes, *, path: str) -> ConfigurationDocument:
     Raises SyntaxProblem at the first error.
     """
     if len(data) > MAX_BYTES:
-        raise SyntaxProblem(1, f"the file is larger than the limit of {MAX_BYTES} bytes")
+        raise SyntaxProblem(1, f"the CLI configuration file is larger than the limit of {MAX_BYTES} bytes")
     text = decode_config_text(data)
     is_json = text.lstrip().startswith("{")
     if is_json:
@@ -45,7 +45,9 @@ def read_bytes(path: Path, *, limit: int = MAX_BYTES) -> bytes:
         if not (stat.S_ISREG(mode) or _is_null_device(descriptor)):
             file_type = "a directory" if stat.S_ISDIR(mode) else "not a regular file"
             raise SyntaxProblem(
-                0, f"the path is {file_type}", hint="specify a regular file. Save piped input to a file first"
+                0,
+                f"expected a configuration file, but the path is {file_type}",
+                hint="specify a regular file. Save piped input to a file first",
             )
         with open(descriptor, "rb", closefd=False) as file:
             return file.read(limit + 1)

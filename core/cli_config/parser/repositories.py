@@ -35,7 +35,9 @@ class RepositoryPrefix(Struct, frozen=True):
     def parse(cls, text: str) -> Self:
         """Parse `DOMAIN[:PORT][/PATH]`. Raises RepositoryAddressError if it is invalid or has a tag or digest."""
         if len(text) > MAX_LENGTH:
-            raise RepositoryAddressError(f"an address of {len(text)} characters is too long; the limit is {MAX_LENGTH}")
+            raise RepositoryAddressError(
+                f"the OCI repository address is too long ({len(text)} characters, the limit is {MAX_LENGTH})"
+            )
         domain, slash, path = text.partition("/")
         if not _DOMAIN.fullmatch(domain):
             raise RepositoryAddressError(f"invalid registry domain “{strip_userinfo(domain)}”", hint=_SYNTAX_HINT)
@@ -46,7 +48,9 @@ class RepositoryPrefix(Struct, frozen=True):
         if not _PATH.fullmatch(path):
             raise RepositoryAddressError(f"invalid repository path “{path}”", hint=_SYNTAX_HINT)
         if reference or tag or separator == "@":
-            raise RepositoryAddressError("the address must not include a tag or digest", hint=_SYNTAX_HINT)
+            raise RepositoryAddressError(
+                "the OCI repository address must not include a tag or digest", hint=_SYNTAX_HINT
+            )
         return cls(domain, path)
 
     def count_matching_segments(self, domain: str, repository: str) -> int | None:

@@ -24,7 +24,7 @@ _PIECE: Final = LazyPattern(
 )
 _ROOT: Final = LazyPattern(r"\$\{~?[ \t\n]*(?P<name>[^\W\d][\w-]*)[ \t\n]*(?P<next>.?)")
 _EXAMPLE: Final = {"hostname": "example.com", "namespace": "example-namespace", "type": "example-type"}
-_AVAILABLE_VARIABLES: Final = "only `hostname`, `namespace` and `type` are available"
+_AVAILABLE_VARIABLES: Final = "Only `hostname`, `namespace` and `type` are available"
 _SELECTS: Final = {
     "hostname": "selects exactly one host",
     "namespace": "selects exactly one namespace",
@@ -87,11 +87,11 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
         for name in SYMBOLS:
             literals = {getattr(pattern, name) for pattern in patterns} - {WILDCARD}
             if name not in self.symbols and len(literals) != 1:
-                raise TemplateProblem(f"it must use ${{{name}}} unless `include` {_SELECTS[name]}")
+                raise TemplateProblem(f"the template must use ${{{name}}} unless `include` {_SELECTS[name]}")
         try:
             RepositoryPrefix.parse(self._substitute(_EXAMPLE))
         except RepositoryAddressError as error:
-            raise TemplateProblem(f"it must expand to REGISTRY/REPOSITORY: {error.message}") from error
+            raise TemplateProblem(f"the template must expand to REGISTRY/REPOSITORY: {error.message}") from error
 
 
 def parse_template(text: str, *, include: Sequence[ProviderPattern] | None) -> RepositoryTemplate:
@@ -100,7 +100,7 @@ def parse_template(text: str, *, include: Sequence[ProviderPattern] | None) -> R
     Raises TemplateProblem if OpenTofu would reject it. Success does not mean that every provider can be mapped.
     """
     if len(text) > MAX_LENGTH:
-        raise TemplateProblem(f"it has more than {MAX_LENGTH} characters")
+        raise TemplateProblem(f"the template exceeds the limit of {MAX_LENGTH} characters")
     pieces: list[str | Symbol] = []
     unsupported = ""
     for match in _PIECE.finditer(text):
@@ -121,7 +121,7 @@ def parse_template(text: str, *, include: Sequence[ProviderPattern] | None) -> R
 
 def _validate_symbol(name: str) -> str:
     if name not in SYMBOLS:
-        raise TemplateProblem(f"unknown variable “{name}”; {_AVAILABLE_VARIABLES}")
+        raise TemplateProblem(f"unknown variable “{name}”. {_AVAILABLE_VARIABLES}")
     return name
 
 
