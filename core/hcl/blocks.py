@@ -77,7 +77,7 @@ class BlockReader:
             self.diagnostics.add(
                 value.line,
                 f"{quote_name(name)} must not be an empty list",
-                hint="add at least one value" + ("" if required else ", or remove the argument"),
+                hint="add at least one value to the list" + ("" if required else ", or remove the argument"),
             )
             return None
         texts = (self._check_string(element, name, "quoted strings") for element in value.elements)
@@ -153,7 +153,7 @@ def read_blocks(
         diagnostics.add(problem.line, problem.message, hint=problem.hint)
         return ()
     if len(items) > MAX_BLOCKS:
-        diagnostics.add(items[MAX_BLOCKS].line, f"the file has more than {MAX_BLOCKS} blocks")
+        diagnostics.add(items[MAX_BLOCKS].line, f"the file exceeds the limit of {MAX_BLOCKS} blocks")
         return ()
     blocks = (_read_block(item, kinds, diagnostics) for item in items)
     return tuple(block for block in blocks if block is not None)
@@ -164,7 +164,11 @@ def _decode_lines(data: bytes) -> str:
     text = decode_config_text(data)
     if match := re.search(r"\r[ \t]*\S", text):
         line = text.count("\n", 0, match.start()) + 1
-        raise SyntaxProblem(line, "carriage return (CR) without a line feed", hint="use LF or CRLF line endings")
+        raise SyntaxProblem(
+            line,
+            "unsupported line ending: carriage return (CR) without a line feed",
+            hint="use LF or CRLF line endings",
+        )
     return text
 
 
@@ -175,7 +179,9 @@ def _read_block(item: HclItem, kinds: Mapping[str, BlockSchema], diagnostics: Bl
         _report_unknown_name(item, f"unsupported {item_type} {quote_name(item.name)}", kinds, diagnostics)
         return None
     if item.assigned or not isinstance(item.value, HclBody):
-        diagnostics.add(item.line, f"`{item.name}` is a block, not an argument", hint="remove the `=`")
+        diagnostics.add(
+            item.line, f"`{item.name}` is a block, not an argument", hint=f"remove the `=` after `{item.name}`"
+        )
         return None
     if len(item.labels) != (1 if kind.label else 0) or not all(label.strip() for label in item.labels):
         expected = f"one quoted label ({kind.label})" if kind.label else "no label"
@@ -200,7 +206,7 @@ def _collect_arguments(
             diagnostics.add(
                 item.line,
                 f"{quote_name(item.name)} is already set on line {arguments[item.name].line}",
-                hint="remove one of the definitions",
+                hint="remove the duplicate argument",
             )
         else:
             arguments[item.name] = item

@@ -83,7 +83,7 @@ class HclScanner:
         self._token_count += 1
         if self._token_count > MAX_TOKENS:
             raise SyntaxProblem(
-                self._get_line(self._position), f"the file exceeds the limit of {MAX_TOKENS} HCL tokens"
+                self._get_line(self._position), f"the file is too large to parse (more than {MAX_TOKENS} HCL tokens)"
             )
         while True:
             match = _TOKEN.match(self._text, self._position)

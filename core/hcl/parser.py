@@ -40,7 +40,7 @@ class _Parser:
             item = self._parse_item(depth)
             if item.assigned and name in lines:
                 message = f"this argument is already set on line {lines[name]}"
-                raise SyntaxProblem(item.line, message, hint="remove one of the definitions")
+                raise SyntaxProblem(item.line, message, hint="remove the duplicate argument")
             if item.assigned:
                 lines[name] = item.line
             items.append(item)

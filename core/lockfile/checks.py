@@ -13,7 +13,7 @@ from lockwarden.core.values import Action, Client, Hint, ProviderAddress, Versio
 from lockwarden.core.values.errors import InvalidAddressError
 
 RESOLVE: Final = Hint(
-    "run `lockwarden resolve` to compare both sides and keep the confirmed hashes", Action.RESOLVE_CONFLICT
+    "run `lockwarden resolve` to compare both sides of the merge and keep the confirmed hashes", Action.RESOLVE_CONFLICT
 )
 """The hint for merge conflicts and duplicate provider blocks."""
 _PROVIDER_ARGUMENTS: Final = ("version", "constraints", "hashes")
@@ -87,7 +87,7 @@ class _Checker:
                 block.labels[1].start,
                 _EXTRANEOUS_LABELS[block.type],
                 f"a `{block.type}` block takes only one label",
-                hint="remove the extra labels",
+                hint="remove all block labels after the first",
             )
         else:
             return True
@@ -134,14 +134,17 @@ class _Checker:
             return None
         if self._is_builtin(address):
             message = f"{address} is a built-in provider, which cannot be locked"
-            self._error(label.start, _ADDRESS, message, hint="remove the block")
+            self._error(label.start, _ADDRESS, message, hint="remove this `provider` block from the lock file")
         elif address.legacy:
-            message = f"{address} is a legacy address, which cannot be locked"
-            self._error(label.start, _ADDRESS, message, hint="remove the block")
+            message = f"{address} is a legacy provider address (its namespace is “-”), which cannot be locked"
+            self._error(label.start, _ADDRESS, message, hint="remove this `provider` block from the lock file")
         elif str(address) != label.value:
             message = f"“{label.value}” is not a fully qualified, normalised provider address"
             self._error(
-                label.start, LockFileSummary.NON_NORMALIZED_PROVIDER_SOURCE_ADDRESS, message, hint=f'use "{address}"'
+                label.start,
+                LockFileSummary.NON_NORMALIZED_PROVIDER_SOURCE_ADDRESS,
+                message,
+                hint=f'change the address to "{address}"',
             )
         else:
             return address
@@ -161,7 +164,12 @@ class _Checker:
             self._reject_block(inner)
         if "version" not in values and block.complete:
             message = f"the provider block for {address} has no `version`"
-            self._error(block.open, LockFileSummary.MISSING_REQUIRED_ARGUMENT, message, hint="add a `version` argument")
+            self._error(
+                block.open,
+                LockFileSummary.MISSING_REQUIRED_ARGUMENT,
+                message,
+                hint="add a `version` argument to the `provider` block",
+            )
         version, constraints, hashes = (values.get(name) for name in _PROVIDER_ARGUMENTS)
         diagnostics = self._diagnostics
         return LockedProvider(
@@ -174,11 +182,18 @@ class _Checker:
 
     def _reject_argument(self, attribute: AttributeNode) -> None:
         message = f"an argument named “{attribute.name}” is not expected here"
-        self._error(attribute.start, LockFileSummary.UNSUPPORTED_ARGUMENT, message, hint="remove the argument")
+        self._error(
+            attribute.start,
+            LockFileSummary.UNSUPPORTED_ARGUMENT,
+            message,
+            hint="remove this argument from the lock file",
+        )
 
     def _reject_block(self, block: BlockNode) -> None:
         message = f"a block of type “{block.type}” is not expected here"
-        self._error(block.start, LockFileSummary.UNSUPPORTED_BLOCK_TYPE, message, hint="remove the block")
+        self._error(
+            block.start, LockFileSummary.UNSUPPORTED_BLOCK_TYPE, message, hint="remove this block from the lock file"
+        )
 
 
 # Aliases for backward compatibility.

@@ -64,14 +64,14 @@ def cross_check_parse(text: str, tree: SyntaxTree, second_reader: SecondReader) 
         variants = [stripped]
     stripped_tree = tree if stripped is text else read_tree(stripped)
     if len(stripped) > MAX_SIZE or stripped_tree.words > MAX_WORDS:
-        return _build_diagnostic(1, "too much of the file is not in the format that `init` writes")
+        return _build_diagnostic(1, "too much of the file differs from the format that `init` writes")
     modules = [block for block in tree.body.blocks if block.type == "module"]
     if sum(block.close - block.start for block in modules) > MAX_MODULE_SIZE:
         line = Lines.of(text).get_line(modules[0].start)
-        return _build_diagnostic(line, f"the `module` blocks exceed {MAX_MODULE_SIZE} characters")
+        return _build_diagnostic(line, f"the `module` blocks exceed the limit of {MAX_MODULE_SIZE} characters")
     reference = _parse_with_hcl2(variants, second_reader)
     if reference is None:
-        return _build_diagnostic(1, "python-hcl2 cannot parse the file")
+        return _build_diagnostic(1, "that parser (python-hcl2) rejects the syntax")
     return _compare_parses(text, stripped, tree, stripped_tree, reference)
 
 
@@ -84,7 +84,7 @@ def _compare_parses(
         return None
     items = tree.body.items[index : index + 1]
     line = Lines.of(text).get_line(items[0].start if items else len(text))
-    return _build_diagnostic(line, "Lockwarden's two HCL parsers interpret this block differently")
+    return _build_diagnostic(line, "the two parsers interpret this block differently, so Lockwarden may misread it")
 
 
 def _parse_with_hcl2(variants: list[str], second_reader: SecondReader) -> list[PlainShape] | None:
@@ -186,7 +186,7 @@ def _build_diagnostic(line: int, reason: str) -> Diagnostic:
         summary=LockFileSummary.CANNOT_BE_CONFIRMED,
         message=f"cannot cross-check the lock file with a second HCL parser: {reason}",
         line=line,
-        hint="rewrite the file in the format that `terraform init` or `tofu init` produces",
+        hint="reformat the lock file the way `terraform init` or `tofu init` writes it, or regenerate it",
     )
 
 

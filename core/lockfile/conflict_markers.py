@@ -101,7 +101,7 @@ class _Splitter:
         if not self._section:
             self._open(number, marker, size, label)
         elif size != self._marker_size:
-            raise BrokenMarkersError(number, "this marker's length differs from the opening `<<<<<<<`")
+            raise BrokenMarkersError(number, "this conflict marker is not the same length as the opening `<<<<<<<`")
         elif marker == _OURS:
             raise BrokenMarkersError(number, "a conflict starts inside another conflict")
         elif marker == _END:
@@ -134,7 +134,7 @@ class _Splitter:
 
     def _start_section(self, number: int, marker: str) -> None:
         if self._section == _THEIRS:
-            raise BrokenMarkersError(number, "unexpected marker after `=======`")
+            raise BrokenMarkersError(number, "expected `>>>>>>>` as the next marker after `=======`")
         if marker == _BASE and self._section == _BASE:
             raise BrokenMarkersError(number, "duplicate `|||||||` marker")
         self._section = marker

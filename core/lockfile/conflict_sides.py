@@ -249,11 +249,10 @@ def _split_layers(first: LockFile, repeated: Iterable[LockedProvider]) -> Iterat
             diagnostic = Diagnostic(
                 severity=Severity.ERROR,
                 summary=LockFileSummary.DUPLICATE_PROVIDER_LOCK,
-                message=f"{provider.address} has more than {_MAX_DUPLICATE_BLOCKS} "
-                "blocks, too many to resolve as a merge "
-                "conflict",
+                message=f"{provider.address} has more than {_MAX_DUPLICATE_BLOCKS} duplicate `provider` blocks, too "
+                "many to resolve as a merge conflict",
                 line=provider.line,
-                hint="regenerate the lock file with `terraform init` or `tofu init`",
+                hint="delete the lock file and regenerate it with `terraform init` or `tofu init`",
             )
             raise LockFileInvalidError(path=first.path, diagnostics=(diagnostic,))
         layers.setdefault(counts[provider.address], []).append(provider)
@@ -275,7 +274,7 @@ def _reject_markers_in_comments(side: SideText, split_text: SplitText) -> None:
         first, last = (side.get_original_line(lines.get_line(offset)) for offset in (start, end))
         index = bisect_right(markers, first)
         if index < len(markers) and markers[index] < last:
-            raise BrokenMarkersError(markers[index], "this marker is inside a comment")
+            raise BrokenMarkersError(markers[index], "this conflict marker is inside a comment")
 
 
 # Aliases for backward compatibility.

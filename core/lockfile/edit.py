@@ -118,19 +118,19 @@ def _verify(
     expected = [_apply_change(provider, changes.get(provider.address)) for provider in before.providers]
     expected += [_apply_change(entry, changes[entry.address]) for entry in before.moved if entry.address in changes]
     if normalise_entries(after.providers) != normalise_entries(expected):
-        raise _build_edit_error(before, "the result would not match the requested changes")
+        raise _build_edit_error(before, "the edited file would not match the requested changes")
     client = before.client
     if (
         render_lock_file(before.providers, client=client) == before.data
         and render_lock_file(expected, client=client) != data
     ):
-        raise _build_edit_error(before, "the result would no longer be in the format that `init` writes")
+        raise _build_edit_error(before, "the edited file would no longer be in the format that `init` writes")
 
 
 def _build_edit_error(lock_file: LockFile, reason: str) -> LockFileEditError:
     return LockFileEditError(
         f"{lock_file.path} cannot be edited safely: {reason}",
-        hint="rewrite the file in the format that `terraform init` or `tofu init` produces, then try again",
+        hint="reformat the lock file the way `terraform init` or `tofu init` writes it, then try again",
     )
 
 

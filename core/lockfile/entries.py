@@ -34,8 +34,8 @@ def read_version(address: ProviderAddress, value: Expression, diagnostics: LockF
         diagnostics.error(value.start, _VERSION, message, hint=error.hint)
         return _BLANK_VERSION
     if str(version) != text:
-        message = f"the version “{text}” of {address} must be written in normalised form"
-        diagnostics.error(value.start, _VERSION, message, hint=f'use "{version}"')
+        message = f"the version “{text}” of {address} is not in the normalised form that `init` requires"
+        diagnostics.error(value.start, _VERSION, message, hint=f'change the version to "{version}"')
     return version
 
 
@@ -47,12 +47,12 @@ def read_constraints(address: ProviderAddress, value: Expression, diagnostics: L
     try:
         canonical = str(VersionConstraints.parse(text))
     except InvalidVersionError as error:
-        message = f"the constraints of {address} are invalid: {error.message}"
+        message = f"the version constraints of {address} are invalid: {error.message}"
         diagnostics.error(value.start, _CONSTRAINTS, message, hint=error.hint)
         return ""
     if canonical != text:
-        message = f"the constraints “{text}” of {address} must be written in normalised form"
-        diagnostics.error(value.start, _CONSTRAINTS, message, hint=f'use "{canonical}"')
+        message = f"the version constraints “{text}” of {address} are not in the normalised form that `init` requires"
+        diagnostics.error(value.start, _CONSTRAINTS, message, hint=f'change the constraints to "{canonical}"')
     return canonical
 
 
@@ -71,7 +71,7 @@ def read_hashes(value: Expression, diagnostics: LockFileDiagnostics) -> tuple[Lo
             value.start,
             LockFileSummary.INVALID_PROVIDER_HASH_SET,
             "the `hashes` list is empty",
-            hint="remove the argument, or add a hash",
+            hint="remove the empty `hashes` list, then run `lockwarden lock` to add hashes",
         )
     hashes = (_read_hash(item.value, value.start, diagnostics) for item in value.items)
     return tuple(locked for locked in hashes if locked is not None)
@@ -99,9 +99,11 @@ def _read_string(value: Expression, diagnostics: LockFileDiagnostics) -> str | N
         case TextNode() | Scalar():
             return inner.value
         case ComputedNode():
-            diagnostics.error(inner.at, inner.summary, inner.message, hint="use a quoted literal value")
+            diagnostics.error(
+                inner.at, inner.summary, inner.message, hint="replace the expression with a quoted string"
+            )
         case _:
-            diagnostics.error(value.start, LockFileSummary.UNSUITABLE_VALUE_TYPE, "a string is required here")
+            diagnostics.error(value.start, LockFileSummary.UNSUITABLE_VALUE_TYPE, "this value must be a quoted string")
     return None
 
 

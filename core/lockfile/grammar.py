@@ -157,7 +157,7 @@ class _Parser:
                         item.start,
                         LockFileSummary.ATTRIBUTE_REDEFINED,
                         f"the argument “{item.name}” is already set",
-                        hint="remove one of the definitions",
+                        hint="remove the duplicate argument",
                     )
                 )
             seen.add(item.name)

@@ -166,11 +166,14 @@ def _collect_format_notes(text: str) -> list[Diagnostic]:
     notes = []
     if text.startswith(_BYTE_ORDER_MARK):
         notes.append(
-            (LockFileSummary.BYTE_ORDER_MARK, "the file begins with a byte order mark, which some tools cannot read")
+            (
+                LockFileSummary.BYTE_ORDER_MARK,
+                "the lock file begins with a byte order mark (BOM), which some tools cannot read",
+            )
         )
     crlf = text.count("\r\n")
     if crlf and crlf != text.count("\n"):
-        notes.append((LockFileSummary.MIXED_LINE_ENDS, "the file mixes CRLF and LF line endings"))
+        notes.append((LockFileSummary.MIXED_LINE_ENDS, "the lock file mixes CRLF and LF line endings"))
     return [Diagnostic(severity=Severity.NOTE, summary=summary, message=message, line=1) for summary, message in notes]
 
 

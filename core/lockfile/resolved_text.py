@@ -15,7 +15,7 @@ from lockwarden.core.lockfile.syntax import BlockNode
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import LockFileEditError, LockFileInvalidError
 
-_HINT: Final = "rewrite both sides in the format that `terraform init` or `tofu init` produces, then try again"
+_HINT: Final = "reformat both sides of the conflict the way `terraform init` or `tofu init` writes them, then try again"
 
 
 def render_resolved_lock_file(
@@ -100,7 +100,9 @@ def _verify(
         raise LockFileEditError(f"{conflict.path} cannot be resolved safely: {error}", hint=_HINT) from error
     if normalise_entries(after.providers) != normalise_entries(resolved.values()):
         raise LockFileEditError(
-            f"{conflict.path} cannot be resolved safely: the result would not match the selected entries", hint=_HINT
+            f"{conflict.path} cannot be resolved safely: the merged file would not match the selected "
+            "versions and hashes",
+            hint=_HINT,
         )
 
 

@@ -91,7 +91,7 @@ class LockScanner:
         """Count tokens. Raises LockFileSyntaxProblem when there are too many."""
         self.words += words
         if self.words > MAX_WORDS:
-            message = f"the file exceeds the limit of {MAX_WORDS} HCL tokens"
+            message = f"the lock file is too large to parse (more than {MAX_WORDS} HCL tokens)"
             raise LockFileSyntaxProblem(position, LockFileSummary.FILE_TOO_LARGE, message, final=True)
 
     def token_at(self, position: int, *, depth: int = 0) -> Token:
@@ -115,7 +115,7 @@ class LockScanner:
                         start,
                         LockFileSummary.UNSUPPORTED_EXPRESSION,
                         "Lockwarden does not support heredocs in lock files",
-                        hint="use a quoted string",
+                        hint="replace the heredoc with a quoted string",
                     )
                 case "quote":
                     return self._scan_template(start, depth)
@@ -136,7 +136,7 @@ class LockScanner:
     def _check_length(self, start: int, end: int) -> None:
         if end - start > MAX_STRING + 2:
             raise LockFileSyntaxProblem(
-                start, LockFileSummary.STRING_TOO_LONG, f"string is longer than {MAX_STRING} characters"
+                start, LockFileSummary.STRING_TOO_LONG, f"this string exceeds the limit of {MAX_STRING} characters"
             )
 
     def _find_comment_end(self, start: int) -> int:
