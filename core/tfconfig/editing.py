@@ -26,13 +26,18 @@ def replace_strings(text: str, replacements: Mapping[Span, str], *, in_json: boo
     applied: set[Span] = set()
     expected = _replace_in_body(before, replacements, applied)
     if applied != replacements.keys():
-        raise OwnFileEditError("cannot find the string to replace", hint="reload the file and try again")
+        raise OwnFileEditError(
+            "cannot edit the configuration file because the value to replace was not found",
+            hint="reload the file and try again",
+        )
     try:
         after = parse_body(edited, in_json=in_json)
     except UnreadableProblem as problem:
-        raise OwnFileEditError(f"the edit would make the file invalid: {problem}") from problem
+        raise OwnFileEditError(
+            f"the edit was not applied because it would make the file invalid: {problem}"
+        ) from problem
     if after != expected:
-        raise OwnFileEditError("the edit would change the file in an unexpected way")
+        raise OwnFileEditError("the edit was not applied because it would change the file in an unexpected way")
     return edited
 
 

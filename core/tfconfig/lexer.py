@@ -84,7 +84,7 @@ class ConfigScanner:
         """Return the next token, or END at the end of the input. A line comment is returned as NEWLINE."""
         self._token_count += 1
         if self._token_count > MAX_TOKENS:
-            raise self.build_error(f"the file exceeds the limit of {MAX_TOKENS} tokens")
+            raise self.build_error(f"the file is too large to parse (more than {MAX_TOKENS} HCL tokens)")
         while True:
             match = _TOKEN.match(self._text, self._position)
             if match is None:
@@ -159,7 +159,7 @@ class ConfigScanner:
     def enter(self, depth: int) -> int:
         """Return the next nesting depth. Raises UnreadableProblem past the limit."""
         if depth >= MAX_DEPTH:
-            raise self.build_error(f"nesting exceeds the limit of {MAX_DEPTH} levels")
+            raise self.build_error(f"blocks or expressions are nested more than {MAX_DEPTH} levels deep")
         return depth + 1
 
     def _skip_comment(self) -> None:
@@ -211,7 +211,9 @@ class ConfigScanner:
                 content = self._text[line_start : self._position]
                 if is_literal_line and content.strip() == anchor:
                     if content.strip(" \t\r") != anchor:
-                        raise self.build_error(f"ambiguous whitespace around the heredoc terminator “{anchor}”")
+                        raise self.build_error(
+                            f"cannot tell where the heredoc ends because of unusual whitespace around “{anchor}”"
+                        )
                     return ConfigToken(ConfigTokenKind.TEMPLATE, "")
                 line_start, is_literal_line = piece.end(), True
             self._position = piece.end()

@@ -131,12 +131,14 @@ class _ModuleWalker:
         gaps: list[str] = []
         directory, entries = self._list_entries(root, gaps)
         if not _GENERATORS.isdisjoint(entries):
-            gaps.append("Terragrunt may generate more configuration")
+            gaps.append("Terragrunt may generate more configuration files at run time")
             self._is_certain = False
         if UNIT_FILE in entries:
             directory, entries = self._apply_terragrunt(root, entries, gaps)
         gaps += [
-            f"{name} may require more providers" for name in sorted(entries) if name.endswith(_QUERY_AND_STACK_SUFFIXES)
+            f"Lockwarden does not read {name}, which may require more providers"
+            for name in sorted(entries)
+            if name.endswith(_QUERY_AND_STACK_SUFFIXES)
         ][:1]
         names = select_configuration_files(entries, self._client)
         selected = {name: entries[name] for name in names}
@@ -145,7 +147,7 @@ class _ModuleWalker:
             names = select_configuration_files(tests, self._client)
             selected |= {f"{TESTS}/{name}": tests[name] for name in names if is_test(name)}
         if UNIT_FILE in entries and not selected and not gaps:
-            gaps.append("Terragrunt has no module source or configuration files here")
+            gaps.append("this Terragrunt directory has no module `source` and no Terraform files")
         return directory, self._parse_module(selected, gaps)
 
     def _apply_terragrunt(self, root: Path, entries: _Entries, gaps: list[str]) -> tuple[Path, _Entries]:
@@ -161,7 +163,7 @@ class _ModuleWalker:
                 directory, source_entries = self._list_entries(local, gaps)
                 self._directories.add(directory)
             if unit.source.value is None:
-                gaps.append("the Terragrunt `source` is known only at run time")
+                gaps.append("the Terragrunt module `source` is known only when Terragrunt runs")
             elif not source_entries:
                 source = self._format_path(local) if local else redact_source(unit.source.value)
                 gaps.append(f"the Terragrunt source {source} is not in the repository")
@@ -172,7 +174,9 @@ class _ModuleWalker:
         for file in unit.generated:
             name = None if file.name is None else os.path.normpath(file.name)
             if name is None or ("/" in name and is_configuration(Path(name).name)):
-                gaps.append(f"the file that Terragrunt generates at {file.path.name}:{file.line} was not read")
+                gaps.append(
+                    f"the file created by the Terragrunt `generate` block at {file.path.name}:{file.line} was not read"
+                )
                 self._is_certain = False
             elif file.overwrites or (source_entries and name not in entries):
                 entries[name] = file
@@ -203,7 +207,10 @@ class _ModuleWalker:
         if listing is None:
             return directory, {}
         if not listing.complete:
-            gaps.append(f"{directory.name} exceeds the limit of {self._limits.names} directory entries")
+            gaps.append(
+                f"the directory {directory.name} was only partly read because it has more than "
+                f"{self._limits.names} entries"
+            )
         return listing.path, {name: listing.path / name for name in listing.names}
 
     def _parse_module(self, entries: _Entries, gaps: list[str]) -> Module | None:

@@ -186,7 +186,7 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         name, value = entry.name.lower(), entry.value
         sources = _read_sources(name, value)
         if sources is None:
-            gaps.append(f"the `source` of provider {name} is not a constant")
+            gaps.append(f"the `source` of provider {name} is not a literal string")
         declared.setdefault(name, set()).update(sources or ())
         versions = [field for key, field in value.entries if key == "version"] if isinstance(value, Table) else [value]
         uses.append(_Use(name, versions, file, entry.line))
@@ -316,7 +316,7 @@ def _iter_children(blocks: Iterable[tuple[SourceFile, Block]], gaps: list[str]) 
             version = next(map(_get_string, call.body.get_values("version")), "")
             for source in [*map(_get_string, call.body.get_values("source"))] or [None]:
                 if source is None:
-                    gaps.append("a module's `source` is missing or not a constant")
+                    gaps.append("a module's `source` is missing or not a literal string")
                 else:
                     yield ChildModule(name=name, source=source, version=version)
 

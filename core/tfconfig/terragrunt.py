@@ -77,7 +77,7 @@ def read_terragrunt_unit(directory: Path, files: ConfigurationFiles) -> Terragru
         source = scope.read_source() or source
         generated |= {block.labels: scope.read_generated(block) for block in scope.body.get_blocks("generate")}
         if scope.body.get_values("generate"):
-            gaps.append(f"the Terragrunt `generate` argument in {scope.path.name} is not evaluated")
+            gaps.append(f"Lockwarden does not evaluate the Terragrunt `generate` argument in {scope.path.name}")
     return TerragruntUnit(
         source=source,
         generated=tuple(filter(None, generated.values())),
@@ -105,7 +105,7 @@ class _Scope:
     def load_include(self, block: Block) -> _Scope:
         path = self.evaluate(block.body, "path")
         if path is None:
-            raise UnreadableProblem("its path could not be determined")
+            raise UnreadableProblem("Lockwarden cannot evaluate the `path` argument")
         scope = _Scope(Path(os.path.normpath(self._unit / path)), self._unit, self._files)
         self.includes["".join(block.labels)] = scope
         return scope
