@@ -84,7 +84,7 @@ def _normalise_host(name: str) -> tuple[str, str]:
         labels.pop()
     for label in labels:
         if not label:
-            raise DomainNameError("a dot-separated label is empty")
+            raise DomainNameError("the name is empty, starts with a dot or has consecutive dots")
         if label.startswith("xn--"):
             raise DomainNameError(f"“{label}” must be written in Unicode, not punycode")
     return normalise_domain_name(name)
@@ -180,9 +180,9 @@ def _reject_reserved_prefix(text: str, type_name: str, hostname: Hostname) -> No
             continue
         unprefixed = type_name.removeprefix(f"{prefix}provider-")
         hint = (
-            f"remove the prefix and use `{unprefixed}`"
+            f"remove the `{prefix}provider-` prefix and use `{unprefixed}`"
             if unprefixed != type_name
-            else "ask the provider's publisher to rename it"
+            else "ask the publisher to rename the provider"
         )
         raise InvalidAddressError(
             f"invalid provider address “{text}”: the type must not start with “{prefix}”", hint=hint

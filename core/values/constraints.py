@@ -129,7 +129,9 @@ def _parse_term(text: str) -> Term:
         raise InvalidVersionError(f"invalid version constraint “{text}”", hint=_HINT)
     numbers = [parse_number(number) for number in match["numbers"].split(".")]
     if len(numbers) > _VERSION_PARTS:
-        raise InvalidVersionError(f"invalid version constraint “{text}”: expected at most three numbers", hint=_HINT)
+        raise InvalidVersionError(
+            f"invalid version constraint “{text}”: a version has at most three numbers (MAJOR.MINOR.PATCH)", hint=_HINT
+        )
     symbol = match["operator"]
     if symbol == "~>":
         operator = Operator.PATCHES if len(numbers) == _VERSION_PARTS else Operator.MINORS

@@ -38,7 +38,7 @@ def normalise_domain_name(text: str, *, allow_underscores: bool = False) -> tupl
         if label:
             _check_label(label)
         elif index != last:
-            raise DomainNameError("a dot-separated label is empty")
+            raise DomainNameError("the name starts with a dot or has consecutive dots")
     if any(not label.isascii() for label in labels):
         _check_bidi(labels)
     return ".".join(_to_ascii(label) for label in labels), mapped
@@ -62,7 +62,7 @@ def _map_characters(text: str) -> str:
 
 def _check_label(label: str) -> None:
     if len(label) > _MAX_LABEL and not label.isascii():
-        raise DomainNameError(f"a dot-separated label is longer than {_MAX_LABEL} characters")
+        raise DomainNameError(f"a part of the name is longer than {_MAX_LABEL} characters")
     if label.startswith(_PUNYCODE_PREFIX):
         raise DomainNameError("the name must be written in Unicode, not punycode")
     if label[0] == "-" or label[-1] == "-" or label.encode()[2:4] == b"--":
@@ -70,9 +70,9 @@ def _check_label(label: str) -> None:
     if label.isascii():
         return
     if unicodedata.category(label[0]).startswith("M"):
-        raise DomainNameError("the name starts with a combining mark")
+        raise DomainNameError("the name starts with a Unicode combining mark, such as an accent")
     if not all(_is_joiner_allowed(label, index) for index, char in enumerate(label) if char in "\u200c\u200d"):
-        raise DomainNameError("the name contains a misplaced zero-width joiner or non-joiner")
+        raise DomainNameError("the name contains a misplaced invisible character (a zero-width joiner or non-joiner)")
 
 
 def _is_joiner_allowed(label: str, index: int) -> bool:

@@ -163,7 +163,7 @@ class Stage(LabelledEnum):
     SIGNATURE = "signature", "signature"
     PACKAGE = "package", "package"
     INDEX = "mirror index", "mirror index"
-    ARCHIVES = "mirror archives", "mirror archives"
+    ARCHIVES = "mirror archives", "mirror package list"
     FOLDER = "folder", "directory"
     CREDENTIALS = "credentials", "credentials"
 

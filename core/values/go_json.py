@@ -81,7 +81,7 @@ def _parse_first_value(body: bytes, *, whole: bool) -> Any:
         raise BodyError("is a web page (HTML), not JSON")
     values = body.count(b",") + body.count(b"[") + body.count(b"{")
     if values > MAX_VALUES:
-        raise BodyLimitError(f"has about {values} JSON values (the limit is {MAX_VALUES})")
+        raise BodyLimitError(f"is too large to parse (about {values} JSON values, the limit is {MAX_VALUES})")
     decoder = json.JSONDecoder(object_pairs_hook=_Members, parse_constant=_reject_constant)
     try:
         value, end = decoder.raw_decode(text, start)

@@ -35,7 +35,7 @@ class Hash(Struct, frozen=True, order=True):
         """
         if text.find(":") < 1:
             raise InvalidHashError(
-                f"invalid hash “{text}”: expected a scheme keyword followed by a colon",
+                f"invalid hash “{text}”: expected a scheme prefix such as `h1:`",
                 hint="use a hash that starts with `h1:` or `zh:`",
             )
         return cls(text)
@@ -66,11 +66,13 @@ class Hash(Struct, frozen=True, order=True):
 def _find_flaw(text: str) -> str:
     scheme, _, value = text.partition(":")
     if scheme not in PREFERRED_SCHEMES:
-        return f"Terraform and OpenTofu do not support the scheme “{scheme}”, so this hash can never match"
+        return (
+            f"Terraform and OpenTofu do not support the hash scheme “{scheme}”, so this hash can never match a package"
+        )
     if scheme == ZH and not _ZH_VALUE.match(value):
-        return "malformed zh hash that can never match: expected 64 lower-case hexadecimal digits"
+        return "malformed zh hash that can never match a package: expected 64 lower-case hexadecimal digits"
     if scheme == H1 and not _is_h1_value(value):
-        return "malformed h1 hash that can never match: expected 44 characters of padded standard base64"
+        return "malformed h1 hash that can never match a package: expected 44 characters of padded standard base64"
     return ""
 
 

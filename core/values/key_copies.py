@@ -21,7 +21,9 @@ def merge_key_copies(judgement: KeyEvaluation, copies: Sequence[KeyValidity], no
     others = select(copies)
     updated = replace(judgement, served_state=judgement.client_state)
     if any(part.revoked for part in others):
-        return replace(updated, state=SignatureState.REVOKED, detail="revoked in another copy of the key")
+        return replace(
+            updated, state=SignatureState.REVOKED, detail="another copy of the signing key shows that it was revoked"
+        )
     newest = [_find_newest(part, others, now) for part in served]
     if newest == served:
         return judgement

@@ -61,7 +61,9 @@ def mirror_location(text: str, *, directory: Path, folder_of: FolderOf = resolve
             f"a mirror location must have 1 to {MAX_LENGTH} characters and no NUL bytes", hint=_MIRROR_HINT
         )
     if text == "direct" or text.startswith(_LOCAL_PREFIXES):
-        raise InputError(f"“{text.partition(':')[0]}” is not a mirror", hint=_MIRROR_HINT)
+        raise InputError(
+            f"expected a mirror's URL or directory, but “{text.partition(':')[0]}” is not a mirror", hint=_MIRROR_HINT
+        )
     if match := SCHEME.match(text):
         scheme = match["scheme"].lower()
         if scheme == "oci":
@@ -130,28 +132,29 @@ def _validate_url(text: str, format_hint: str) -> tuple[SplitResult, str]:
     if parts.username is not None or parts.password is not None:
         raise InputError(
             f"the network mirror URL for {host} contains a username or password",
-            hint=f'remove the credentials and put the token in a `credentials "{host}"` block in the CLI configuration',
+            hint=f'remove the credentials from the URL and put the token in a `credentials "{host}"` block in the '
+            "CLI configuration",
         )
     if parts.query or parts.fragment or text.endswith(("?", "#")):
         raise InputError(
             f"the network mirror URL for {host} must not have a query string or fragment",
-            hint="remove the `?` or `#` and everything after it",
+            hint="remove the `?` or `#` and everything after it from the URL",
         )
     # Check the original text, because urlsplit strips tabs and newlines.
     if any(char.isspace() or not char.isprintable() for char in text):
         raise InputError(
             f"the network mirror URL for {host} contains a space or control character",
-            hint="remove the character, or encode a space in the path as `%20`",
+            hint="remove spaces and control characters from the URL, or encode a space in the path as `%20`",
         )
     if parts.path and not parts.path.endswith("/"):
         raise InputError(
             f"the network mirror URL for {host} must end with a slash, or `init` will drop its last path segment",
-            hint=f"use https://{host}{parts.path}/",
+            hint=f"change the URL to https://{host}{parts.path}/",
         )
     if read_url(text) is None:
         raise InputError(
             f"Terraform and OpenTofu cannot parse the network mirror URL for {host}",
-            hint="follow each `%` with two hexadecimal digits, and encode a literal `%` as `%25`",
+            hint="in the URL, follow each `%` with two hexadecimal digits, and encode a literal `%` as `%25`",
         )
     return parts, host
 

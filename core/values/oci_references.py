@@ -74,11 +74,11 @@ class Digest(Struct, frozen=True):
         """Parse `ALGORITHM:HEX` for sha256, sha384 or sha512. Raises ValueError."""
         algorithm, colon, value = text.partition(":")
         if not colon or not algorithm:
-            raise ValueError(f"“{text[:MAX_NAME]}” is not a digest")
+            raise ValueError(f"“{text[:MAX_NAME]}” is not a digest of the form sha256:HEX")
         if algorithm not in _DIGITS:
             raise ValueError(f"unsupported digest algorithm “{algorithm[:MAX_NAME]}”")
         if len(value) != _DIGITS[algorithm] or not _HEXADECIMAL.fullmatch(value):
-            raise ValueError(f"“{text[:MAX_NAME]}” is not a {algorithm} digest")
+            raise ValueError(f"“{text[:MAX_NAME]}” is not a valid {algorithm} digest")
         return cls(algorithm, value)
 
     @classmethod

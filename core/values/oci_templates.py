@@ -76,7 +76,7 @@ class UriTemplate(Struct, frozen=True):
             template.expand(_PROBE)
         except InputError as error:
             raise InputError(
-                f"cannot use the template “{template.text}”: {_restore_placeholders(error.message)}",
+                f"cannot use the OCI repository template “{template.text}”: {_restore_placeholders(error.message)}",
                 hint=f"{_FORMAT_HINT}. The `${{namespace}}` syntax is only for the CLI configuration"
                 if "$" in text
                 else _FORMAT_HINT,

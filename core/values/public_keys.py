@@ -49,7 +49,9 @@ def decode_pem_public_key(data: bytes) -> bytes:
         raise InputError("expected a PEM file with exactly one public key", hint=_EXPORT_HINT)
     kind = match[1].decode("ascii")
     if "PRIVATE" in kind:
-        raise InputError("the file contains a private key, which must not be shared", hint=_EXPORT_HINT)
+        raise InputError(
+            "expected a public key, but the file contains a private key, which must not be shared", hint=_EXPORT_HINT
+        )
     if kind != "PUBLIC KEY":
         raise InputError(f"expected a public key, found a {kind.lower()}", hint=_EXPORT_HINT)
     try:

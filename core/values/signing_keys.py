@@ -12,7 +12,7 @@ from msgspec import Struct
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.labels import LabelledEnum
 
-DOCUMENT_MISMATCH: Final = "the signature does not match the document"
+DOCUMENT_MISMATCH: Final = "the signature does not match the signed file"
 
 
 class SignatureState(LabelledEnum):
@@ -209,7 +209,7 @@ def predict_client_result(report: SignatureReport, *, host: str, settings: Clien
     if settings.enforce_expiration:
         return Conclusion(
             kind=ConclusionKind.REFUSED,
-            reason=f"{expired.client_state.label}, and `OPENTOFU_ENFORCE_GPG_EXPIRATION` is enabled",
+            reason=f"the {expired.client_state.label} is rejected because `OPENTOFU_ENFORCE_GPG_EXPIRATION` is enabled",
         )
     return Conclusion(kind=ConclusionKind.ACCEPTED, key_id=expired.key_id, expired=True)
 
@@ -247,7 +247,8 @@ def _get_next_step(state: SignatureState, client: Client) -> _Step:
 def _describe_rejection(evaluation: KeyEvaluation) -> str:
     detail = f" ({evaluation.detail})" if evaluation.detail else ""
     return (
-        f"verification stops at the registry's key {evaluation.position + 1}: {evaluation.client_state.label}{detail}"
+        f"verification fails with key {evaluation.position + 1} in the registry's key list: "
+        f"{evaluation.client_state.label}{detail}"
     )
 
 

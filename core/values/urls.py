@@ -37,7 +37,7 @@ _MAX_PORT: Final = 65_535
 _MAX_DISPLAY_LENGTH: Final = 300
 _USER_INFORMATION: Final = "the URL contains a username or password"
 _PLAIN_HTTP: Final = "plain HTTP is not allowed"
-_REPORT_HINT: Final = "report this to the server's administrator"
+_REPORT_HINT: Final = "report the invalid URL to the server's administrator"
 _ESCAPED_BY_GO: Final = {b"\\": b"%5C", b"^": b"%5E", b"|": b"%7C"}
 _IPAddress = ipaddress.IPv4Address | ipaddress.IPv6Address
 
@@ -150,7 +150,7 @@ def resolve_url(base: str, reference: str, *, stage: Stage, by_operator: bool = 
     """
     if len(reference) > LONGEST_URL:
         raise BadAnswerError(
-            f"a URL in the response is too long ({len(reference)} characters, the limit is {LONGEST_URL})",
+            f"a URL in the server's response is too long ({len(reference)} characters, the limit is {LONGEST_URL})",
             stage=stage,
             code=ProblemCode.URL_REFUSED,
             hint=_REPORT_HINT,
@@ -165,7 +165,10 @@ def resolve_url(base: str, reference: str, *, stage: Stage, by_operator: bool = 
         target = target.copy_with(fragment=None) if "#" in str(target) else target
     except (httpx.InvalidURL, ValueError) as error:
         raise BadAnswerError(
-            "the response contains an invalid URL", stage=stage, code=ProblemCode.URL_REFUSED, hint=_REPORT_HINT
+            "the server's response contains an invalid URL",
+            stage=stage,
+            code=ProblemCode.URL_REFUSED,
+            hint=_REPORT_HINT,
         ) from error
     if not by_operator and is_local_address(target.host) and not is_local_address(origin.host):
         raise BadAnswerError(
@@ -173,7 +176,8 @@ def resolve_url(base: str, reference: str, *, stage: Stage, by_operator: bool = 
             f"link-local address: {redact_url(target)}",
             stage=stage,
             code=ProblemCode.URL_REFUSED,
-            hint="if this is intended, configure the address as a mirror or in a `host` block in the CLI configuration",
+            hint="if you trust this local address, configure it as a mirror or in a `host` block in the CLI "
+            "configuration",
         )
     return str(target)
 
@@ -213,7 +217,7 @@ def validate_request_url(text: str, *, stage: Stage, insecure_hosts: frozenset[s
 def find_url_violation(url: httpx.URL, insecure_hosts: frozenset[str]) -> str:
     """Explain why a URL must not be requested, or return an empty string."""
     if url.scheme not in ("http", "https"):
-        return f"the scheme “{url.scheme}” is not https" if url.scheme else "the URL is not absolute"
+        return f"the URL must use https, not “{url.scheme}”" if url.scheme else "the URL is not absolute"
     if not url.host:
         return "the URL has no host"
     if not (_HOST.match(url.raw_host) or _is_ipv6(url.host)):
