@@ -16,7 +16,7 @@ from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.amounts import format_count, format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
-_HINT: Final = "contact the server's operator. Normal releases are far below this limit"
+_HINT: Final = "report this to the operator of the registry or mirror. Normal releases are far below this limit"
 _MIB: Final = 1024 * 1024
 
 
@@ -90,7 +90,7 @@ class Budget:
             return
         count = format_count(len(hashes), "hash", "hashes")
         raise NoAnswerError(
-            f"ignored a document with {count} because it would exceed the limit of {reason}",
+            f"ignored a server response that lists {count}, because it would exceed the limit of {reason}",
             stage=stage,
             code=ProblemCode.TOO_MANY_HASHES,
             hint=_HINT,

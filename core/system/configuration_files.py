@@ -79,7 +79,7 @@ class DirectoryFiles:
             real = Path(os.path.realpath(path))
             if not self._contains(real):
                 if os.path.lexists(path):
-                    raise UnreadableProblem(f"{path.name} is outside the repository")
+                    raise UnreadableProblem(f"the directory {path.name} is outside the repository and was not read")
                 return None
             with os.scandir(real) as entries:
                 listed = list(islice(entries, self._limits.names + 1))
@@ -88,7 +88,7 @@ class DirectoryFiles:
         except (FileNotFoundError, NotADirectoryError):
             return None
         except (OSError, ValueError) as error:
-            raise UnreadableProblem(f"cannot list {path.name}: {error}") from error
+            raise UnreadableProblem(f"cannot list the directory {path.name}: {error}") from error
         return DirectoryListing(path=real, names=tuple(names), complete=len(names) <= self._limits.names)
 
     def parse_file(self, path: Path) -> Body | None:

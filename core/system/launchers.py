@@ -59,13 +59,14 @@ def _split_command(command: str) -> list[str]:
         argv = shlex.split(command)
     except ValueError as error:
         raise ToolError(
-            f"invalid command “{command}”: {error}",
-            hint="check the `editor` setting and the VISUAL, EDITOR and BROWSER variables",
+            f"invalid editor or browser command “{command}”: {error}",
+            hint="fix the command's quoting in the `editor` setting, or in the VISUAL, EDITOR or BROWSER "
+            "environment variable",
         ) from error
     if not argv:
         raise ToolError(
-            f"invalid command “{command}”",
-            hint="check the `editor` setting and the VISUAL, EDITOR and BROWSER variables",
+            f"the editor or browser command “{command}” names no program",
+            hint="name a program in the `editor` setting, or in the VISUAL, EDITOR or BROWSER environment variable",
         )
     return argv
 
@@ -82,12 +83,13 @@ def _resolve_program(name: str, environ: Mapping[str, str]) -> str:
         if (path := find_program(name, environ)) is not None:
             return str(path)
         raise ToolError(
-            f"“{name}” was not found on PATH (relative entries are ignored)", hint="specify the program's absolute path"
+            f"“{name}” was not found on PATH (relative directories in PATH are ignored)",
+            hint="configure the editor or browser with its absolute path",
         )
     if not Path(name).is_absolute():
         raise ToolError(
             f"refusing to run “{name}”: a relative path could point to a program in the checkout",
-            hint="specify the program's absolute path",
+            hint="configure the editor or browser with its absolute path",
         )
     return name
 
@@ -107,7 +109,10 @@ def _build_editor_arguments(argv: Sequence[str], path: Path, line: int) -> list[
 def build_browser_command(environ: Mapping[str, str], url: str) -> list[str]:
     """Return the command that opens a URL. Raises ToolError for a non-web URL or if no browser is available."""
     if not web_link(url):
-        raise ToolError("refusing to open this URL", hint="use a plain https:// or http:// URL")
+        raise ToolError(
+            "refusing to open this URL because it is not a plain web address",
+            hint="use a plain https:// or http:// URL",
+        )
     browser = environ.get("BROWSER", "").split(os.pathsep)[0]
     if browser.strip():
         argv = _split_command(browser)
@@ -115,7 +120,9 @@ def build_browser_command(environ: Mapping[str, str], url: str) -> list[str]:
         return [_resolve_program(argv[0], environ), *rest, *([] if "%s" in browser else [url])]
     opener = next((path for path in (find_program(name, environ) for name in _OPENERS) if path is not None), None)
     if opener is None:
-        raise ToolError("no browser found", hint="copy the URL instead, or set the BROWSER environment variable")
+        raise ToolError(
+            "no browser found", hint="copy the URL into your browser, or set the BROWSER environment variable"
+        )
     return [str(opener), url]
 
 
@@ -126,7 +133,7 @@ def run_in_foreground(command: Sequence[str], environ: Mapping[str, str]) -> int
     except (OSError, ValueError) as error:
         raise ToolError(
             _describe_start_failure(command, error),
-            hint="check the `editor` setting and the VISUAL and EDITOR variables",
+            hint="name a working editor in the `editor` setting, or in the VISUAL or EDITOR environment variable",
         ) from error
 
 
@@ -142,13 +149,16 @@ def run_in_background(command: Sequence[str], environ: Mapping[str, str]) -> Non
             start_new_session=True,
         )
     except (OSError, ValueError) as error:
-        raise ToolError(_describe_start_failure(command, error), hint="copy the URL instead") from error
+        raise ToolError(_describe_start_failure(command, error), hint="copy the URL into your browser") from error
     try:
         code = process.wait(_STARTUP_SECONDS)
     except subprocess.TimeoutExpired:
         return  # The browser is still running.
     if code:
-        raise ToolError(f"{Path(command[0]).name} failed with exit code {code}", hint="copy the URL instead")
+        raise ToolError(
+            f"cannot open the URL: {Path(command[0]).name} failed with exit code {code}",
+            hint="copy the URL into your browser",
+        )
 
 
 def _build_child_environment(environ: Mapping[str, str]) -> dict[str, str]:

@@ -27,12 +27,12 @@ def write_output_file(path: Path, data: bytes, *, description: str) -> None:
     except _LinkError as error:
         raise SaveError(
             f"refusing to write {description} to {path}: {error.link} is a symlink",
-            hint="use a path without symlinks, or one outside the working tree",
+            hint="choose an output path that has no symlinks or is outside the working tree",
         ) from error
     except (OSError, ValueError) as error:
         raise SaveError(
             f"cannot write {description} to {path}: {describe_os_error(error)}",
-            hint="use a path in an existing, writable directory",
+            hint="choose an output path in an existing, writable directory",
         ) from error
 
 

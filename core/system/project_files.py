@@ -35,7 +35,7 @@ def read_project_file(
             mode = os.fstat(descriptor).st_mode
             if not stat.S_ISREG(mode):
                 description = "a directory" if stat.S_ISDIR(mode) else "not a regular file"
-                raise build_error(f"the path is {description}", "replace it with a regular file")
+                raise build_error(f"expected a file, but the path is {description}", "put a regular file at this path")
             with open(descriptor, "rb", closefd=False) as file:
                 return file.read(limit + 1)
         finally:
@@ -47,11 +47,11 @@ def read_project_file(
             description = (
                 "too many levels of symlinks"
                 if follow_links
-                else "the file is a symlink, which could point outside the repository"
+                else "refusing to read the file because it is a symlink, which could point outside the repository"
             )
             raise build_error(description, "replace the symlink with a regular file") from problem
         raise build_error(
-            f"cannot read the file: {describe_os_error(problem)}", "check the read permissions"
+            f"cannot read the file: {describe_os_error(problem)}", "make the file readable by the current user"
         ) from problem
     except ValueError as problem:
         raise build_error("invalid path", "specify the path of a file") from problem
@@ -79,7 +79,7 @@ def save_project_file(path: Path, data: bytes, *, expected: bytes | None) -> Non
     except OSError as error:
         raise SaveError(
             f"cannot write {path}: {describe_os_error(error)}",
-            hint="check the directory's permissions and the free disk space",
+            hint="make sure that the directory is writable and the disk is not full",
         ) from error
     sync_directory(path.parent)
 

@@ -266,9 +266,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True, dict=True):
             inner = None if inner.root.parent == inner.root else self._find_enclosing(inner.root.parent)
         if not reached_root:
             raise GitError(
-                f"a symlink redirects {path} out of the repository {lexical_root}",
+                f"{path} goes through a symlink that points outside the repository {lexical_root}",
                 code="outside",
-                hint="specify the file's real path",
+                hint="specify the lock file's real path, without symlinks",
             )
 
     def get_policy_path(self, lock_file: LockFile) -> Path:

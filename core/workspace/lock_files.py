@@ -29,7 +29,9 @@ if TYPE_CHECKING:
 
 MAX_HASHES: Final = 40_000
 """Limit on distinct hashes per run. An entry without hashes counts as one. Large repositories have about 4,000."""
-_REGENERATE_HINT: Final = "fix the file, or regenerate it with `terraform init` or `tofu init`"
+_REGENERATE_HINT: Final = (
+    "correct the lock file by hand, or delete it and run `terraform init` or `tofu init` to regenerate it"
+)
 
 
 class LoadedLockFile(Struct, frozen=True, kw_only=True):

@@ -64,10 +64,10 @@ class RemovalKind(StrEnum):
 _DESCRIPTIONS: Final[Mapping[RemovalKind, str]] = {
     RemovalKind.DELETED: "has been deleted",
     RemovalKind.UNTRACKED: "is no longer tracked by Git, so other checkouts will not have it",
-    RemovalKind.REDIRECTED: "is now redirected by a symlink or submodule",
+    RemovalKind.REDIRECTED: "now leads to a different lock file through a symlink or submodule",
     RemovalKind.OUTSIDE: "now goes through a symlink that is broken or points outside the repository",
     RemovalKind.SUBMODULE: "is now inside a submodule that is not checked out",
-    RemovalKind.NOT_CHECKED_OUT: "has changed in the index and is not checked out",
+    RemovalKind.NOT_CHECKED_OUT: "has changed in the Git index and is not checked out, so it was not verified",
 }
 
 
@@ -180,7 +180,7 @@ class BaseFiles:
                 yield Problem(
                     code=ProblemCode.LOCK_FILE_DISPLACED,
                     severity=Severity.ERROR,
-                    message=f"{message}. The file that `init` would read there was not checked",
+                    message=f"{message}. The lock file that `init` would read at that path was not checked",
                     hint="run `git submodule update --init`, or replace the symlink with regular files",
                 )
             case RemovalKind.NOT_CHECKED_OUT:

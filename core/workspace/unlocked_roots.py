@@ -107,12 +107,15 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
     rule = next((block.rule for block in blocks if block in matching or root.required.gaps), None)
     state = "is ignored by Git" if root.is_ignored else "is missing"
     init_command = "`terragrunt init`" if root.required.is_unit else "`terraform init` or `tofu init`"
-    next_step = f"in the directory and commit {LOCK_FILE_NAME}. Git must not ignore it"
+    next_step = f"in the root module and commit {LOCK_FILE_NAME}. Make sure that .gitignore does not exclude it"
     fix_hint = Hint(f"run `lockwarden fix` {next_step}", Action.CREATE_LOCK_FILE)
     problem = FileProblem(
         code=ProblemCode.LOCK_FILE_MISSING,
         severity=Severity.WARNING if rule is None else Severity.ERROR,
-        message=f"the lock file of this root module {state}, so `init` in a fresh checkout will accept any package"
+        message=(
+            f"the lock file of this root module {state}, so `init` in a fresh checkout has no locked hashes to "
+            "check provider packages against"
+        )
         + ("" if rule is None else f" (a lock file is required by {rule})"),
         hint=fix_hint if root.required.is_complete else f"run {init_command} {next_step}",
     )

@@ -144,12 +144,14 @@ def _check_replay(
         cache.serials[cache_key] = max(_iter_signed_serials(baseline, history, policy, now), default=0), is_complete
     highest, is_complete = cache.serials[cache_key]
     if not highest and not is_complete:
-        return "", f"cannot check whether {baseline.base} had a newer approvals file because its history is incomplete"
+        return "", (
+            f"cannot check whether {baseline.base} had a newer approvals file because the Git history is incomplete"
+        )
     if disk.approvals.serial > highest:
         return "", ""
     return (
-        f"its serial number {disk.approvals.serial} is not higher than {highest}, the highest in the history of "
-        f"{baseline.base}"
+        f"the file may be an old copy: its serial number is {disk.approvals.serial}, but the history of "
+        f"{baseline.base} has already reached {highest}"
     ), ""
 
 

@@ -104,8 +104,9 @@ def _check_allowed_signers_path(disk: WorkingTreeContext, baseline: Baseline) ->
         and trace_path(policy_file.path.parent / name, baseline.repository.root).enters
     ):
         raise InputError(
-            f"{policy_file.name} uses the allowed signers file {name}, which the change under review can modify",
-            hint="move the file outside the working tree, next to the policy",
+            f"cannot trust the allowed signers file {name} set in {policy_file.name}, because the change "
+            "under review can modify it",
+            hint="move the allowed signers file outside the working tree, next to the policy",
         )
 
 
@@ -151,8 +152,9 @@ def _report_unreadable(unreadable: Iterable[InputError], baseline: Baseline) -> 
             code=ProblemCode.BASE_STANDARDS_UNREADABLE,
             severity=Severity.WARNING,
             message=f"a policy or approvals file in {baseline.base} is unreadable and was not applied: {error}",
-            hint="fix the file in a separate change. That change cannot pass this check, so a maintainer must "
-            "review it like a new policy and merge it manually. Then update the other branches",
+            hint="fix the unreadable file in a separate pull request, then update the other branches. That pull "
+            "request will also fail this check, so a maintainer must review it like a new policy and merge "
+            "it manually",
         )
 
 
@@ -171,8 +173,8 @@ def _report_proposal(proposed: bool, new_path: str, old_path: str, kind: str, ba
     yield Problem(
         code=_PROPOSED[kind],
         severity=Severity.NOTE,
-        message=f"this change {verb} {_NAMES[kind]} {name}, which has no effect on this check. The file is read from"
-        f" the base revision {baseline.base}",
+        message=f"this change {verb} {_NAMES[kind]} {name}. That has no effect on this check, which reads the file "
+        f"from the base revision {baseline.base}",
         hint="merge the change into the base branch for it to take effect",
     )
 

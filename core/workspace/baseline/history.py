@@ -167,7 +167,7 @@ def parse_base_lock_file(
         return parse_lock_file(data, path=display_path, second_reader=second_reader, client=client)
     except LockFileError as error:
         raise GitError(
-            f"cannot compare with the base: {error.message}",
+            f"cannot compare with the base revision: {error.message}",
             code=ProblemCode.BASE_UNREADABLE,
-            hint="choose a revision in which the lock file is valid",
+            hint="choose a base revision in which the lock file is valid",
         ) from error

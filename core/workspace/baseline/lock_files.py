@@ -103,7 +103,8 @@ def build_unreadable_base_problem(side: BaseSide) -> Problem:
         code=ProblemCode.BASE_UNREADABLE,
         severity=Severity.WARNING,
         message=side.unreadable,
-        hint="review every provider as if it were new, since no comparison was possible",
+        hint="review every provider as if it were new, because the lock file could not be compared with the base "
+        "revision",
     )
 
 
@@ -116,9 +117,9 @@ def check_file_changes(
             yield Problem(
                 code=ProblemCode.LOCK_FILE_NOT_LOOKED_AT,
                 severity=Severity.WARNING,
-                message=f"{side.unreadable}. Its previous lock file and policy are unknown",
-                hint="compare with the submodule's repository manually. A change that converts a submodule to "
-                "regular files cannot pass this check",
+                message=f"{side.unreadable}. The submodule's previous lock file and policy could not be read",
+                hint="manually compare the lock file with the one in the submodule's repository. A change that "
+                "converts a submodule to regular files cannot pass this check",
             )
         elif side.unreadable:
             yield build_unreadable_base_problem(side)
@@ -132,6 +133,6 @@ def check_file_changes(
             yield Problem(
                 code=ProblemCode.LOCK_FILE_RENAMED,
                 severity=Severity.NOTE,
-                message=f"the lock file was moved from {side.renamed_from} since {side.name}",
+                message=f"the lock file was moved from {side.renamed_from}, its path in {side.name}",
             )
     yield from check_client_change(sides, lock_file, override=explicit_client)

@@ -35,7 +35,8 @@ def read_approvals_file(lock_file: Path, *, root: Path | None) -> Approvals:
     if _is_link(path.parent):
         problem = Diagnostic(
             line=0,
-            message="the file's directory is a symlink, which could point outside the repository",
+            message="refusing to read the approvals file because its directory is a symlink, which could point "
+            "outside the repository",
             hint="replace the symlink with a directory",
         )
         raise ApprovalsError(path=APPROVALS_FILE, diagnostics=(problem,))
@@ -88,7 +89,7 @@ def save_approvals(path: Path, data: bytes, *, before: Approvals) -> None:
     except OSError as error:
         raise SaveError(
             f"cannot create the directory {directory}: {describe_os_error(error)}",
-            hint="check that no file has this name and that the parent directory is writable",
+            hint="make sure that the parent directory is writable and has no file of the same name",
         ) from error
     save_project_file(path, data, expected=before.data if before.path else None)
 

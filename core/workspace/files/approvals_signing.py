@@ -73,15 +73,16 @@ def prepare_signing(path: str, *, serial: int, signer: str, environ: Mapping[str
         raise InputError(
             f"{approvals_file} or its committed version has the unusually high serial number {next_serial - 1}, "
             "which may be an attempt to block future signatures",
-            hint=f"restore the last signed serial number, or confirm with `--serial {number}`",
+            hint="restore `serial` in the approvals file to its last signed value, or sign anyway with `--serial "
+            f"{number}`",
         )
     name = signer or before.signer or _extract_email(read_git_identity(approvals_file.parent.parent, environ))
     signature = approvals_file.with_name(Path(SIGNATURE_FILES[0]).name)
     other_signature = approvals_file.with_name(Path(SIGNATURE_FILES[1]).name)
     if other_signature.exists():
         raise InputError(
-            f"a signature in another format already exists: {other_signature}",
-            hint="remove it, or sign with the tool that created it",
+            f"the approvals file already has a signature in another format: {other_signature}",
+            hint=f"delete {other_signature.name}, or sign with the tool that created it",
         )
     return SigningRequest(
         path=approvals_file,

@@ -16,9 +16,9 @@ from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values import Action, Client, Hint
 from lockwarden.core.values.errors import LockFileError
 
-_INIT_HINT: Final = "run `terraform init` or `tofu init` to create one, or specify the path of a lock file"
-_SYMLINK_HINT: Final = "fix the symlink, or specify the file's real path"
-_PERMISSIONS_HINT: Final = "check the read permissions"
+_INIT_HINT: Final = "run `terraform init` or `tofu init` to create a lock file, or specify the path of an existing one"
+_SYMLINK_HINT: Final = "point the symlink to an existing lock file, or specify the lock file's real path"
+_PERMISSIONS_HINT: Final = "make the lock file and its directory readable by the current user"
 _PATH_HINT: Final = "specify a lock file or its directory"
 
 

@@ -7,7 +7,7 @@ from lockwarden.core.system.symlinks import escapes_working_tree
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError, SaveError
 from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_bytes
 
-_RELOAD_HINT = "reload the file and make your changes again"
+_RELOAD_HINT = "reload the lock file and make your changes again"
 
 
 def save_lock_file(path: Path, data: bytes, *, expected: bytes) -> None:
@@ -22,8 +22,8 @@ def save_lock_file(path: Path, data: bytes, *, expected: bytes) -> None:
         return
     if escapes_working_tree(path):
         raise SaveError(
-            f"refusing to write {path}: a symlink points outside the working tree",
-            hint=f"specify the real path: {target}",
+            f"refusing to write {path} through a symlink that points outside the working tree",
+            hint=f"to edit the symlink's target, specify its real path: {target}",
         )
     try:
         with stage_file(target, data, like=target.stat()) as temporary:
@@ -35,7 +35,7 @@ def save_lock_file(path: Path, data: bytes, *, expected: bytes) -> None:
     except OSError as error:
         raise SaveError(
             f"cannot write {path}: {describe_os_error(error)}. The file is unchanged",
-            hint="check the directory's permissions and the free disk space",
+            hint="make sure that the directory is writable and the disk is not full",
         ) from error
     sync_directory(target.parent)
 

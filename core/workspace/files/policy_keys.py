@@ -24,6 +24,6 @@ def read_gpg_key(data: bytes) -> tuple[KeyValidity, ...]:
     if defect:
         raise InputError(
             f"`public_key` is not a usable GPG public key: {defect}",
-            hint="create the file with `gpg --armor --export FINGERPRINT`",
+            hint="export the public key with `gpg --armor --export FINGERPRINT`",
         )
     return tuple(part for key in keys for part in key.validity)

@@ -59,9 +59,11 @@ def create_commit_reader(policy: str, read_blob: Callable[[bytes], bytes | None]
         try:
             data = read_blob(os.fsencode(git_path)) if inside else None
         except GitError as error:
-            raise InputError(f"cannot read “{name}” from the policy's commit: {error.message}") from error
+            raise InputError(f"cannot read “{name}” from the same commit as the policy: {error.message}") from error
         if data is None:
-            raise InputError(f"“{name}” does not exist in the policy's commit", hint=_COMMIT_HINT)
+            raise InputError(
+                f"the policy refers to “{name}”, which does not exist in the same commit", hint=_COMMIT_HINT
+            )
         return _check_size(data, name)
 
     return read
@@ -78,7 +80,7 @@ def _read(path: Path, name: str, *, follow_links: bool) -> bytes:
         raise InputError(f"cannot use “{name}”: {problem.message}", hint=problem.hint) from error
     if data is None:
         raise InputError(
-            f"file not found: “{name}”", hint="check the path, which is relative to the policy's directory"
+            f"file not found: “{name}”", hint="use the path of an existing file, relative to the policy's directory"
         )
     return _check_size(data, name)
 

@@ -22,7 +22,7 @@ from lockwarden.core.values.hints import Action, Hint
 
 _IGNORE_TIMEOUT: Final = 10.0
 """Crafted ignore patterns can make `git check-ignore` hang."""
-_LINKS: Final = "symlinks to directories outside the tree were not followed"
+_LINKS: Final = "symlinks to directories outside the working tree were not followed"
 _IGNORED: Final = "lock files ignored by Git were skipped"
 _MISSING: Final = "lock files tracked by Git are missing from the working tree"
 
@@ -103,11 +103,13 @@ class _Search:
             match entry:
                 case UnreadableDirectory(path=path, reason=reason):
                     message = f"cannot list {path}: {reason}"
-                    files.append(LockFileError(message, path=str(path), hint="check the read permissions"))
+                    files.append(
+                        LockFileError(message, path=str(path), hint="make the directory readable by the current user")
+                    )
                 case FoundLockFile(path=path) if path in selected:
                     files.append(str(path))
                 case LinkedDirectory(path=path) if not self._points_inside(path, index):
-                    self._count(1, "symlink to a directory outside the tree was not followed", _LINKS)
+                    self._count(1, "symlink to a directory outside the working tree was not followed", _LINKS)
                 case _:
                     pass
         by_git_path = {
@@ -169,8 +171,7 @@ class _Search:
             entries = {entry.path: entry for entry in list_tracked_files(repository.git, is_lock_file)}
         except LockwardenError as error:
             self._add_note(
-                f"including all lock files in {directory} because the tracked files "
-                f"could not be listed: {error.message}"
+                f"including all lock files in {directory} because Git could not list the tracked files: {error.message}"
             )
             return None
         return RepositoryIndex(repository=repository, entries=entries)
@@ -179,7 +180,10 @@ class _Search:
         try:
             return filter_ignored_paths(repository, paths)
         except GitError as error:
-            self._add_note(f"Git's ignore rules were not applied: {error.message}")
+            self._add_note(
+                "including lock files that Git may ignore, because the ignore rules could not be applied: "
+                f"{error.message}"
+            )
             return frozenset()
 
     def _points_inside(self, link: Path, index: RepositoryIndex | None) -> bool:
@@ -208,5 +212,5 @@ class _Search:
             )
         else:
             message = f"no {'tracked ' if ignored else ''}lock file found {location}"
-            hint = "run `terraform init` or `tofu init` to create one"
+            hint = "run `terraform init` or `tofu init` to create a lock file"
         return LockFileError(message, path=str(self._top), hint=hint)
