@@ -228,7 +228,7 @@ def test_a_token_goes_where_its_host_leads_and_the_report_says_so(scene: Scene, 
     assert f"token sent to {HOST}, {api}\n" in text
     assert "sesame" not in text + done.out
     shown = scene.run("config")
-    assert "service discovery redirects" in shown.out
+    assert "service discovery points to" in shown.out
 
 
 def test_modules_of_the_current_folder_are_not_imported(attack: Attack) -> None:

@@ -218,7 +218,7 @@ def test_ignore_rules_that_take_for_ever_are_told_and_nothing_is_left_out(
     checkout.write({f"scratch/{LOCK}": locked("one"), ".gitignore": "scratch/\n"})
     told = checkout.check("-r", base="")
     assert told.paths == [INFRA, f"scratch/{LOCK}"]
-    assert "ignore rules were not applied" in told.err
+    assert "ignore rules could not be applied" in told.err
 
 
 @pytest.mark.parametrize(("client", "hiding"), [("terraform", ".tofu"), ("tofu", ".tf")])

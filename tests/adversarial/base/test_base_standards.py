@@ -264,7 +264,7 @@ class TestUnreadableAtTheBase:
         told = problems_of(done)["base-standards-unreadable"]
         assert "main" in told["message"]
         assert ".lockwarden.hcl" in told["message"]
-        assert "separate change" in told["hint"]
+        assert "separate pull request" in told["hint"]
         assert "modifies the policy .lockwarden.hcl" in problems_of(done)["policy-proposed"]["message"]
         assert [each["proposed"] for each in done.report["lock_files"][0]["standards"]["policies"]] == [True]
         forge.commit({LOCK: forge.lock(PLANTED), APPROVALS: approving()})

@@ -130,7 +130,7 @@ SYMPTOMS = {
     "html": "the file is an HTML page, not a zip archive",
     "truncated": "truncated",
     "longer": "10 unexpected bytes",
-    "empty": "the file is empty",
+    "empty": "file is empty",
     "no content": "204 No Content",
 }
 

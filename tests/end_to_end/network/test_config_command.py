@@ -38,7 +38,7 @@ def test_it_tells_every_setting_with_its_place_and_no_secret_and_asks_nobody(
     assert done.code == 0
     assert f"  read: {file}\n" in done.out
     assert f"  2: network mirror {MIRROR}, for {HOST}/acme/two  [{file}:6]\n" in done.out
-    sent = "sent to the host and to its service discovery redirects and service URLs"
+    sent = "sent to this host and to any host that its service discovery points to"
     assert f"  {HOST}: token (secret), {sent}  [{file}:14]\n" in done.out
     variable = "[the environment variable TF_TOKEN_mirror_example_test]"
     assert f"  mirror.example.test: token (secret), {sent}  {variable}\n" in done.out
@@ -67,7 +67,7 @@ def test_a_file_that_both_clients_read_is_told_as_each_reads_it(
     assert "absolute path" in done.out
     assert "only OpenTofu supports `oci_mirror`" in done.out
     checked = run(lockwarden, "check", "--offline", folder=folder)
-    assert f"{file}:3: warning: $HOME/none" in checked.err
+    assert f"{file}:3: warning: the filesystem mirror $HOME/none" in checked.err
     assert "oci_mirror" not in checked.err
 
 
@@ -230,7 +230,7 @@ def test_an_oci_template_that_ends_in_a_colon_is_read_without_it_and_told(
     done = run(lockwarden, "config", "h.test/acme/one", folder=tmp_path)
     assert done.code == 0
     assert "warning: Trailing colon" in done.out
-    assert "→ use r.test/${namespace}/${type} " in done.out
+    assert "→ change the template to r.test/${namespace}/${type} " in done.out
     assert f"    ✓ OCI mirror r.test/${{namespace}}/${{type}} ({home / '.tofurc'}:2)" in done.out
     named = run(lockwarden, "check", "--source", "oci://r.test/{namespace}/{type}:", folder=tmp_path)
     assert named.code == 2

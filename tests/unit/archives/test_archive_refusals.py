@@ -102,7 +102,7 @@ def test_what_is_no_archive_is_an_error_that_says_what_it_is(name: str, tmp_path
 
 def test_a_short_zip64_field_is_an_error(tmp_path: Path) -> None:
     entry = Entry(name="a", content=b"x", compressed=2**32 - 1, extra=struct.pack("<2H", 1, 0))
-    with pytest.raises(ArchiveError, match="too short"):
+    with pytest.raises(ArchiveError, match=r"Zip64 .* is truncated"):
         inspect(tmp_path, Zip(entries=[entry]))
 
 

@@ -84,7 +84,7 @@ def shown(lines: tuple[DescribedLine, ...], section: Section) -> list[str]:
     return [f"{line.name}: {line.value}" + (f" [{line.origin.line}]" if line.origin else "") for line in found]
 
 
-SENT = "sent to the host and to its service discovery redirects and service URLs"
+SENT = "sent to this host and to any host that its service discovery points to"
 
 
 def test_everything_is_shown_with_its_line_and_without_secrets(read_config: ReadConfig) -> None:
@@ -108,7 +108,7 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
     assert [line.section for line in lines] == sorted((line.section for line in lines), key=list(Section).index)
     assert shown(lines, Section.FILES) == ["read: /home/.tofurc"]
     assert shown(lines, Section.INSTALLATION) == [
-        "dev_overrides: registry.opentofu.org/acme/dev from /builds, ignoring the lock file [30]",
+        "dev_overrides: registry.opentofu.org/acme/dev is loaded from /builds, ignoring the lock file [30]",
         "1: filesystem mirror /m, for acme/* [32]",
         "2: network mirror https://m.test/p/ (all hashes trusted), for all providers except acme/* [36]",
         "3: OCI mirror r.test/${hostname}/${namespace}/${type}, for all providers [41]",
@@ -140,7 +140,7 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
         "t.test: Docker credential helper “t” [26]",
         "any registry: Docker credential helper “d” [27]",
         "r.test/x: user “me” with password (secret) [0]",
-        "y.test: the entry “y.test” in /docker.json is not in username:password format [0]",
+        "y.test: the `auth` value for “y.test” in /docker.json does not decode to username:password [0]",
         "s.test: Docker credential helper “c” [0]",
         "any registry: Docker credential helper “store” [0]",
     ]
@@ -203,10 +203,12 @@ def test_empty_settings_are_described(read_config: ReadConfig) -> None:
         'credentials_helper "h" {}\noci_credentials "r.test" {\n  username = ""\n  password = ""\n}\n'
     )
     lines = describe_config(facts(config))
-    assert shown(lines, Section.INSTALLATION) == ["none: no installation methods, so providers cannot be installed [1]"]
+    assert shown(lines, Section.INSTALLATION) == [
+        "none: no installation methods are configured, so providers cannot be installed [1]"
+    ]
     assert shown(lines, Section.OCI) == [
         "r.test: the `oci_credentials` block has an empty `username` [4]",
-        "container tools: credential discovery is disabled [2]",
+        "container tools: not searched for credentials, because `discover_ambient_credentials` is false [2]",
     ]
     assert shown(lines, Section.TOKENS) == [
         "any other host: credentials helper “h”: skipped because it is not installed [3]"

@@ -110,8 +110,8 @@ def test_directories_and_pipes_are_rejected_without_blocking(tmp_path: Path) -> 
     pipe.parent.mkdir()
     os.mkfifo(pipe)
     assert complaints(load(tmp_path)) == [
-        f"error {tmp_path}/.tofurc: the path is a directory",
-        f"error {pipe}: the path is not a regular file",
+        f"error {tmp_path}/.tofurc: expected a configuration file, but the path is a directory",
+        f"error {pipe}: expected a configuration file, but the path is not a regular file",
     ]
 
 
@@ -189,5 +189,5 @@ def test_overlong_home_path_is_reported(tmp_path: Path) -> None:
 def test_without_a_null_device_nothing_is_taken_for_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "devnull", str(tmp_path / "nothing"))
     assert complaints(load(tmp_path, TF_CLI_CONFIG_FILE="/dev/null")) == [
-        "error /dev/null: the path is not a regular file"
+        "error /dev/null: expected a configuration file, but the path is not a regular file"
     ]

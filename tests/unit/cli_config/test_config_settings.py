@@ -107,7 +107,7 @@ def test_a_credentials_block_is_read_as_liberally_as_by_the_clients(
         ('credentials = "hidden"', 1, "with a label"),
         ("plugin_cache_dir = true", 1, "not a boolean"),
         ("plugin_cache_dir {\n}", 1, "not a block"),
-        ('plugin_cache_dir "x" {\n}', 1, "“plugin_cache_dir” is an argument and takes no labels"),
+        ('plugin_cache_dir "x" {\n}', 1, "“plugin_cache_dir” must be set with `=`"),
         (
             'plugin_cache_may_break_dependency_lock_file = "true"',
             1,

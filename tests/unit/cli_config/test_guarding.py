@@ -69,7 +69,7 @@ def test_settings_of_git_in_reach_are_not_read(tree: Path, variables: dict[str, 
 )
 def test_whom_servers_are_known_to_and_who_we_are_is_nothing_that_a_change_may_say(tree: Path, name: str) -> None:
     reach = UntrustedPaths.from_paths([str(tree)])
-    with pytest.raises(InputError, match=f"{name} .*own.pem"):
+    with pytest.raises(InputError, match=f"{name}: .*own.pem"):
         sanitize_environment({name: "own.pem"}, str(tree), reach)
     assert sanitize_environment({name: "/etc/own.pem"}, str(tree), reach) == {name: "/etc/own.pem"}
 

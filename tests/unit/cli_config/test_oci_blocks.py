@@ -142,7 +142,7 @@ def test_named_files_follow_the_rules_of_windows_there() -> None:
             "discover_ambient_credentials",
             False,
         ),
-        ('{"oci_default_credentials": 1}', 1, "expected a block", False),
+        ('{"oci_default_credentials": 1}', 1, "must be a block", False),
         (
             'oci_default_credentials {\n  docker_credentials_helper = "a/b"\n}',
             2,

@@ -218,8 +218,8 @@ def network(url: str) -> str:
 @pytest.mark.parametrize(
     ("url", "base", "hint"),
     [
-        ("https://a.test/x/ ", "https://a.test/x/", "use https://a.test/x/"),
-        ("https://a.test/x ", "https://a.test/", "use https://a.test/x/"),
+        ("https://a.test/x/ ", "https://a.test/x/", "change the URL to https://a.test/x/"),
+        ("https://a.test/x ", "https://a.test/", "change the URL to https://a.test/x/"),
         ("https://a.test/a b/", "https://a.test/a b/", ""),
         ("https://a.test//x//", "https://a.test//x//", ""),
     ],

@@ -124,7 +124,7 @@ def test_missing_mirror_directory_is_reported(tmp_path: Path, path: str, hint: s
     found = loaded(tmp_path, ".tofurc", with_mirror(path)).diagnostics
     assert len(found) == (0 if hint is None else 1)
     assert hint is None or hint in found[0].hint
-    assert all(diagnostic.message.startswith(path) or "\\u" in path for diagnostic in found)
+    assert all(diagnostic.message.startswith(f"the filesystem mirror {path}") or "\\u" in path for diagnostic in found)
     assert all(diagnostic.origin.line == 2 for diagnostic in found)
     something = path in {"mirror/file", "mirror/link"}
     assert all(("no providers" in diagnostic.message) is something for diagnostic in found)

@@ -53,7 +53,7 @@ def test_what_the_patterns_fix_need_not_be_in_the_template() -> None:
         (f"https://r.test/{ALL}", [], "invalid repository path"),
         (f"r.test/Mirror/{ALL}", [], "invalid repository path"),
         (f"r test/{ALL}", [], "domain “r test”"),
-        ("x" * 5000, [], "more than 4096 characters"),
+        ("x" * 5000, [], "limit of 4096 characters"),
     ],
 )
 def test_a_template_that_the_clients_refuse_is_refused(template: str, include: list[str], reason: str) -> None:

@@ -110,7 +110,7 @@ class TestSides:
 
     def test_more_blocks_than_any_merge_leaves_are_refused(self) -> None:
         text = HEADER + entry_text(*OLD) * 17
-        with pytest.raises(LockFileInvalidError, match="more than 16 blocks"):
+        with pytest.raises(LockFileInvalidError, match="more than 16 duplicate"):
             conflicted(text)
 
     def test_marker_error_has_location_and_hint(self) -> None:

@@ -91,7 +91,7 @@ def test_error_has_path_and_line() -> None:
     with pytest.raises(LockFileInvalidError) as caught:
         read(WIDGET.replace("1.0.0", "1.0") + "}\n")
     assert str(caught.value).startswith("lock:2: ")
-    assert (caught.value.path, caught.value.hint) == ("lock", 'use "1.0.0"')
+    assert (caught.value.path, caught.value.hint) == ("lock", 'change the version to "1.0.0"')
     assert str(caught.value.diagnostics[0]).startswith("line 2: ")
 
 
@@ -198,8 +198,12 @@ def test_the_header_comment_says_whose_file_it_is(top: str, client: Client) -> N
 
 def test_terraform_has_another_default_registry_and_fewer_built_in_providers() -> None:
     short = 'provider "acme/widget" {\n  version = "1.0.0"\n}\n'
-    assert problems(short, client=Client.OPENTOFU)[0].hint == 'use "registry.opentofu.org/acme/widget"'
-    assert problems(short, client=Client.TERRAFORM)[0].hint == 'use "registry.terraform.io/acme/widget"'
+    assert (
+        problems(short, client=Client.OPENTOFU)[0].hint == 'change the address to "registry.opentofu.org/acme/widget"'
+    )
+    assert (
+        problems(short, client=Client.TERRAFORM)[0].hint == 'change the address to "registry.terraform.io/acme/widget"'
+    )
     builtin = 'provider "opentofu.org/builtin/x" {\n  version = "1.0.0"\n}\n'
     assert problems(builtin, client=Client.OPENTOFU)[0].summary == "Invalid provider source address"
     assert len(read(builtin, client=Client.TERRAFORM).providers) == 1
@@ -318,7 +322,7 @@ def test_a_version_that_is_no_plain_string_is_refused(value: str, summary: str) 
 def test_what_no_lock_file_may_hold_is_refused_at_its_line(text: str, line: int, summary: str) -> None:
     found = problem(text)
     assert (found.line, found.summary) == (line, summary)
-    assert found.hint or "string is required" in found.message
+    assert found.hint or "must be a quoted string" in found.message
 
 
 @table("value", ["null", '"h1:x"', '(["h1:x"])', 'tolist(["h1:x"])', '[for x in ["h1:x"] : x]', "{}"])

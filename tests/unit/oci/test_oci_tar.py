@@ -63,14 +63,14 @@ def changed(data: bytes, at: int, new: bytes, *, repair: bool = True) -> bytes:
 @pytest.mark.parametrize(
     ("layer", "reason"),
     [
-        (PLAIN[:300], "truncated header"),
+        (PLAIN[:300], "header is truncated"),
         (PLAIN[:515], "“a”"),
-        (PLAIN[:600], "padding"),
+        (PLAIN[:600], "truncated after an entry"),
         (b"x" * 1024, "invalid number"),
         (changed(PLAIN, 0, b"b", repair=False), "checksum"),
         (changed(PLAIN, 124, b"99999999"), "invalid number"),
         (changed(PLAIN, 124, b"\xff" * 12), "negative number"),
-        (changed(PLAIN, 156, b"x"), "malformed pax"),
+        (changed(PLAIN, 156, b"x"), "header is malformed"),
         (changed(PLAIN, 156, b"L"), "extended header"),
         (changed(PLAIN, 124, b"00100000000\0")[:512] + b"", "truncated"),
     ],
@@ -95,7 +95,7 @@ def pax(records: Mapping[str, str], kind: bytes = b"x") -> bytes:
     ("header", "reason"),
     [
         (pax({"GNU.sparse.major": "1"}), "sparse"),
-        (pax({"size": "-1"}), "invalid size"),
+        (pax({"size": "-1"}), "invalid file size"),
         (pax({"path": "b"}, b"g"), "global"),
         (pax({"size": "9999999999"}), "truncated"),
     ],
@@ -130,7 +130,7 @@ def test_a_pax_header_that_cannot_be_read_is_refused(tmp_path: Path, data: bytes
     info = tarfile.TarInfo("pax")
     info.type, info.size = b"x", len(data)
     header = info.tobuf(tarfile.USTAR_FORMAT) + data + bytes(-len(data) % 512)
-    assert "malformed pax" in refusal(tmp_path, header + PLAIN).message
+    assert "header is malformed" in refusal(tmp_path, header + PLAIN).message
 
 
 def test_a_name_with_a_nul_byte_is_refused(tmp_path: Path) -> None:

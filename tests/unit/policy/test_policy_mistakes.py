@@ -40,12 +40,12 @@ MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
     "CR line endings": (b'# rules\rrequire {\r  providers = ["acme/*"]\r}\r', 1, "(CR)", "CRLF"),
     "two byte order marks": ("\ufeff\ufeff# rules\n".encode(), 1, "byte order mark", "BOM"),
     "a byte that is no UTF-8": (b"# rules\n# \xff\n", 2, "invalid UTF-8", "UTF-8"),
-    "the same setting twice": (KEY % 'providers = ["a/*"]\n  providers = ["b/*"]', 3, "line 2", "remove one"),
+    "the same setting twice": (KEY % 'providers = ["a/*"]\n  providers = ["b/*"]', 3, "line 2", "duplicate"),
     "the same setting in quotation marks": (
         KEY % 'providers = ["a/*"]\n  "providers" = ["b/*"]',
         3,
         "“providers” is already set on line 2",
-        "remove one",
+        "duplicate",
     ),
     "a misspelt block": ("\nsigning_keys {\n}\n", 2, "block “signing_keys”", "`signing_key`?"),
     "a block of another file": (
@@ -141,7 +141,7 @@ MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
         "approvals {\n  from_change = true\n}\napprovals {\n  from_change = true\n}\n",
         4,
         "line 1",
-        "remove one",
+        "merge the two",
     ),
     "approvals without a word": ("approvals {\n}\n", 1, "empty", "from_change, signed"),
     "approvals by a text": ('approvals {\n  from_change = "true"\n}\n', 2, "not a string", ""),
@@ -234,7 +234,7 @@ class TestLimits:
     def test_too_many_blocks_are_refused(self, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(hcl_blocks, "MAX_BLOCKS", 500)
         (diagnostic,) = refused("require {}\n" * 501).diagnostics
-        assert (diagnostic.line, diagnostic.message) == (501, "the file has more than 500 blocks")
+        assert (diagnostic.line, diagnostic.message) == (501, "the file exceeds the limit of 500 blocks")
 
     def test_nesting_depth_is_limited(self) -> None:
         (diagnostic,) = refused(KEY % f"providers = {'[' * 1000}").diagnostics

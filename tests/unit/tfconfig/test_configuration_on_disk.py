@@ -95,12 +95,12 @@ def test_a_folder_without_configuration_has_none(top: Path) -> None:
         ({"root/main.tf": calls("../../gone")}, "the module ../gone is missing"),
         ({"root/main.tf": calls("./x/cloud") + calls("a/b/c").replace("m0", "n")}, "remote module a/b/c"),
         ({"root/main.tf": "a"}, "main.tf: line 1"),
-        ({"root/main.tf": "", "root/terragrunt.hcl.json": ""}, "root: Terragrunt"),
-        ({"root/terragrunt.hcl": ""}, "root: Terragrunt"),
-        ({"root/terragrunt.stack.hcl": ""}, "root: Terragrunt"),
+        ({"root/main.tf": "", "root/terragrunt.hcl.json": ""}, "root: Terragrunt may generate"),
+        ({"root/terragrunt.hcl": ""}, "root: this Terragrunt directory has no module"),
+        ({"root/terragrunt.stack.hcl": ""}, "root: Terragrunt may generate"),
         (
             {"root/main.tf": "", "root/b.tfquery.hcl": "", "root/a.tfstack.hcl": ""},
-            "root: a.tfstack.hcl may require more",
+            "root: Lockwarden does not read a.tfstack.hcl",
         ),
     ],
 )
@@ -135,7 +135,7 @@ def test_links_count_as_far_as_they_stay_inside(top: Path) -> None:
     [
         ({"modules": 1}, "1 modules"),
         ({"files": 1}, "1 files"),
-        ({"names": 1}, "1 directory entries"),
+        ({"names": 1}, "only partly read"),
         ({"file_bytes": 10}, "10 bytes"),
         ({"bytes": 40}, "40 bytes"),
     ],

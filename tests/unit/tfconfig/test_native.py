@@ -77,7 +77,7 @@ def test_nothing_in_a_text_is_taken_for_structure(value: str) -> None:
         ('a = "x\n"', "unterminated string"),
         ('a = "${', "template"),
         ("a = <<E\nx", "heredoc “E”"),
-        ("a = <<E\n\u2003E\nE\n", "ambiguous"),
+        ("a = <<E\n\u2003E\nE\n", "unusual whitespace"),
         (r'a = "\q"', "escape sequence"),
         (r'a = "\U00110000"', "Unicode"),
         ("}", "closing brace"),
@@ -102,5 +102,5 @@ def test_what_is_no_configuration_is_an_error_with_its_line(text: str, why: str)
 
 def test_token_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(words, "MAX_TOKENS", 3)
-    with pytest.raises(UnreadableProblem, match="3 tokens"):
+    with pytest.raises(UnreadableProblem, match="3 HCL tokens"):
         parse_native_body("a = 1 + 1")

@@ -65,9 +65,9 @@ def test_providers_are_declared_or_implied_by_what_uses_them(text: str, expected
 @table(
     ("entry", "why"),
     [
-        ("a = local.x", "not a constant"),
-        ('a = { source = "${x}" }', "not a constant"),
-        ('a = { (x) = "acme/a" }', "not a constant"),
+        ("a = local.x", "not a literal string"),
+        ('a = { source = "${x}" }', "not a literal string"),
+        ('a = { (x) = "acme/a" }', "not a literal string"),
         ('a = { source = "a/b/c/d" }', "“a/b/c/d”"),
     ],
 )
@@ -96,7 +96,7 @@ def test_modules_are_local_or_leave_it_open() -> None:
     found = module(text + 'module "none" {}\n')
     assert found.calls == ("./a", "../b", ".\\c")
     computed, remote = found.list_gaps()
-    assert "not a constant" in computed
+    assert "not a literal string" in computed
     assert "acme/x/cloud and 1 more" in remote
 
 
@@ -136,7 +136,7 @@ def test_json_reads_repeated_keys() -> None:
     assert names(found) == {"acme/a", "hashicorp/b", "hashicorp/beta", "hashicorp/c", "hashicorp/d"}
     assert found.calls == ("./m",)
     (gap,) = found.list_gaps()
-    assert "not a constant" in gap
+    assert "not a literal string" in gap
 
 
 @table(

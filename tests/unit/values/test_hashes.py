@@ -64,7 +64,7 @@ def test_any_scheme_and_any_value_parses(text: str) -> None:
 
 @pytest.mark.parametrize("text", ["", ":abc", "abc"])
 def test_a_hash_without_a_scheme_is_refused_with_a_hint(text: str) -> None:
-    with pytest.raises(InvalidHashError, match="scheme keyword") as refused:
+    with pytest.raises(InvalidHashError, match="scheme prefix") as refused:
         Hash.parse(text)
     assert "h1:" in refused.value.hint
 
