@@ -226,7 +226,7 @@ class PolicyController:
                     path=lambda: self._store.get_approvals_path(review.lock_file),
                     notes=("Adds one approval", "The approval applies only to these hashes and this provider version"),
                     save=save,
-                    follow_up="; run `lockwarden approve-sign` to sign the approvals again" if approvals.serial else "",
+                    follow_up="; sign it again with the `approve-sign` command" if approvals.serial else "",
                 )
             )
 

@@ -57,7 +57,8 @@ def render_key_row(use: KeyUse, policy: Policy, width: int) -> Content:
     states = ["not trusted"] if distrusted else ["trusted"] if is_trusted(policy, use) else []
     states += [] if key.state is KeyState.VALID else [key.state.label]
     signature_count = sum(signing.is_issuer and signing.state is not SignatureState.BAD for signing in use.signings)
-    text = ", ".join([*states, format_count(signature_count, "signature") if signature_count else "no signatures"])
+    signatures = format_count(signature_count, "signature") if signature_count else "no signatures"
+    text = ", ".join(states if distrusted else [*states, signatures])
     return render_key_list_row(indicator, _get_owner(key), key.key_id, text, width)
 
 
@@ -195,8 +196,8 @@ def _render_signature(signing: SignedByKey, use: KeyUse, width: int) -> Iterator
         return
     indicator = _SIGNATURES.get(signing.state, _ALARM)
     state = "good signature" if signing.state is SignatureState.GOOD else signing.state.label
-    reason = f" ({signing.detail})" if signing.detail else ""
-    yield from render_message(indicator, f"{release}: {state} on {document}{reason}", width)
+    reason = f", {signing.detail}" if signing.detail else ""
+    yield from render_message(indicator, f"{release}: {state}{reason} ({document})", width)
     if signing.state is SignatureState.BAD:
         yield from wrap_hanging(
             Content("  "), render_plain("the signature names this key, but does not match the file's contents"), width

@@ -138,9 +138,9 @@ def _list_consequences(
         for requirement in review.context.policy.requirements_for(package.provider.address)
     )
     if recorded and (needs_signature or review.context.editable_approvals.serial):
-        yield "▲ Run `lockwarden approve-sign` afterwards to sign the approvals"
+        yield "▲ Sign the approvals afterwards with the `approve-sign` command"
     if recorded or (save_source and review.context.has_base):
-        yield "▲ `check --base` ignores new approvals and policy rules until they are merged"
+        yield "▲ Checks against a base revision use new approvals and rules only once merged"
 
 
 def _save(edits: Sequence[_Edit]) -> None:

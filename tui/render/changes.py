@@ -79,14 +79,14 @@ def describe_head_rejection(review: Review) -> str:
     codes = [change.kind.code for provider in review.providers for change in provider.changes if change.relaxed]
     codes += (problem.code for problem in _list_head_file_errors(review))
     titles = ", ".join(describe_problem_code(code).title for code in dict.fromkeys(codes))
-    return titles and f"`check --base HEAD` would fail: {titles}"
+    return titles and f"a check against HEAD would fail: {titles}"
 
 
 def render_head_file_errors(review: Review, width: int) -> Iterator[Content]:
     """Render the errors against HEAD that concern the whole file, such as a removed entry."""
     for problem in _list_head_file_errors(review):
         yield from render_message(
-            SEVERITIES[Severity.ERROR], f"`check --base HEAD` would fail: {problem.message}", width
+            SEVERITIES[Severity.ERROR], f"a check against HEAD would fail: {problem.message}", width
         )
 
 
