@@ -67,7 +67,7 @@ def test_the_repositories_of_locked_providers_come_first_and_are_counted() -> No
     async def scenario(d: Driver) -> None:
         await d.press("s")
         await d.settle()
-        assert "lists 6 matching repositories; locked providers among them: 2 of 6" in d.text
+        assert "lists 6 matching repositories, covering 2 of 6 locked provider" in d.text
         names = [line.strip("│ ") for line in d.lines if "providers/acme" in line]
         assert names == [relay.path, null.path, *(repository.path for repository in (*REPOSITORIES, elsewhere))]
 
@@ -87,7 +87,7 @@ def test_of_locked_providers_only_those_count_that_the_mirror_serves() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("s")
         await d.settle()
-        assert "lists 1 matching repository; locked providers among them: 1 of 2" in d.text
+        assert "lists 1 matching repository, covering 1 of 2 locked provider" in d.text
         assert "listing repositories" not in d.text
 
     drive(app(Registries({mirror: (null,)}), mirror), scenario, size=(100, 40))
@@ -178,7 +178,7 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
             assert f" {repository.path} " in d.text
         await d.press("j")
         await d.settle()
-        assert "empty.example.test lists no repositories that match the template" in d.text
+        assert "empty.example.test lists no repositories that match this mirror's URL" in d.text
         assert "list may be incomplete" in d.text
         await d.press("j")
         await d.settle()

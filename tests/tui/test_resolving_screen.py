@@ -24,7 +24,7 @@ def test_it_opens_with_both_sides_and_writes_what_is_confirmed_after_a_look() ->
         await d.settle()
         assert d.shows(ConflictScreen)
         assert "conflict markers at lines" in d.text
-        assert "2 providers in conflict, 1 identical; press w to preview and write" in d.prose
+        assert "2 providers in conflict, 1 unaffected; press w to preview and write" in d.prose
         assert "Selected" in d.text
         assert "✗ 1 unexplained" in d.prose
         assert "Omitted hashes" in d.prose
@@ -59,8 +59,8 @@ def test_other_versions_can_be_taken_of_one_or_of_all() -> None:
         await d.settle()
         await d.press("j")
         for keys, told in (
-            ("space", "2.2.0, the selected version"),
-            ("space", "2.3.0, the selected version"),
+            ("space", "2.2.0, the version you selected"),
+            ("space", "2.3.0, the version you selected"),
             ("o", "2.2.0, selected from ours"),
             ("t", "2.3.0, selected from theirs"),
             ("u", "2.3.0, the higher version"),

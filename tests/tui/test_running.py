@@ -268,7 +268,7 @@ def test_a_narrow_screen_shows_one_pane_at_a_time_and_loses_none() -> None:
         assert "Why disowned" in d.text
         assert "Verdict " not in d.text
         await d.press("h", "h")
-        assert "Findings in 2 of 6" in d.text
+        assert "2 of 6 providers failed" in d.text
         assert "acme/relay" in d.text
         await d.press("end", "enter")
         assert d.provider.address == TIME.address
@@ -276,7 +276,7 @@ def test_a_narrow_screen_shows_one_pane_at_a_time_and_loses_none() -> None:
         assert "zh:" in d.text or "h1:" in d.text
         assert "decision" in d.text
         await d.press("escape", "escape")
-        assert "Findings in 2 of 6" in d.text
+        assert "2 of 6 providers failed" in d.text
 
     drive(app_of(every_verdict()), scenario, size=(60, 20))
 

@@ -185,7 +185,7 @@ def test_saved_mirror_gets_only_its_own_credentials(
 @pytest.mark.usefixtures("served")
 def test_tui_names_what_was_checked(project: Path, lockwarden: Lockwarden) -> None:
     with lockwarden.in_terminal("--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
-        terminal.wait_for(b"mirror only; origin, signatures unchecked", seconds=PATIENCE)
+        terminal.wait_for(b"mirror only; origin and signatures unchecked", seconds=PATIENCE)
     save_sources(project)
     with lockwarden.in_terminal(folder=project) as terminal:
         terminal.wait_for(f"origin, {MIRROR_HOST}".encode(), seconds=PATIENCE)

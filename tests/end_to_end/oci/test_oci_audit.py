@@ -220,7 +220,7 @@ def test_on_a_terminal_the_source_picker_lists_the_repositories_of_the_registry(
     with lockwarden.in_terminal("--no-cache", *plain(registry), ".", folder=folder) as terminal:
         terminal.wait_for(b"confirmed", seconds=PATIENCE)
         terminal.press(b"s")
-        found = f"{registry.address} lists 3 matching repositories; locked providers among them: 3 of 3"
+        found = f"{registry.address} lists 3 matching repositories, covering 3 of 3 locked provider"
         terminal.wait_for(found.encode(), seconds=PATIENCE)
         for name in ("one", "two", "three"):
             terminal.wait_for(f" providers/acme/{name}".encode(), seconds=PATIENCE)

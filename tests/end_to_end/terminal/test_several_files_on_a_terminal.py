@@ -60,7 +60,7 @@ def test_one_decision_fixes_two_files_with_the_same_planted_hash(
         _after(terminal, b"\r", b"Signed by")
         _after(terminal, b"n", b"remove this hash")
         _dropped(terminal, b"also applied to 1")
-        _after(terminal, b"q", b"2 decisions unsaved")
+        _after(terminal, b"q", b"2 unsaved decisions")
         _after(terminal, b"w", b"drops 2 in 2 files")
         assert workspace.lock_file.read_bytes() == before
         _after(terminal, b"\x1b[C\r", b"2 passed")

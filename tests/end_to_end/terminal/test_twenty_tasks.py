@@ -55,7 +55,7 @@ TASKS: Final = (
     task("acme/gauge 0.3.7", "Why", gauge="Go to acme/gauge 0.3.7"),
     task("fingerprint", "t Trust", back=("esc",)),
     task("succeed with this lock file?", "acme/gauge 0.3.7", back=("esc",)),
-    task("of acme/gauge", "1 decision unsaved"),
+    task("of acme/gauge", "1 unsaved decision"),
     task("undone: drop"),
     task("accepted ", "hashes for"),
     task("2 providers changed", "Your unsaved decisions", back=("esc",)),
@@ -163,7 +163,7 @@ def test_every_task_is_done_by_its_keys(tmux: Tmux, repository: Path, size: tupl
     window = shell(tmux, size, tmp_path, environment)
     window.write("lockwarden demo")
     window.press("Enter")
-    window.wait_for("11/11 providers", "1.7.2 → 1.8.0", "different signing key", "lost darwin_amd64")
+    window.wait_for("11/11 providers", "1.7.2 → 1.8.0", "different signing key", "removed darwin_amd64")
     *in_the_demo, in_the_repository = zip(rows(), TASKS, strict=True)
     for cells, done in in_the_demo:
         walk(window, cells[1], done)

@@ -37,12 +37,12 @@ def test_the_list_tells_of_every_file_its_answer_its_counts_and_where_it_drifts(
         assert d.shows(FilesScreen)
         assert "Failed" in line_with(d, "infra/prod/ ")
         assert "✗ 1  + 10  ✓ 11" in line_with(d, "infra/prod/ ")
-        assert "≠ drifts" in line_with(d, "infra/old/ ")
+        assert "≠ drift" in line_with(d, "infra/old/ ")
         assert "≠" not in line_with(d, "infra/prod/ ")  # only some h1 hash is missing elsewhere
         assert "≠" not in line_with(d, "infra/test/ ")
         assert "Passed" in line_with(d, "infra/old/ ")
         assert "✗ 3 failed" in d.text
-        assert "≠ 1 drifts" in d.text
+        assert "≠ 1 with drift" in d.text
         await d.press("q")
         await d.settle()
 
@@ -211,7 +211,7 @@ def test_many_files_are_listed_decided_and_written_together(count: int) -> None:
         await drop_the_planted_hash(d)
         assert f"also applied to {count - 1} other files" in d.lines[-1]
         await d.press("q")
-        assert f"● {count:,} decisions unsaved" in d.text
+        assert f"● {count:,} unsaved decisions" in d.text
         await d.press("z", "enter", "z", "q")
         assert "unsaved" not in d.text
 
@@ -232,7 +232,7 @@ def test_no_word_of_an_answer_is_cut_at_any_width(width: int) -> None:
         await drop_the_planted_hash(d)
         await d.press("q")
         assert "● 1" in line_with(d, "prod/ ")
-        assert "decisions unsaved" in d.prose
+        assert "unsaved decisions" in d.prose
 
     drive(files_app(repository()), scenario, size=(width, 20))
 
@@ -288,7 +288,7 @@ def test_a_provider_that_every_file_locks_in_its_own_way_is_not_told_without_end
     async def scenario(d: Driver) -> None:
         assert "2.0.19 in 1 other file" in d.prose
         assert "and 9 more variants" in d.prose
-        assert "≠ 19 drift" in d.text
+        assert "≠ 19 with drift" in d.text
 
     drive(files_app(files), scenario, size=(120, 50))
 

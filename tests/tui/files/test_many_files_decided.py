@@ -36,18 +36,18 @@ async def look_at_all(d: Driver, key: str) -> None:
 async def what_is_decided_in_one_file_is_decided_in_all_that_hold_the_same_entry_and_undone_there(d: Driver) -> None:
     await d.press("enter")
     await drop_the_planted_hash(d)
-    assert "also applied to 2 other files" in d.lines[-1]
+    assert "also applied to 2 other lock files" in d.lines[-1]
     assert d.decision is Decision.DROP
     await d.press("q")
     for name in ("prod", "stage", "test"):
         assert "● 1 unsaved" in line_with(d, f"infra/{name}/ ")
-    assert "● 3 decisions unsaved" in d.text
+    assert "● 3 unsaved decisions" in d.text
     assert "unsaved" not in line_with(d, "infra/lone/ ")
     await d.press("j", "j", "enter")
     assert d.decided(SUSPECT) is Decision.DROP
     await d.press("z")
     assert d.lines[-1].startswith(" undone: drop ")
-    assert "of corp/edge; also applied to 2 other files" in d.lines[-1]
+    assert "of corp/edge; also applied to 2 other lock files" in d.lines[-1]
     await d.press("q")
     assert "unsaved" not in d.text
     await d.press("w")
@@ -85,7 +85,7 @@ def test_w_in_a_review_writes_that_file_alone() -> None:
         assert "wrote the lock file" in d.lines[-1]
         await d.press("q")
         assert disk.saved == [PROD]
-        assert "● 2 decisions unsaved" in d.text
+        assert "● 2 unsaved decisions" in d.text
         assert "Passed" in line_with(d, "infra/prod/ ")
         assert "corp/edge is locked here at 2.0.0" in d.prose
 

@@ -86,6 +86,6 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     unknown = audited(workshop, tmp_path, by_subkey, workshop.armor(expiring))
     (stranger,) = find_unknown_issuers([unknown])
     text = render_unknown_issuer_detail(stranger, 120).plain
-    assert f"claimed issuer      {grouped}" in text
+    assert f"claimed signer      {grouped}" in text
     assert "published key       " in text
     assert replace(stranger, offered=()).issuers == (subkey,)

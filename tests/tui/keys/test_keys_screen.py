@@ -47,9 +47,9 @@ def test_the_alarm_stands_first_beside_the_key_that_it_claims_to_be() -> None:
         assert d.shows(SigningKeysScreen)
         assert "3 keys" in d.text
         assert "✗ Example Releases" in d.text
-        assert "not trusted, signed 1" in d.text
+        assert "not trusted" in d.text
         assert "0B5E 7C9F 1A3D 5284 6E7F 90A1 B2C3 D4E5 F607 1829" in d.text
-        assert "✗ signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in d.prose
+        assert "✗ this key signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in d.prose
         assert "another key has the same user ID: 6A1B 5E0C" in d.prose
         await d.press("j", "j")
         assert "✓ trusted for acme/gauge by .lockwarden.hcl line 2" in d.text
@@ -91,13 +91,16 @@ def test_what_has_no_key_says_why_and_dimmed_keys_say_so() -> None:
 
     async def scenario(d: Driver) -> None:
         await d.press("K", "home")
-        assert "✗ unknown issuer" in d.text
-        assert "claimed issuer      ABAB ABAB" in d.text
+        assert "✗ unknown signing key" in d.text
+        assert "claimed signer      ABAB ABAB" in d.text
         assert "published key       3E6D 9A0B" in d.text
         await d.press("t")
         assert "select a signing key first" in d.lines[-1]
         await d.press("end")
-        assert "No key for registry.example.test/tools/signal 1.4.0: the registry provides no signing key" in d.prose
+        assert (
+            "No signing key for registry.example.test/tools/signal 1.4.0: the registry provides no signing key"
+            in d.prose
+        )
 
     drive(change_app(audit=audit_of), scenario, size=(110, 36))
 
@@ -109,8 +112,8 @@ def test_the_keys_open_on_that_of_the_selected_provider() -> None:
         for move, told in (
             ((), "signed acme/kiln, but"),
             (("h", "j"), "trusted for acme/gauge"),
-            (("/", *"signal"), "No key for registry.example.test/tools/signal"),
-            (("/", *"lens"), "Signature without a key"),
+            (("/", *"signal"), "No signing key for registry.example.test/tools/signal"),
+            (("/", *"lens"), "Signature by an unpublished key"),
         ):
             if move[:1] == ("/",):
                 await d.press("escape", "slash")

@@ -121,7 +121,7 @@ def test_asking_that_has_run_for_a_while_is_cancelled_after_a_question(tmp_path:
         assert begun is not None
         d.app.setup = replace(d.app.setup, now=lambda: begun + timedelta(seconds=6))
         for key, asked in (
-            ("escape", "Cancel the running queries?"),
+            ("escape", "Cancel querying the module sources?"),
             ("q", "Cancel the running operation and go back?"),
         ):
             await d.press(key)

@@ -53,7 +53,7 @@ def test_where_the_base_cannot_be_read_nothing_is_told_as_unchanged_and_nothing_
         await d.press("v")
         assert "press b to choose" in d.lines[-1]
         await d.press("i")
-        assert "before unknown (the lock file cannot be read) at origin/main" in d.prose
+        assert "before this change unknown (the lock file cannot be read) at origin/main" in d.prose
 
     drive(change_app(keeper(bases={BASE: None}, unreadable="it cannot be read")), scenario, size=(120, 40))
 
@@ -61,7 +61,7 @@ def test_where_the_base_cannot_be_read_nothing_is_told_as_unchanged_and_nothing_
 def test_the_title_the_answer_and_the_list_tell_the_change_and_what_is_gone() -> None:
     async def scenario(d: Driver) -> None:
         assert "against origin/main" in d.lines[0]
-        assert "✗ 1 signing key changed  ✗ 1 hashes swapped  ✗ 9 unexplained" in d.text
+        assert "✗ signing key changed  ✗ hashes swapped  ✗ 9 unexplained" in d.text
         assert d.provider.address == KILN.address
         assert "was 1.3.2, new signer" in d.text
         assert d.text.index("acme/gauge") < d.text.index("tools/anvil") < d.text.index("tools/signal")
@@ -76,7 +76,7 @@ def test_the_title_the_answer_and_the_list_tell_the_change_and_what_is_gone() ->
 
 async def only_what_the_change_touches_is_listed_until_v_shows_the_rest(d: Driver) -> None:
     assert "acme/null" not in d.text
-    assert "v shows 1 more" in d.text
+    assert "press v for 1 more" in d.text
     assert "tools/anvil" in d.text, "what is not changed and yet a finding is listed"
     await d.press("v")
     assert "acme/null" in d.text
@@ -126,9 +126,9 @@ def test_a_count_of_a_change_is_a_filter_and_a_changed_policy_is_on_the_banner()
             in d.text
         )
         assert "  review the policy on its own first" in d.text
-        assert "✗ 1 approvals changed" in d.text
-        y, line = next((y, line) for y, line in enumerate(d.lines) if "1 new signer" in line)
-        count = (line.index("1 new signer"), y)
+        assert "✗ approvals changed" in d.text
+        y, line = next((y, line) for y, line in enumerate(d.lines) if "▲ new signer" in line)
+        count = (line.index("▲ new signer"), y)
         await d.click(offset=count)
         await d.settle()
         assert d.state.filter.problems == ("change-new-signer",)
@@ -154,14 +154,14 @@ def test_b_offers_revisions_and_compares_with_the_chosen_one_until_nothing_is_ch
         await d.press("b")
         await d.settle()
         assert d.shows(BasePickerScreen)
-        assert "HEAD  uncommitted changes" in d.text
+        assert "HEAD  last commit (review uncommitted changes)" in d.text
         assert "origin/main  the default branch" in d.text
         assert "4fc4a99  2026-04-02  Bump<U+202E> providers [/b]" in d.text
         assert "review the whole lock file" not in d.text
         await d.press("j", "enter")
         await d.settle()
         assert d.app.session.base == BASE
-        assert "✗ 1 hashes swapped" in d.text
+        assert "✗ hashes swapped" in d.text
         assert len(runs.runs) == 2
         await d.press("b")
         await d.settle()
@@ -236,7 +236,7 @@ def test_at_no_size_a_verdict_or_the_loudest_count_is_cut() -> None:
             assert "2.2.0 → 2.3.0" in d.text
             assert all("✗ unexplained  +  " in line for line in rows)
             answer = "\n".join(d.lines[1:3])
-            assert "✗ 1 signing key changed" in answer
+            assert "✗ signing key changed" in answer
             assert "…" not in answer.replace(" …", "")
             assert d.lines[-1].startswith(" space Decide  a Accept  w Write")
             assert "s Sources" in d.lines[-1] or width < 69

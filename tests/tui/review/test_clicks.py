@@ -37,7 +37,7 @@ def test_a_count_of_all_files_lists_those_that_it_stands_for_until_esc() -> None
 
     async def scenario(d: Driver) -> None:
         everything = d.app.files.listed
-        await choose(d, "1 drifts")
+        await choose(d, "1 with drift")
         assert d.app.files.listed == (OLD,)
         assert d.app.files.current == OLD
         assert f"1 of {len(everything)}" in d.text
@@ -49,7 +49,7 @@ def test_a_count_of_all_files_lists_those_that_it_stands_for_until_esc() -> None
         assert d.app.files.current in d.app.files.listed
         await choose(d, "3 failed")
         assert d.app.files.listed == everything
-        await choose(d, "1 drifts")
+        await choose(d, "1 with drift")
         await d.press("escape")
         assert d.app.files.listed == everything
 

@@ -36,7 +36,7 @@ def test_c_tells_the_selected_provider_first_then_the_others_with_why_not_and_wh
         assert d.shows(CoverageScreen)
         assert "Would `init` succeed with this lock file?" in d.lines[0]
         text = d.text
-        assert "2 providers: ✗ 1 with failing installs" in text
+        assert "2 providers: ✗ 1 would fail to install" in text
         names = ["acme/disk 1.0.0", "acme/zeta 2.0.0"]
         assert min(names, key=text.index).startswith(first)
         row = next(line for line in d.lines if line.startswith("│ linux_amd64 "))

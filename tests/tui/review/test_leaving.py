@@ -29,7 +29,7 @@ def test_decisions_that_are_not_written_are_always_on_the_screen(size: tuple[int
     async def scenario(d: Driver) -> None:
         assert "unsaved" not in d.text
         await d.press("space")
-        assert "● 1 decision unsaved" in d.text
+        assert "● 1 unsaved decision" in d.text
         assert "disowned" in d.text
         await d.press("d")
         assert d.shows(DiffScreen)

@@ -148,7 +148,10 @@ def test_unselected_registry_is_not_queried() -> None:
     ]
     made = compare_registries(reviews[0], reviews[1], ADDRESS)
     for registry in (made.first, made.second):
-        assert (registry.outcome, registry.detail) == (Outcome.NOT_ASKED, "not a selected source")
+        assert (registry.outcome, registry.detail) == (
+            Outcome.NOT_ASKED,
+            "the registry is not among the selected sources",
+        )
         assert (registry.platforms, registry.signers, registry.zh) == (None, frozenset(), {})
     assert made.exit_code is ExitCode.INCOMPLETE
 

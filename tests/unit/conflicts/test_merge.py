@@ -78,7 +78,7 @@ class TestOneVersion:
         (provider,) = made.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, *ARM}
-        assert (provider.reason, provider.omitted, provider.notes) == ("the only version", (), ())
+        assert (provider.reason, provider.omitted, provider.notes) == ("the only version in the conflict", (), ())
         assert made.compute_exit_code(None) is ExitCode.OK
         assert made.render_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD, *ARM)
 
@@ -164,13 +164,13 @@ class TestVersions:
         [
             ("", "1.3.0", "the higher version"),
             ("higher", "1.3.0", "the higher version"),
-            ("lower", "1.2.3", "the lower version, as selected"),
+            ("lower", "1.2.3", "the lower version, as you requested"),
             ("ours", "1.2.3", "selected from ours"),
             ("theirs", "1.3.0", "selected from theirs"),
-            ("1.2.3", "1.2.3", "the selected version"),
-            ("acme/widget=1.2.3", "1.2.3", "the selected version"),
+            ("1.2.3", "1.2.3", "the version you selected"),
+            ("acme/widget=1.2.3", "1.2.3", "the version you selected"),
             ("widget=ours", "1.2.3", "selected from ours"),
-            ("registry.example.test/acme/widget=lower", "1.2.3", "the lower version, as selected"),
+            ("registry.example.test/acme/widget=lower", "1.2.3", "the lower version, as you requested"),
             ("block-9", "1.3.0", "the higher version"),
             ("9.0.0", "1.3.0", "the higher version"),
         ],
@@ -223,7 +223,7 @@ class TestWholeFiles:
         text = conflict(entry_text(*AMD), added + entry_text(*AMD))
         made = resolution_of(text, NOW, audit(origin_with(LINUX), address=GADGET), choices=MergeChoices(default="ours"))
         (provider,) = made.providers
-        assert (provider.address, provider.reason) == (GADGET, "only in theirs")
+        assert (provider.address, provider.reason) == (GADGET, "locked only in theirs")
         assert provider.entry is not None
         assert provider.entry.hash_set == frozenset(AMD)
 

@@ -34,12 +34,12 @@ def test_text_shows_sides_result_omissions_and_diff() -> None:
         f"{PATH}: conflict markers at lines 3-24",
         "  ours (HEAD): 1 provider",
         "  theirs (topic): 1 provider",
-        "  1 provider in conflict, 0 identical",
+        "  1 provider in conflict, 0 unaffected",
         "",
         "registry.example.test/acme/widget",
         "  ours 1.2.3, line 5: ✗ 1 unexplained, ✓ 3 confirmed",
         "  theirs 1.2.3 (~> 1.2), line 16: ✓ 2 confirmed",
-        "  → 1.2.3, the only version: 4 confirmed hashes",
+        "  → 1.2.3, the only version in the conflict: 4 confirmed hashes",
     ]
     assert told[9] == f"    omitted: ✗ unexplained {STRANGE} (line 8, platform unknown), from ours"
     assert "  -<<<<<<< HEAD" in told
@@ -56,7 +56,7 @@ def test_text_names_unresolved_providers() -> None:
     told = list(render_resolution_text(resolved_of(HEADER + entry_text(STRANGE) + entry_text(), NOW)))
     assert told[0] == f"{PATH}: duplicate provider blocks"
     assert "  block-2 1.2.3, line 11: no hashes" in told
-    assert "  ✗ 1.2.3, the only version: cannot be locked because no hash is confirmed" in told
+    assert "  ✗ 1.2.3, the only version in the conflict: cannot be locked because no hash is confirmed" in told
     assert told[-1] == "Cannot write the lock file: no confirmed hash for registry.example.test/acme/widget"
 
 
@@ -67,7 +67,7 @@ def test_many_conflicts_and_other_versions_are_counted() -> None:
     made = resolved_of(text, NOW, replace(next_one, version=next_one.version.parse("1.3.0")))
     told = list(render_resolution_text(made))
     assert told[0].endswith(" and 2 more")
-    assert "    omitted: 2 hashes for another version" in told
+    assert "    omitted: 2 hashes for a version that was not selected" in told
     assert any(each.startswith("    · darwin_arm64 no longer has an h1 hash") for each in told)
 
 

@@ -75,7 +75,7 @@ def test_a_good_key_is_valid_now_and_was_valid_when_it_signed() -> None:
     assert "created             2024-01-02" in text
     assert "expires             2031-01-02" in text
     assert "valid now           ✓ yes" in text
-    assert "✓ acme/kiln 2.2.0: good signature, on SHA256SUMS from registry.opentofu.org" in text
+    assert "✓ acme/kiln 2.2.0: good signature (SHA256SUMS from registry.opentofu.org)" in text
     assert "signed on 2025-03-01, key valid at that time  covers 2 hashes" in text
     assert zh("a").text in text
 
@@ -86,11 +86,11 @@ def test_a_key_that_expired_after_signing_was_valid_then_and_is_not_now() -> Non
 
     assert "valid now           ! no, expired: the key expired on 2025-12-31" in text
     assert (
-        "! acme/kiln 2.2.0: expired key, the key expired on 2025-12-31, on SHA256SUMS from registry.opentofu.org"
+        "! acme/kiln 2.2.0: expired key, the key expired on 2025-12-31 (SHA256SUMS from registry.opentofu.org)"
         in " ".join(text.split())
     )
     assert "signed on 2025-03-01, key valid at that time" in text
-    assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY))[1] == "  FCAC63569E8F3F24  expired, signed 1"
+    assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY))[1] == "  FCAC63569E8F3F24  expired, 1 signature"
 
 
 def test_a_key_that_had_expired_before_signing_was_not_valid_then() -> None:
@@ -119,7 +119,7 @@ def test_a_revoked_key_says_why(reason: str) -> None:
 
     assert f"valid now           ✗ no, revoked{': ' if reason else ''}{reason}\n" in text
     assert (
-        f"✗ acme/kiln 2.2.0: revoked key{', ' if reason else ''}{reason}, on SHA256SUMS from registry.opentofu.org"
+        f"✗ acme/kiln 2.2.0: revoked key{', ' if reason else ''}{reason} (SHA256SUMS from registry.opentofu.org)"
         in text
     )
     assert row(REVOKED, signing(SignatureState.REVOKED))[0].startswith("✗ ")
@@ -144,16 +144,16 @@ def test_of_two_keys_one_signed_and_the_other_was_merely_offered() -> None:
     offered = signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="", signed_at=None, hashes=frozenset())
 
     lines = told(key(), offered).splitlines()
-    assert "· acme/kiln 2.2.0: key is published, but did not sign SHA256SUMS from registry.opentofu.org" in lines
+    assert "· acme/kiln 2.2.0: this key is published, but did not sign SHA256SUMS from registry.opentofu.org" in lines
     assert row(key(), offered)[1] == "  FCAC63569E8F3F24  no signatures"
-    assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  signed 1"
+    assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  1 signature"
 
 
 def test_bad_signature_is_not_attributed_to_the_key() -> None:
     bad = signing(SignatureState.BAD, valid_when_signed=False, hashes=frozenset())
     text = told(key(), bad)
 
-    assert "✗ acme/kiln 2.2.0: bad signature, on SHA256SUMS from registry.opentofu.org" in text
+    assert "✗ acme/kiln 2.2.0: bad signature (SHA256SUMS from registry.opentofu.org)" in text
     assert "signed on" not in text
     assert row(key(), bad)[1] == "  FCAC63569E8F3F24  no signatures"
 
@@ -173,7 +173,7 @@ def test_who_trusts_a_key_is_named_by_the_rule() -> None:
     text = told(key(), signing(), policy=POLICY)
 
     assert "✓ trusted for acme/kiln by .lockwarden.hcl line 2" in text
-    assert row(key(), signing(), policy=POLICY)[1].endswith("trusted, signed 1")
+    assert row(key(), signing(), policy=POLICY)[1].endswith("trusted, 1 signature")
     assert not is_distrusted(POLICY, KeyUse(key=key(), signings=(signing(),)))
 
 
@@ -182,10 +182,10 @@ def test_unpinned_signing_key_is_distrusted() -> None:
     signs = signing(signing_fingerprint=NAMESAKE)
     text = told(stranger, signs, policy=POLICY)
 
-    assert "✗ signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in text
+    assert "✗ this key signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in text
     assert "confirm the key change" in text
     assert row(stranger, signs, policy=POLICY)[0].startswith("✗ ")
-    assert row(stranger, signs, policy=POLICY)[1] == "  B2C3D4E5F6071829  not trusted, signed 1"
+    assert row(stranger, signs, policy=POLICY)[1] == "  B2C3D4E5F6071829  not trusted"
     assert is_distrusted(POLICY, KeyUse(key=stranger, signings=(signs,)))
 
 
@@ -209,13 +209,13 @@ def test_a_key_without_facts_says_what_is_missing() -> None:
     assert "created             unknown date" in text
     assert "expires             never" in text
     assert "a photograph was left out" in text
-    assert "not published for any audited release" in text
+    assert "no audited release lists this key" in text
     assert row(bare)[0] == "✓ no user ID"
 
 
 def test_a_wide_list_has_a_line_for_each_key() -> None:
     assert row(key(), signing(), width=78) == [
-        "✓ Example Releases <releases@exampl…  FCAC63569E8F3F24  signed 1",
+        "✓ Example Releases <releases@exampl…  FCAC63569E8F3F24  1 signature",
     ]
 
 
@@ -234,17 +234,20 @@ def test_unknown_issuer_is_shown_with_the_published_keys() -> None:
         "✗ SHA256SUMS of acme/kiln 2.2.0 at registry.opentofu.org is signed by a key that the registry does not publish"
         in " ".join(text.split())
     )
-    assert "claimed issuer      0B5E 7C9F" in text
+    assert "claimed signer      0B5E 7C9F" in text
     assert f"published key       {GROUPED}" in text
     assert "published key       none" in render_unknown_issuer_detail(replace(stranger, offered=()), 100).plain
-    assert render_unknown_issuer_row(stranger, 40).plain == "✗ unknown issuer\n  B2C3D4E5F6071829  acme/kiln"
+    assert render_unknown_issuer_row(stranger, 40).plain == "✗ unknown signing key\n  B2C3D4E5F6071829  acme/kiln"
 
 
 def test_a_release_without_a_key_says_why() -> None:
     (answer,) = keyless(held().get_provider(KILN_UP.address).audit).source_answers  # type: ignore[arg-type]
     found = KeylessRelease(name="acme/kiln 2.3.0", reason=explain_missing_key(answer))
 
-    assert "No key for acme/kiln 2.3.0: the registry provides no signing key" in render_keyless_detail(found, 100).plain
+    assert (
+        "No signing key for acme/kiln 2.3.0: the registry provides no signing key"
+        in render_keyless_detail(found, 100).plain
+    )
     assert render_keyless_row(found, 40).plain == "– no key\n  acme/kiln 2.3.0"
 
 
@@ -257,7 +260,7 @@ def test_key_is_unknown_when_the_registry_is_unavailable() -> None:
     )
     told = render_keyless_detail(silent, 100).plain
 
-    assert "? Key unknown for acme/kiln 2.3.0: no answer, the name" in told
+    assert "? Cannot get the signing key for acme/kiln 2.3.0: no answer, the name" in told
     assert "could not determine whether this release is signed; check the name" in told
     assert "no verified signature" not in told
     assert render_keyless_row(silent, 40).plain == "? key unknown\n  acme/kiln 2.3.0"

@@ -82,9 +82,9 @@ def test_pane_and_details_name_the_rule_that_trusts_a_key_and_say_where_none_doe
         assert told in render_provider_detail(provider, progress, (), 200, review_context=STANDARDS).plain
     lens = render_provider_detail(REVIEW.get_provider(LENS.address), progress, (), 200, review_context=STANDARDS).plain
     assert "trust               no keys are pinned for this provider" in lens
-    assert "before              not locked at origin/main" in lens
+    assert "before this change  not locked at origin/main" in lens
     kiln = render_provider_detail(REVIEW.get_provider(KILN.address), progress, (), 200, review_context=STANDARDS).plain
-    assert "before              2.2.0, 7 hashes at origin/main" in kiln
+    assert "before this change  2.2.0, 7 hashes at origin/main" in kiln
 
 
 def test_an_approved_finding_looks_approved_and_needs_no_decision() -> None:

@@ -25,12 +25,12 @@ def texts(form: Counts) -> list[str]:
 
 def test_changes_and_alarms_are_counted_by_provider_before_the_verdicts() -> None:
     assert texts(build_counts(held())) == [
-        "✗ 1 signing key changed",
-        "✗ 1 hashes swapped",
+        "✗ signing key changed",
+        "✗ hashes swapped",
         "✗ 9 unexplained",
-        "▲ 1 protection removed",
-        "▲ 1 new signer",
-        "▲ 1 look-alike name",
+        "▲ protection removed",
+        "▲ new signer",
+        "▲ look-alike name",
         "+ 1 new",
         "− 1 provider removed",
         "✓ 31 confirmed",
@@ -42,7 +42,7 @@ def test_without_a_base_the_verdicts_are_counted_alone_beside_what_objects() -> 
     assert texts(build_counts(review_of(audited()))) == [
         "✗ 1 disowned",
         "✗ 1 unexplained",
-        "✗ 1 package mismatch",
+        "✗ package mismatch",
         "? 1 unchecked",
         "+ 7 new",
         "✓ 33 confirmed",
@@ -65,8 +65,8 @@ def test_what_no_provider_is_to_blame_for_is_counted_too() -> None:
     told = texts(build_counts(held(keeper(problems=(POLICY_CHANGED,)))))
     warned = texts(build_counts(held(keeper(problems=(replace(POLICY_CHANGED, severity=Severity.WARNING),)))))
 
-    assert "✗ 1 approvals changed" in told
-    assert "▲ 1 approvals changed" in warned
+    assert "✗ approvals changed" in told
+    assert "▲ approvals changed" in warned
 
 
 def test_each_count_of_providers_filters_by_what_it_counts() -> None:
@@ -93,7 +93,7 @@ def every_form(review: Review) -> tuple[Counts, ...]:
 def test_forms_get_shorter_and_the_loudest_count_is_in_all_of_them() -> None:
     lengths = [sum(len(text) + 2 for text in texts(form)) for form in every_form(held())]
     assert lengths == sorted(lengths, reverse=True)
-    assert {texts(form)[0] for form in every_form(held())} == {"✗ 1 signing key changed"}
+    assert {texts(form)[0] for form in every_form(held())} == {"✗ signing key changed"}
 
 
 def test_findings_of_several_verdicts_are_told_as_one_count_where_there_is_little_room() -> None:

@@ -49,7 +49,7 @@ def test_cells_with_the_same_reason_share_one_hint() -> None:
 
     assert f"✗ darwin_arm64, windows_amd64, linux_arm64, darwin_amd64 from {MIRROR.id}: the locked version" in text
     assert text.count("no package for this platform") == 1
-    assert "press s to check darwin_arm64 too; repeat for the other platforms" in text
+    assert "press s and select darwin_arm64 to check it too; repeat for the other platforms" in text
 
 
 def test_the_overview_counts_providers_by_their_worst() -> None:

@@ -196,9 +196,9 @@ def test_wherever_it_is_shown_it_names_the_key(tell: object) -> None:
 def test_hints_name_the_configured_key(binding: str, key: str) -> None:
     context = copy_context()
     context.run(set_hint_keymap, {"review.ask_again": binding})
-    assert context.run(render_hint_text, HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", key)
+    assert context.run(render_hint_text, HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨rerun⟩", key)
     assert context.run(expand_keys, "⟨sources⟩ ⟨no key⟩") == "s ⟨no key⟩"
-    assert render_hint_text(HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", "r")
+    assert render_hint_text(HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨rerun⟩", "r")
 
 
 def test_the_keys_that_advice_names_are_those_of_the_bindings() -> None:

@@ -116,7 +116,7 @@ def test_the_detail_of_a_hash_holds_all_that_is_known_whole() -> None:
         "Example Releases <releases@example.test>",
         "31.2 MB (31,204,118 bytes)",
         "https://mirror.example.test/providers/",
-        "Observation 3 of 3: computed locally",
+        "Result 3 of 3 for this hash: computed locally",
         "ed25519",
         ">= 1.8.0, < 3.0.0",
     ):
@@ -155,7 +155,7 @@ def test_a_claim_without_a_line_names_its_document() -> None:
     provider = reviewed(audit(EDGE, mirror(EDGE, "darwin_arm64")))
     told = render_hash_detail(provider, row(provider, EDGE.zh("darwin_arm64").text), Decision.UNDECIDED, 200).plain
 
-    assert "document            2.0.0.json\n" in told
+    assert "file                2.0.0.json\n" in told
     assert "listed by mirror" in told
 
 
@@ -317,8 +317,8 @@ def test_oci_digest_chain_is_shown_for_zh_and_h1() -> None:
     for hash_ in (WIDGET.zh("linux_amd64"), WIDGET.h1("linux_amd64")):
         short = render_hash_explanation(provider, row(provider, hash_.text), 100).plain
         whole = render_hash_detail(provider, row(provider, hash_.text), Decision.UNDECIDED, 200).plain
-        assert f"· {OCI.id} resolves the linux_amd64 package" in short
-        assert "Digest chain from OCI mirror" in whole
+        assert f"· {OCI.id} serves the linux_amd64 package" in short
+        assert "Tag and digests from OCI mirror" in whole
         for step in steps:
             assert step in short
             assert step in whole

@@ -76,8 +76,8 @@ def test_a_provider_that_waits_cannot_be_decided() -> None:
     now = begun()
 
     assert "not been audited yet" in explain_disabled("decide", now, at(now))
-    assert explain_disabled("accept", now, at(now)) == "no suggestions for this provider"
-    assert explain_disabled("accept_all", now, at(now)) == "no suggestions for any provider"
+    assert explain_disabled("accept", now, at(now)) == "no suggested hashes to accept for this provider"
+    assert explain_disabled("accept_all", now, at(now)) == "no suggested hashes to accept for any provider"
     assert explain_disabled("finding", now, at(now)) == "no findings in this view"
 
 
@@ -110,8 +110,11 @@ def test_nothing_is_suggested_for_a_provider_without_new_hashes() -> None:
     now = audited()
     there = state.with_provider(at(now), review_of(now), RELAY.address)
 
-    assert explain_disabled("accept", now, there) == "no suggestions for this provider"
-    assert explain_disabled("accept", now, replace(there, provider=None)) == "no suggestions for this provider"
+    assert explain_disabled("accept", now, there) == "no suggested hashes to accept for this provider"
+    assert (
+        explain_disabled("accept", now, replace(there, provider=None))
+        == "no suggested hashes to accept for this provider"
+    )
 
 
 def test_a_hash_that_can_never_match_cannot_be_added() -> None:
@@ -149,13 +152,13 @@ def test_each_verdict_explains_why_approval_is_disabled() -> None:
         Verdict.UNEXPLAINED: {""},
         Verdict.DISOWNED: {"a disowned hash cannot be approved; press ⟨decide⟩ to drop it"},
         Verdict.UNCHECKED: {
-            "an unchecked hash cannot be approved; complete the audit first",
+            "an unchecked hash cannot be approved; re-run the audit to check it first",
         },
         Verdict.CONFIRMED: {
             "this hash is confirmed and satisfies the policy, so it needs no approval",
         },
-        Verdict.NEW: {"only locked or added hashes can be approved"},
-        Verdict.OFFERED: {"only locked or added hashes can be approved"},
+        Verdict.NEW: {"this hash is not in the lock file; press ⟨decide⟩ to add it before approving it"},
+        Verdict.OFFERED: {"this hash is not in the lock file; press ⟨decide⟩ to add it before approving it"},
     }
 
 

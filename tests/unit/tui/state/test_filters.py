@@ -129,7 +129,8 @@ def test_changes_and_problems_narrow_by_what_the_change_did_and_by_what_objects_
 
 
 @pytest.mark.parametrize(
-    ("text", "problem"), [("change:sideways", "change:added or change:removed"), ("problem:", "problem: needs a value")]
+    ("text", "problem"),
+    [("change:sideways", "change:added or change:removed"), ("problem:", "problem: filter needs a value")],
 )
 def test_a_property_that_means_nothing_says_so(text: str, problem: str) -> None:
     assert problem in parse_filter(text).problem
@@ -185,7 +186,7 @@ def test_what_waits_is_found_while_it_does() -> None:
     assert matches_provider(chosen, review(audited=False).get_provider(EDGE.address))
     assert not matches_provider(chosen, review().get_provider(EDGE.address))
     assert chosen.is_within(parse_filter("is:waiting"))
-    assert "expected is:waiting" in parse_filter("is:late").problem
+    assert "use is:waiting" in parse_filter("is:late").problem
 
 
 @pytest.mark.parametrize("text", ["verdit:new", "!verdit:new", "plattform:linux"])
