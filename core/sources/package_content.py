@@ -27,7 +27,10 @@ _UNPACK_ERRORS: Final = frozenset(
     }
 )
 """Anomalies that prevent Terraform from unpacking an archive."""
-_HINT: Final = "compare this package with the one on the origin registry, and contact its publisher"
+_HINT: Final = (
+    "report the problem to the publisher. If the package came from a mirror or cache, first compare it with "
+    "the one on the origin registry"
+)
 
 
 def iter_archive_observations(
@@ -75,12 +78,12 @@ def find_archive_rejection(metadata: ArchiveFacts, provider_type: str) -> str:
     """
     fatal = _find_fatal_anomaly(metadata)
     if fatal is not None:
-        return "" if fatal.code in _LOCKWARDEN_LIMITS else f"its content cannot be hashed: {fatal.message}"
+        return "" if fatal.code in _LOCKWARDEN_LIMITS else f"the package cannot be hashed: {fatal.message}"
     if metadata.h1_directory is None:
         reason = next(
             (anomaly.message for anomaly in metadata.oddities if anomaly.code in _UNPACK_ERRORS), "invalid file names"
         )
-        return f"it cannot be unpacked: {reason}"
+        return f"the package cannot be unpacked: {reason}"
     return "" if has_executable(metadata.executables, provider_type) else describe_missing_executable(provider_type)
 
 
@@ -90,8 +93,8 @@ def has_executable(names: tuple[str, ...], provider_type: str) -> bool:
     return any(name.startswith(prefix) and name[len(prefix) : len(prefix) + 1] in {"", "_", "."} for name in names)
 
 
-def describe_missing_executable(provider_type: str) -> str:
-    return f"it has no executable file whose name starts with terraform-provider-{provider_type}"
+def describe_missing_executable(provider_type: str, package: str = "the package") -> str:
+    return f"{package} has no executable file whose name starts with terraform-provider-{provider_type}"
 
 
 def find_executable_problem(
@@ -99,10 +102,11 @@ def find_executable_problem(
 ) -> Problem | None:
     if has_executable(names, provider_type):
         return None
+    missing = describe_missing_executable(provider_type, f"the {platform} package from {source}")
     return Problem(
         code=ProblemCode.NO_EXECUTABLE,
         severity=Severity.WARNING,
-        message=f"the {platform} package from {source} cannot be used: {describe_missing_executable(provider_type)}",
+        message=f"{missing}, so the provider cannot run",
         hint=_HINT,
         source=source,
     )
@@ -130,7 +134,8 @@ def find_archive_problems(
             severity=Severity.NOTE,
             message=f"the {platform} package from {source} has different h1 hashes when zipped and unpacked. `init` "
             f"records the unpacked hash {metadata.h1_directory}, not {metadata.h1_archive}",
-            hint="no action is needed. This happens when an archive has directory entries or non-canonical paths",
+            hint="no action is needed. The two h1 hashes differ when a zip archive has directory entries or "
+            "paths such as `./file`",
             source=source,
         )
 
@@ -162,6 +167,6 @@ def find_package_problems(
             code=ProblemCode.PACKAGE_NOT_AN_ARCHIVE,
             severity=Severity.ERROR,
             message=f"cannot read the {platform} package from {source} as a zip archive: {error.message}",
-            hint=error.hint or "inspect the file. A proxy may have returned an error page instead of the package",
+            hint=error.hint or "check that the package is a zip file. A proxy may have returned an error page instead",
             source=source,
         )

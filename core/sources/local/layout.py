@@ -30,8 +30,8 @@ MAX_ENTRIES: Final = 100_000
 """Maximum entries scanned per provider. The largest mirrors have a few thousand."""
 
 _SUFFIX: Final = ".zip"
-_SYMLINK_REASON: Final = "symlinks are not followed at this level"
-_INVALID_NAME_REASON: Final = "invalid version or platform in the name"
+_SYMLINK_REASON: Final = "`init` does not follow symlinks at this directory level"
+_INVALID_NAME_REASON: Final = "invalid version or platform in the file or directory name"
 
 
 class _Kind(Enum):
@@ -255,7 +255,7 @@ def _make_non_directory_error(base: Path) -> NotThereError:
 
 def _make_limit_error(directory: Path, limit: int) -> NoAnswerError:
     return NoAnswerError(
-        f"stopped searching {directory}: more than {limit} entries were scanned for one provider",
+        f"stopped searching {directory} after {limit} files and directories, the limit for one provider",
         stage=Stage.FOLDER,
         code=ProblemCode.FOLDER_TOO_LARGE,
         hint="use the mirror's root directory, which has subdirectories such as `registry.terraform.io`",

@@ -123,7 +123,7 @@ def _build_failed_result(package: LocalPackage, error: ArchiveError, source: Sou
     }
     cause = Cause(code=package_code(error.code), source=source.id, subject=str(package.path))
     rejection = (
-        "" if is_unreadable or error.code in _LOCKWARDEN_LIMITS else f"its content cannot be hashed: {error.message}"
+        "" if is_unreadable or error.code in _LOCKWARDEN_LIMITS else f"the package cannot be hashed: {error.message}"
     )
     return LocalPackageCheck(
         package=PackageFacts(
@@ -171,8 +171,8 @@ def find_layout_problems(
                 Severity.WARNING,
                 f"{source.id} has {len(provider.folders)} directories for the same provider: {names}",
                 (
-                    "keep only one directory. The names differ only in case or Unicode normalisation, "
-                    "so `init` may use either"
+                    "keep only one directory for this provider. The names differ only in case or Unicode "
+                    "normalisation, so `init` may use any of them"
                 ),
             )
         )
@@ -191,7 +191,7 @@ def find_layout_problems(
                         f"{source.id} has more than one {platform} package for version {version}. `init` "
                         f"uses “{format_relative_path(base, used.path)}” and ignores {names}"
                     ),
-                    "remove the duplicates, because their contents may differ",
+                    "remove the duplicate packages, because their contents may differ",
                 )
             )
     if provider.ignored:
@@ -201,8 +201,11 @@ def find_layout_problems(
             (
                 ProblemCode.ENTRIES_PASSED_OVER,
                 Severity.NOTE,
-                f"`init` ignores these entries in {source.id}: {'; '.join(provider.ignored[:_MAX_EXAMPLES])}{more}",
-                "rename the entries, or replace symlinks with directories, if `init` should use them",
+                f"`init` ignores these paths in {source.id}: {'; '.join(provider.ignored[:_MAX_EXAMPLES])}{more}",
+                (
+                    "if `init` should use the ignored paths, correct the version and platform in their names, "
+                    "and replace symlinks with directories"
+                ),
             )
         )
     return tuple(

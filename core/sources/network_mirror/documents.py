@@ -113,7 +113,8 @@ class MirrorDocuments:
                 f"{self.host} lists {address} {version} in index.json, but {version}.json is missing",
                 stage=Stage.ARCHIVES,
                 code=ProblemCode.MIRROR_CONTRADICTS_ITSELF,
-                hint="ask the mirror's administrator to add the file. `init` fails without it",
+                hint="ask the mirror's administrator to add this version's JSON file, which `init` needs to "
+                "install the provider",
             )
         try:
             archives = read_archives(self._get_json_body(document, Stage.ARCHIVES))
@@ -175,9 +176,9 @@ class MirrorDocuments:
     def _add_registry_hint(self, error: NotThereError | BadAnswerError, trace: DetectedRegistry) -> SourceError:
         """Extend an error to explain that the mirror URL appears to be a provider registry."""
         if trace.certain:
-            explanation = "This URL uses the registry protocol, so it is an origin registry or a pull-through cache"
+            explanation = "The mirror URL serves the provider registry protocol, not the network mirror protocol"
         else:
-            explanation = f"The URL may belong to the provider registry at {trace.url}"
+            explanation = f"The mirror URL may belong to the provider registry at {trace.url}"
         return type(error)(
             f"{error.message}. {explanation}",
             stage=error.stage,
@@ -192,7 +193,10 @@ def _make_body_error(document: HttpDocument, stage: Stage, error: BodyError) -> 
     if isinstance(error, BodyLimitError):
         message = f"the response from {redact_url(document.url)} {error}"
         return BadAnswerError(
-            message, stage=stage, code=ProblemCode.TOO_LARGE, hint="contact the mirror's administrator"
+            message,
+            stage=stage,
+            code=ProblemCode.TOO_LARGE,
+            hint="ask the mirror's administrator why the response is so large",
         )
     return BadAnswerError(
         f"the response from {redact_url(document.url)} {error}",

@@ -64,14 +64,14 @@ class ExpectedHashes(Struct, frozen=True, kw_only=True):
             return ""
         supported = [hash_ for hash_ in self.hashes if hash_.scheme in PREFERRED_SCHEMES]
         if not supported:
-            return "`init` does not support any of the hash schemes that the mirror lists"
+            return "the mirror lists only hash schemes that `init` does not support (neither `h1:` nor `zh:`)"
         if served.h1_archive is None and any(hash_.scheme == H1 for hash_ in supported):
-            return f"the package cannot be checked against the listed h1: {served.unhashable}"
+            return f"the package cannot be checked against the h1 hash that the mirror lists: {served.unhashable}"
         if self.find_matches(served):
             return ""
         if len(supported) == 1:
-            return f"the package does not match the listed hash {supported[0]}"
-        return "the package matches none of the listed hashes"
+            return f"the package does not match the hash that the mirror lists ({supported[0]})"
+        return "the package matches none of the hashes that the mirror lists"
 
 
 def explain_hash_mismatch(hash_: Hash, served: ServedHashes) -> str:
@@ -95,8 +95,9 @@ def find_listing_problems(archives: Sequence[MirrorArchive], source: str) -> Ite
         yield Problem(
             code=ProblemCode.MIRROR_HASH_MALFORMED,
             severity=Severity.ERROR,
-            message=f"{source} lists hashes without a scheme prefix: {examples}",
-            hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. `init` rejects these packages",
+            message=f"{source} lists hashes without a scheme prefix such as `h1:` ({examples})",
+            hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. Until then, `init` rejects these "
+            "packages",
             source=source,
         )
     invalid_platforms = [f"“{_truncate(archive.key)}”" for archive in archives if archive.platform is None]
@@ -105,7 +106,8 @@ def find_listing_problems(archives: Sequence[MirrorArchive], source: str) -> Ite
             code=ProblemCode.MIRROR_PLATFORM_MALFORMED,
             severity=Severity.NOTE,
             message=f"{source} lists archives under invalid platform names: {_format_examples(invalid_platforms)}",
-            hint="rename or remove these entries on the mirror. `init` ignores them",
+            hint="ask the mirror's administrator to use platform names such as `linux_amd64`. `init` ignores "
+            "invalid platform names",
             source=source,
         )
     unsupported = [
@@ -118,7 +120,8 @@ def find_listing_problems(archives: Sequence[MirrorArchive], source: str) -> Ite
             code=ProblemCode.MIRROR_HASHES_UNSUPPORTED,
             severity=Severity.WARNING,
             message=f"{source} lists only unsupported hash schemes for {_format_examples(unsupported)}",
-            hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. `init` rejects these packages",
+            hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. Until then, `init` rejects these "
+            "packages",
             source=source,
         )
     without_hashes = [
@@ -131,8 +134,8 @@ def find_listing_problems(archives: Sequence[MirrorArchive], source: str) -> Ite
             code=ProblemCode.MIRROR_OFFERS_NO_HASH,
             severity=Severity.WARNING,
             message=f"{source} lists no hashes for {_format_examples(without_hashes)}",
-            hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. `init` installs these packages "
-            "unauthenticated",
+            hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. Without them, `init` can check "
+            "these packages only against the lock file",
             source=source,
         )
 
@@ -150,8 +153,8 @@ def find_hash_problems(archive: MirrorArchive, served: ServedHashes, source: str
         yield Problem(
             code=ProblemCode.MIRROR_HASH_MISMATCH,
             severity=Severity.ERROR,
-            message=f"{len(problems) - _MAX_PROBLEMS} more hashes that {source} lists for "
-            f"{_truncate(archive.key)} do not match",
+            message=f"{source} lists more hashes for {_truncate(archive.key)} that do not match the package "
+            f"({len(problems) - _MAX_PROBLEMS} not shown)",
             source=source,
         )
 
@@ -177,15 +180,16 @@ def _check_hash(hash_: Hash, archive: MirrorArchive, served: ServedHashes, sourc
         return Problem(
             code=ProblemCode.MIRROR_HASH_OF_FOLDER,
             severity=Severity.WARNING,
-            message=f"{listing}. This is the h1 of the unpacked directory, but `init` checks the h1 of the archive",
-            hint="ask the mirror's administrator to list the h1 of the archive",
+            message=f"{listing}. That hash matches the unpacked package, but `init` compares it with the zip "
+            "archive, whose h1 hash differs",
+            hint="ask the mirror's administrator to list the h1 hash of the zip archive, not of the unpacked directory",
             source=source,
         )
     if hash_ not in served.matching:
         return Problem(
             code=ProblemCode.MIRROR_HASH_UNCHECKED,
             severity=Severity.WARNING,
-            message=f"{listing}, which could not be compared: {served.unhashable}",
+            message=f"{listing}, but that hash could not be compared with the package: {served.unhashable}",
             source=source,
         )
     return None

@@ -124,7 +124,7 @@ class NetworkMirrorSource:
             Problem(
                 code=error.code,
                 severity=Severity.WARNING,
-                message=f"{self.ref.id} may not be a network mirror: {error.message}",
+                message=error.message,
                 hint=error.hint,
                 source=self.ref.id,
             ),
@@ -141,7 +141,7 @@ class NetworkMirrorSource:
                 severity=Severity.NOTE,
                 message=f"{self.ref.id} lists invalid versions of {address}: {names}"
                 + (f", and {rest} more" if rest > 0 else ""),
-                hint="correct or remove these entries in index.json. `init` ignores them",
+                hint="correct or remove the invalid versions in the mirror's index.json. `init` ignores them",
                 source=self.ref.id,
             ),
         )

@@ -51,7 +51,7 @@ from lockwarden.core.values.platforms import by_popularity
 _NOT_INSTALLED: Final = (
     "the provider is packaged as a container image, a draft format that no OpenTofu release supports"
 )
-_HINT: Final = "contact the image's publisher"
+_HINT: Final = "report this error to the publisher of the container image"
 _ATTESTATION_OS: Final = "unknown"
 _DIGEST_ERRORS: Final = frozenset({ProblemCode.DIGEST_MISMATCH, ProblemCode.IMAGE_DIGEST_MISMATCH})
 
@@ -83,7 +83,7 @@ class ImageReader:
         try:
             config = read_image_config(await self.blobs.read_small(image.config))
         except BodyError as error:
-            raise _make_image_error(f"the configuration of {manifest.digest} {error}") from error
+            raise _make_image_error(f"the config of container image {manifest.digest} {error}") from error
         label = config.get_label(PACKAGE_LABEL)
         if label is None:
             raise make_missing_label_error(self.tag_media_type)
@@ -186,10 +186,11 @@ class ImagePackages:
     async def _download_layers(self, labelled: LabelledImage, progress: BytesProgress) -> list[Layer]:
         descriptors, diff_ids = labelled.image.layers, labelled.config.diff_ids
         if len(descriptors) > MAX_LAYERS:
-            raise _make_image_error(f"the image has {len(descriptors)} layers; the limit is {MAX_LAYERS}")
+            raise _make_image_error(f"the container image has {len(descriptors)} layers; the limit is {MAX_LAYERS}")
         if len(descriptors) != len(diff_ids):
             raise _make_image_error(
-                f"the image has {format_count(len(descriptors), 'layer')}, but its config lists {len(diff_ids)}"
+                f"the container image is inconsistent: it has {format_count(len(descriptors), 'layer')}, but "
+                f"its config lists {len(diff_ids)}"
             )
         total = sum(layer.size for layer in descriptors)
         layers: list[Layer] = []
@@ -203,15 +204,18 @@ class ImagePackages:
         self, descriptor: Descriptor, diff_id: str, progress: BytesProgress, downloaded: int, total: int
     ) -> Layer:
         if descriptor.media_type not in TAR_LAYERS | GZIP_LAYERS:
-            raise _make_image_error(f"unsupported layer media type “{descriptor.media_type[:200]}”")
+            raise _make_image_error(
+                f"an image layer has the unsupported media type “{descriptor.media_type[:200]}”, expected tar or "
+                "tar+gzip"
+            )
         try:
             digest, content_digest = Digest.parse(descriptor.digest), Digest.parse(diff_id)
         except ValueError as error:
-            raise _make_image_error(f"invalid or unsupported layer digest: {error}") from error
+            raise _make_image_error(f"an image layer has an invalid or unsupported digest: {error}") from error
         blob = await self.blobs.fetch(descriptor, on_bytes=lambda received: progress(downloaded + received, total))
         if digest.zh not in {None, blob.stored.zh}:
             raise BadAnswerError(
-                f"digest mismatch for layer {digest}",
+                f"a downloaded image layer does not match its digest {digest}",
                 stage=Stage.PACKAGE,
                 code=ProblemCode.IMAGE_DIGEST_MISMATCH,
                 hint="do not use this registry until its administrator has explained the mismatch",

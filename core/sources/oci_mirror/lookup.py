@@ -85,8 +85,8 @@ class OciReleaseLookup:
         if self.tag not in version_tags:
             tag_names = ", ".join(f"“{tag}”" for tag in version_tags[:_MAX_EXAMPLES])
             raise BadAnswerError(
-                f"resolving tag “{self.tag}”: not found in {self.access.repository}. OpenTofu reads the tag "
-                f"{tag_names} as version {self.version}, but then requests “{self.tag}”",
+                f"resolving tag “{self.tag}”: not found in {self.access.repository}. Version {self.version} "
+                f"is tagged {tag_names}, but OpenTofu needs exactly “{self.tag}” to install it",
                 stage=Stage.INDEX,
                 code=ProblemCode.OCI_TAG_MISSING,
                 hint=f"add the tag “{self.tag}” to the artifact tagged {tag_names}",
@@ -102,7 +102,7 @@ class OciReleaseLookup:
                 severity=Severity.NOTE,
                 message=f"{self.access.repository} has several tags for version {self.version}. OpenTofu uses "
                 f"“{self.tag}” and ignores {others}",
-                hint="remove the extra tags, because they may point to different artifacts",
+                hint="remove the extra tags for this version, because they may point to different packages",
                 source=self.source.id,
             )
         )
@@ -136,10 +136,10 @@ class OciReleaseLookup:
             resolved = await self.manifests.resolve(self.tag)
         except NotThereError as error:
             raise BadAnswerError(
-                f"resolving tag “{self.tag}”: {error.message}, although the registry lists it",
+                f"resolving tag “{self.tag}”: {error.message}, although the registry's tag list includes it",
                 stage=Stage.INDEX,
                 code=ProblemCode.OCI_TAG_MISSING,
-                hint="try again, or contact the registry's administrator",
+                hint="try again in case the tag was being updated, or ask the publisher to push the tag again",
             ) from error
         if resolved.client_refusal:
             self.problems.append(
@@ -147,8 +147,8 @@ class OciReleaseLookup:
                     code=ProblemCode.OCI_TAG_UNRESOLVED,
                     severity=Severity.WARNING,
                     message=f"`init` cannot use {self.source.id}: {resolved.client_refusal}",
-                    hint="contact the registry's administrator. The registry does not follow the OCI "
-                    "distribution protocol",
+                    hint="ask the registry's administrator to support HEAD requests for manifests, as the OCI "
+                    "distribution specification requires",
                     source=self.source.id,
                 )
             )
@@ -198,7 +198,8 @@ class OciReleaseLookup:
             Problem(
                 code=ProblemCode.OCI_INDEX_REFUSED,
                 severity=Severity.WARNING,
-                message=f"OpenTofu will reject the index for {self.version} in {self.access.repository}: {reason}",
+                message=f"OpenTofu will reject the OCI index of version {self.version} in {self.access.repository}: "
+                f"{reason}",
                 hint="ask the publisher to push the provider again in OpenTofu's OCI layout",
                 source=self.source.id,
             )
@@ -279,7 +280,7 @@ def _read_index(manifest: Manifest) -> IndexDocument:
     try:
         return read_index(manifest.body)
     except BodyError as error:
-        raise make_artifact_error(f"invalid manifest content: the document {manifest.digest} {error}") from error
+        raise make_artifact_error(f"invalid manifest content: {manifest.digest} {error}") from error
 
 
 def _suggest_tags(tags: TagList, version: Version) -> str:
@@ -291,4 +292,4 @@ def _suggest_tags(tags: TagList, version: Version) -> str:
         return "" if tags.tags else ". The repository has no tags"
     more = f", and {len(tags.tags) - _MAX_EXAMPLES} more" if len(tags.tags) > _MAX_EXAMPLES else ""
     tag_names = ", ".join(f"“{tag[:80]}”" for tag in tags.tags[:_MAX_EXAMPLES])
-    return f". None of its tags is a valid version: {tag_names}{more}"
+    return f". None of the repository's tags is a valid version: {tag_names}{more}"

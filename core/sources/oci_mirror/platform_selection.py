@@ -41,7 +41,10 @@ def read_provider_index(index: IndexDocument) -> ProviderIndex:
     ignored_types: list[str] = []
     rejection = ""
     if index.media_type != OCI_INDEX:
-        rejection = f"unexpected manifest media type “{index.media_type[:_MAX_VALUE_LENGTH]}” in the index"
+        rejection = (
+            f"unexpected manifest media type “{index.media_type[:_MAX_VALUE_LENGTH]}” in the index, expected "
+            f"“{OCI_INDEX}”"
+        )
     has_provider_entries = False
     for entry in index.manifests:
         if entry.artifact_type != PROVIDER_TARGET:
@@ -54,7 +57,10 @@ def read_provider_index(index: IndexDocument) -> ProviderIndex:
             )
             continue
         if entry.platform is None:
-            rejection = rejection or "provider image manifest lacks the required platform constraints (“platform”)"
+            rejection = rejection or (
+                "provider image manifest lacks the required platform constraints (its index entry has no "
+                "`platform` field)"
+            )
             continue
         has_provider_entries = True
         if (platform := entry.platform.platform) is not None:
@@ -72,8 +78,13 @@ def describe_ambiguity(platform: Platform, entries: tuple[Descriptor, ...]) -> s
     if len(entries) == 1:
         return ""
     variants = sorted({entry.platform.variant for entry in entries if entry.platform is not None} - {""})
-    variant_note = f". OpenTofu ignores variants ({', '.join(variants)[:_MAX_VALUE_LENGTH]})" if variants else ""
-    return f"ambiguous manifest has multiple descriptors for platform {platform}{variant_note}"
+    variant_note = (
+        f". OpenTofu does not distinguish CPU variants ({', '.join(variants)[:_MAX_VALUE_LENGTH]})" if variants else ""
+    )
+    return (
+        f"ambiguous manifest has multiple descriptors for platform {platform}, so OpenTofu cannot choose a "
+        f"package{variant_note}"
+    )
 
 
 def select_package_layer(image: ImageDocument, platform: Platform) -> LayerChoice:
@@ -84,19 +95,25 @@ def select_package_layer(image: ImageDocument, platform: Platform) -> LayerChoic
 
 def _find_rejection(image: ImageDocument, packages: tuple[Descriptor, ...], platform: Platform) -> str:
     if image.media_type != OCI_MANIFEST:
-        return f"unexpected manifest media type “{image.media_type[:_MAX_VALUE_LENGTH]}” in the manifest"
+        return f"unexpected manifest media type “{image.media_type[:_MAX_VALUE_LENGTH]}”, expected “{OCI_MANIFEST}”"
     if image.artifact_type != PROVIDER_TARGET:
         return f"unexpected artifact type “{image.artifact_type[:_MAX_VALUE_LENGTH]}”, expected “{PROVIDER_TARGET}”"
     if not packages:
         return _describe_missing_package(image)
     if len(packages) > 1:
-        return f"ambiguous manifest declares multiple eligible provider packages: {len(packages)} layers are archives"
+        return (
+            f"ambiguous manifest declares multiple eligible provider packages: found {len(packages)} zip "
+            "archives, expected one"
+        )
     return _find_layer_rejection(packages[0], platform)
 
 
 def _describe_missing_package(image: ImageDocument) -> str:
     if not image.layers:
-        return f"image manifest contains no layers of type “{ZIP_LAYER}”, or of any other type"
+        return (
+            f"image manifest contains no layers of type “{ZIP_LAYER}”, or of any other type, so there is no "
+            "package to install"
+        )
     kinds = dict.fromkeys(layer.media_type[:_MAX_VALUE_LENGTH] or "none" for layer in image.layers)
     type_names = ", ".join(f"“{kind}”" for kind in list(kinds)[:_MAX_EXAMPLES])
     return (

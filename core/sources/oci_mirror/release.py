@@ -130,7 +130,7 @@ class OciRelease:
             self._tag_problem = Problem(
                 code=ProblemCode.OCI_TAG_UNREAD,
                 severity=Severity.WARNING,
-                message=f"cannot confirm that {tag} still points to the audited index: {error.message}",
+                message=f"cannot confirm that {tag} still points to the audited packages: {error.message}",
                 hint=error.hint,
                 source=self.source.id,
             )
@@ -148,7 +148,8 @@ class OciRelease:
             code=code,
             severity=Severity.ERROR,
             message=message,
-            hint="find out who changed the tag and run the audit again. `init` would not install the audited packages",
+            hint="find out who changed the tag, then run the audit again. `init` might not install the audited "
+            "packages",
             source=self.source.id,
         )
 
@@ -185,7 +186,7 @@ class OciRelease:
         if self.signatures.has_well_formed_signature:
             covered = {platform for platform, _ in self.packages.signed_packages}
             for platform in sorted(self.packages.platforms - covered, key=by_popularity):
-                yield f"cannot determine which {platform} package the signed index refers to"
+                yield f"cannot determine which {platform} package is covered by the signature on the OCI index"
 
     def _iter_listed_hashes(self, platform: Platform, manifest: ExaminedManifest) -> Iterator[tuple[Hash, Observation]]:
         for claim in manifest.claims:

@@ -59,7 +59,7 @@ async def fetch_index_signatures(referrers: ReferrerClient, body: bytes, *, name
     distinct = list({_get_deduplication_key(signature): signature for signature in reversed(signatures)}.values())[::-1]
     gaps = list(attachments.gaps)
     if len(distinct) > MAX_SIGNATURES:
-        gaps.append(f"there are {len(distinct)} signatures over {document.digest}; the limit is {MAX_SIGNATURES}")
+        gaps.append(f"skipped all but the first {MAX_SIGNATURES} of {len(distinct)} signatures on {document.digest}")
     return IndexSignatures(signatures=tuple(distinct[:MAX_SIGNATURES]), gaps=tuple(gaps))
 
 

@@ -77,9 +77,9 @@ class OciMirrorSource:
             return expand_repository(self._names, address)
         except InputError as error:
             raise NoAnswerError(
-                f"selecting OCI repository address for {address}: {error.message}",
+                f"error selecting OCI repository address for {address}: {error.message}",
                 stage=Stage.DISCOVERY,
                 code=ProblemCode.OCI_REPOSITORY_ADDRESS,
-                hint="exclude this provider from the mirror. Its address cannot be mapped to a valid OCI "
-                "repository name",
+                hint="add this provider to `exclude` in the `oci_mirror` block, because its address does not map "
+                "to a valid OCI repository name",
             ) from error

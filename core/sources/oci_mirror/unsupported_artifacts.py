@@ -18,12 +18,12 @@ PACKAGE_LABEL: Final = "org.opentofu.package-type"
 """The image label for OpenTofu packages in the first OCI proposal."""
 _MAX_VALUE_LENGTH: Final = 200
 _TEMPLATE_HINT: Final = (
-    "check that `repository_template` points to the right repository. A provider is an index with "
-    f"`artifactType` {PROVIDER}"
+    "check that `repository_template` points to the provider's repository. The version tag must point to an "
+    f"OCI index with `artifactType` {PROVIDER}"
 )
 _PUSH_HINT: Final = (
-    "push the provider with a tool that sets `artifactType` on the index and its entries, such as a recent "
-    "`oras`. Some registries strip this field"
+    "push the provider with a tool that sets `artifactType` on the OCI index and its entries, such as a "
+    "recent `oras`, and check that the registry keeps that field"
 )
 _IS_MODULE: Final = "selected OCI artifact is an OpenTofu module package, not a provider package"
 _DIRECT: Final = (
@@ -46,14 +46,19 @@ def make_index_type_error(artifact_type: str, *, entries_are_targets: bool) -> B
         return make_artifact_error(f"{_IS_MODULE}: the index has the artifact type “{display_type}”")
     if artifact_type == PROVIDER_TARGET:
         return make_artifact_error(
-            f"unexpected artifact type “{display_type}”: it is for index entries. The index needs “{PROVIDER}”",
+            f"unexpected artifact type “{display_type}”, which is for a single platform's package. The OCI "
+            f"index needs “{PROVIDER}”",
             hint=_PUSH_HINT,
         )
     if artifact_type:
-        return make_artifact_error(f"unexpected artifact type “{display_type}”: a provider index needs “{PROVIDER}”")
+        return make_artifact_error(
+            f"unexpected artifact type “{display_type}”: a provider's OCI index needs “{PROVIDER}”"
+        )
     missing = f"unexpected artifact type “”: the index has no `artifactType`, but a provider needs “{PROVIDER}”"
     if entries_are_targets:
-        return make_artifact_error(f"{missing}. Its entries have the correct type", hint=_PUSH_HINT)
+        return make_artifact_error(
+            f"{missing}. The per-platform entries already have the correct type", hint=_PUSH_HINT
+        )
     return make_artifact_error(f"{missing}; {_IS_CONTAINER}")
 
 
@@ -77,7 +82,7 @@ def make_direct_image_error(artifact_type: str, config_type: str) -> BadAnswerEr
         return make_artifact_error(
             "tag refers directly to image manifest, but OpenTofu providers require an index manifest for"
             " multi-platform support",
-            hint="push an index that references this manifest, and move the tag to the index",
+            hint="push a multi-platform OCI index that lists this manifest, and point the version tag at that index",
         )
     if artifact_type:
         return make_artifact_error(f"unsupported OCI artifact type “{artifact_type[:_MAX_VALUE_LENGTH]}”; {_DIRECT}")
@@ -106,7 +111,9 @@ def make_missing_label_error(media_type: str) -> BadAnswerError:
             f"unsupported media type “{DOCKER_LIST}” for OCI index manifest; this is {description}"
         )
     if media_type in INDEXES:
-        return make_artifact_error(f"unexpected artifact type “” of the index; this is {description}")
+        return make_artifact_error(
+            f"unexpected artifact type “” (the index has no `artifactType`); this is {description}"
+        )
     return make_artifact_error(f"{_DIRECT}; this is {description}")
 
 
@@ -118,4 +125,6 @@ def find_label_error(value: str) -> BadAnswerError | None:
         return make_artifact_error(
             f"this package is an OpenTofu module, not a provider: its label {PACKAGE_LABEL} is “{value}”"
         )
-    return make_artifact_error(f"unknown package type “{value[:_MAX_VALUE_LENGTH]}” in label {PACKAGE_LABEL}")
+    return make_artifact_error(
+        f"unknown package type “{value[:_MAX_VALUE_LENGTH]}” in the image label {PACKAGE_LABEL}, expected “provider”"
+    )

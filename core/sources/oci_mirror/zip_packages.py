@@ -38,7 +38,7 @@ from lockwarden.core.values.platforms import by_popularity
 
 READ_AHEAD: Final = 64
 """Maximum manifests prefetched for their claimed hashes. Go supports fewer platforms than this."""
-_DIGEST_MISMATCH: Final = "the package in the registry does not match this digest"
+_DIGEST_MISMATCH: Final = "the package in the OCI registry does not match the digest in its manifest"
 
 
 @dataclass(kw_only=True)
@@ -95,7 +95,9 @@ class ZipPackages:
             return _Target(platform=platform, entry=entries[0], error=error)
         except BodyError as error:
             return _Target(
-                platform=platform, entry=entries[0], rejection=f"invalid manifest content: the document {error}"
+                platform=platform,
+                entry=entries[0],
+                rejection=f"invalid manifest content: the package's manifest {error}",
             )
         return _Target(
             platform=platform, entry=entries[0], manifest=manifest, choice=choice, rejection=choice.rejection
@@ -150,8 +152,8 @@ class ZipPackages:
             yield Problem(
                 code=ProblemCode.OCI_FOREIGN_URLS,
                 severity=Severity.WARNING,
-                message=f"the manifest for the {target.platform} package in {self.source.id} lists external `urls`, "
-                "which are ignored",
+                message=f"the manifest for the {target.platform} package in {self.source.id} lists external download "
+                "locations (`urls`), which Lockwarden ignores",
                 hint="ask the publisher why the manifest refers to locations outside the registry",
                 source=self.source.id,
             )

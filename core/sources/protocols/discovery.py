@@ -19,8 +19,8 @@ PROVIDERS_SERVICE: Final = "providers.v1"
 """The only supported version of the provider registry protocol."""
 DISCOVERY_PATH: Final = "/.well-known/terraform.json"
 _INTERCEPTED_HINT: Final = (
-    "this host is a public registry, so a proxy, firewall or DNS override may be intercepting the request. "
-    "Open the registry in a browser, or try another network"
+    "open the registry in a browser, or try another network. This host is a known public registry, so a "
+    "proxy, firewall or DNS override may be intercepting the request"
 )
 
 
@@ -37,7 +37,10 @@ def find_providers_service(services: Mapping[str, Any], *, base: str, host: Host
         raise _make_missing_service_error(services, host, server_message)
     value = services[PROVIDERS_SERVICE]
     if not isinstance(value, str) or not value:
-        raise _make_url_error(host, "it is null" if value is None else "expected a non-empty string")
+        raise _make_url_error(
+            host,
+            f"`{PROVIDERS_SERVICE}` is null" if value is None else f"`{PROVIDERS_SERVICE}` must be a non-empty string",
+        )
     return resolve_url(base, value, stage=Stage.DISCOVERY)
 
 
@@ -49,11 +52,15 @@ def resolve_configured_service(services: Mapping[str, str | None], host: Hostnam
     """
     value = services.get(PROVIDERS_SERVICE)
     if not value:
-        raise _make_host_block_error(host, f"no URL for `{PROVIDERS_SERVICE}`", "add the provider registry's URL")
+        raise _make_host_block_error(
+            host,
+            f"no URL for `{PROVIDERS_SERVICE}`",
+            f"set `{PROVIDERS_SERVICE}` in `services` to the provider registry's URL",
+        )
     try:
         return resolve_url(build_discovery_url(host), value, stage=Stage.DISCOVERY, by_operator=True)
     except BadAnswerError as error:
-        raise _make_host_block_error(host, "an invalid URL", "correct the URL") from error
+        raise _make_host_block_error(host, "an invalid URL", f"correct the `{PROVIDERS_SERVICE}` URL") from error
 
 
 def _make_host_block_error(host: Hostname, detail: str, hint: str) -> BadAnswerError:
@@ -91,14 +98,14 @@ def _make_missing_service_error(services: Mapping[str, Any], host: Hostname, ser
         code=ProblemCode.NO_PROVIDER_REGISTRY,
         hint=_INTERCEPTED_HINT
         if host.ascii in DEFAULT_REGISTRIES
-        else "check the hostname in the provider address, and whether the host requires credentials. If it is a "
-        "mirror, " + Hint("pass its URL with `--source`", Action.ADD_MIRROR_SOURCE, url="its URL"),
+        else "check the hostname in the provider address, and whether the host requires credentials. If the host "
+        "is a mirror, " + Hint("pass its URL with `--source`", Action.ADD_MIRROR_SOURCE, url="its URL"),
     )
 
 
 def _make_url_error(host: Hostname, reason: str) -> BadAnswerError:
     return BadAnswerError(
-        f"invalid provider registry URL in the discovery document of {host.display}: {reason}",
+        f"invalid provider registry URL in the service discovery response from {host.display}: {reason}",
         stage=Stage.DISCOVERY,
         code=ProblemCode.URL_REFUSED,
         hint="ask the registry's administrator to fix `/.well-known/terraform.json`",

@@ -128,9 +128,9 @@ def resolve_archive_url(document: str, reference: str) -> str:
     """
     if not reference:
         raise BadAnswerError(
-            "the mirror lists no URL for the package",
+            "the mirror lists no download URL for the package",
             stage=Stage.ARCHIVES,
             code=ProblemCode.URL_MISSING,
-            hint="ask the mirror's administrator to add the archive's `url`",
+            hint="ask the mirror's administrator to add the package's `url` to this version's JSON file",
         )
     return resolve_url(document, reference, stage=Stage.ARCHIVES)

@@ -236,11 +236,14 @@ def _read_packages(body: bytes) -> UnsignedPackages:
     errors: list[str] = []
     for key, entry in entries.items():
         hashes, malformed = _parse_hashes(entry.hashes)
-        errors += [f"has a hash without a scheme in `packages`: “{_truncate(text)}”" for text in malformed]
+        errors += [
+            f"has a hash without a scheme prefix (such as `h1:`) in its `packages` field: “{_truncate(text)}”"
+            for text in malformed
+        ]
         try:
             claims.append(PackageClaim(platform=Platform.parse(key), hashes=hashes, size=entry.package_size))
         except InvalidPlatformError:
-            errors.append(f"has an invalid platform in `packages`: “{_truncate(key)}”")
+            errors.append(f"has an invalid platform in its `packages` field: “{_truncate(key)}”")
     return UnsignedPackages(claims=tuple(claims), parse_error=errors[0] if errors else "")
 
 
@@ -284,7 +287,11 @@ def _parse_hashes(texts: list[str]) -> tuple[tuple[Hash, ...], tuple[str, ...]]:
 
 
 def _describe_malformed(texts: tuple[str, ...]) -> str:
-    return f"has a hash without a scheme in `hashes`: “{_truncate(texts[0])}”" if texts else ""
+    return (
+        f"has a hash without a scheme prefix (such as `h1:`) in its `hashes` field: “{_truncate(texts[0])}”"
+        if texts
+        else ""
+    )
 
 
 def _truncate(text: str) -> str:

@@ -41,9 +41,9 @@ def _iter_rejections(
     if zh.value != response.digest:
         yield f"checksum mismatch: the archive has SHA-256 {zh.value}, expected {response.digest}"
     if checksums.conclusion.kind is ConclusionKind.REFUSED:
-        yield f"it is not signed with a valid signing key: {checksums.conclusion.reason}"
+        yield f"the release is not signed with a valid signing key: {checksums.conclusion.reason}"
     if checksums.sums.crash_line is not None:
-        yield f"`init` crashes on the blank line {checksums.sums.crash_line} of {checksums.document.name}"
+        yield f"`init` crashes because line {checksums.sums.crash_line} of {checksums.document.name} is blank"
 
 
 def _check_metadata(response: PackageResponse, settings: ClientSettings) -> Iterator[str]:
@@ -64,22 +64,25 @@ def _check_packages_object(response: PackageResponse, size: int) -> Iterator[str
         return
     claim = packages.get_claim(response.platform)
     if claim is None:
-        yield f"the registry's `packages` object has no entry for {response.platform}"
+        yield f"the registry's response has no entry for {response.platform} in its `packages` field"
     else:
         yield from _check_claim(claim, response.metadata.shasum, size)
 
 
 def _check_claim(claim: PackageClaim, shasum: str, size: int) -> Iterator[str]:
     if claim.size <= 0:
-        yield f"the registry's `packages` object has an invalid package size {claim.size}"
+        yield f"the registry's response has an invalid package size ({claim.size}) in its `packages` field"
     elif claim.size != size:
-        yield (f"size mismatch: the registry's `packages` object lists {claim.size} bytes, but the package has {size}")
+        yield (f"size mismatch: the registry reports {claim.size} bytes, but the package has {size} bytes")
     values = [hash_.value for hash_ in claim.hashes if hash_.scheme == ZH]
     for value in values:
         if value != shasum:
-            yield f"the registry's `packages` object lists zh:{value}, but its `shasum` is {shasum}"
+            yield (
+                f"the registry's response has conflicting checksums for the package: zh:{value} in `packages`, "
+                f"but {shasum} in `shasum`"
+            )
     if not values:
-        yield f"the registry's `packages` object has no zh hash for {claim.platform}"
+        yield f"the registry's response has no zh hash for {claim.platform} in its `packages` field"
 
 
 def _check_sums_entry(response: PackageResponse, checksums: SignedSums) -> Iterator[str]:

@@ -54,7 +54,8 @@ _OK: Final = 200
 _NOT_FOUND: Final = 404
 _NO_ACCESS: Final = frozenset({401, 403})
 _CHECK_ADDRESS_HINT: Final = "check the provider address for typos, and that the provider is published on this registry"
-_CONTACT_HINT: Final = "contact the registry's administrator or the provider's publisher"
+_MISSING_PACKAGE_HINT: Final = "ask the publisher or the registry's administrator to add the package for this platform"
+_TOO_LARGE_HINT: Final = "ask the registry's administrator why the response is so large"
 _JSON: Final = frozenset({"application/json"})
 _PLACEHOLDER_SEGMENT: Final = "x"
 _UNESCAPED: Final = "$&+,:;=@"
@@ -127,7 +128,7 @@ class RegistryClient:
                 f"{platform}{quote_server_message(drop_generic_not_found(document.server_message))}",
                 stage=Stage.METADATA,
                 code=ProblemCode.PLATFORM_UNKNOWN,
-                hint=get_not_found_hint(document, address.hostname, _CONTACT_HINT),
+                hint=get_not_found_hint(document, address.hostname, _MISSING_PACKAGE_HINT),
             )
         self._require_ok(document, address.hostname, Stage.METADATA)
         try:
@@ -220,7 +221,9 @@ class RegistryClient:
         try:
             return _Services(services=read_services(document.body), base=document.url)
         except BodyError as error:
-            raise _make_body_error(f"the discovery document of {host.display}", error, Stage.DISCOVERY) from error
+            raise _make_body_error(
+                f"the service discovery response from {host.display}", error, Stage.DISCOVERY
+            ) from error
 
     def _require_ok(self, document: HttpDocument, host: Hostname, stage: Stage) -> None:
         if document.status == _OK:
@@ -269,7 +272,7 @@ def _make_status_error(document: HttpDocument, stage: Stage) -> SourceError:
 
 def _make_body_error(subject: str, error: BodyError, stage: Stage) -> SourceError:
     if isinstance(error, BodyLimitError):
-        return BadAnswerError(f"{subject} {error}", stage=stage, code=ProblemCode.TOO_LARGE, hint=_CONTACT_HINT)
+        return BadAnswerError(f"{subject} {error}", stage=stage, code=ProblemCode.TOO_LARGE, hint=_TOO_LARGE_HINT)
     return BadAnswerError(
         f"{subject} {error}",
         stage=stage,

@@ -42,7 +42,7 @@ from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.signing_keys import KeySeen
 
 _T = TypeVar("_T")
-_SUMS_UNCHECKED: Final = "its SHA256SUMS file could not be checked"
+_SUMS_UNCHECKED: Final = "the release's SHA256SUMS file could not be checked"
 
 
 class _SumsAnalysis(Struct, frozen=True, kw_only=True):
@@ -310,7 +310,7 @@ class FetchedRelease(Struct, kw_only=True):
                 cause=self._identify_unusable(platform),
             )
         if isinstance(response, PackageResponse) and (other := response.other_release or response.other_file):
-            detail = f"the registry returned a file that belongs to {other[:80]}"
+            detail = f"the registry returned the wrong file, which belongs to {other[:80]}"
             return PackageFacts(
                 platform=platform, outcome=Outcome.NO_ANSWER, detail=detail, cause=self._identify_unusable(platform)
             )
@@ -378,13 +378,14 @@ class FetchedRelease(Struct, kw_only=True):
             f"{sums_name} lists a {platform} package for {self.version}, but the registry reports it as not found"
         )
         versions_message = (
-            f"the registry lists {platform} as a platform of {self.version}, but reports its package as not found"
+            f"the registry lists {platform} as available for version {self.version}, but reports the package "
+            "as not found"
         )
         return Problem(
             code=ProblemCode.PLATFORM_MISSING,
             severity=Severity.WARNING,
             message=sums_message if sums_name else versions_message,
-            hint=error.hint or "contact the registry's administrator",
+            hint=error.hint or "ask the registry's administrator to restore the missing package",
             source=self.ref.id,
         )
 

@@ -81,7 +81,7 @@ class PackageResponse(Struct, frozen=True, kw_only=True):
                 f"the registry's response for {self.platform} has no URL for the {stage.label}",
                 stage=stage,
                 code=ProblemCode.URL_MISSING,
-                hint="contact the registry's administrator",
+                hint="ask the registry's administrator to add the missing URL to the package metadata",
             )
         return resolve_url(self.url, url, stage=stage)
 
@@ -93,11 +93,11 @@ class PackageResponse(Struct, frozen=True, kw_only=True):
             try:
                 versions.append(Version.parse(text))
             except InvalidVersionError:
-                return f"the registry's response has an invalid protocol version “{text[:80]}”"
+                return f"the registry's response has an invalid plugin protocol version “{text[:80]}”"
         if not versions or any(LOWEST_PROTOCOL <= version.major <= HIGHEST_PROTOCOL for version in versions):
             return ""
         version_names = ", ".join(f"{version.major}.{version.minor}" for version in versions[:8])
         return (
-            f"it uses plugin protocol {version_names}, but Terraform and OpenTofu support only {LOWEST_PROTOCOL} and "
-            f"{HIGHEST_PROTOCOL}"
+            f"the provider uses plugin protocol {version_names}, but Terraform and OpenTofu support only "
+            f"{LOWEST_PROTOCOL} and {HIGHEST_PROTOCOL}"
         )

@@ -75,10 +75,10 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         if not self.listed_hashes:
             return f"the package is not listed in {name}"
         if self.names & self.conflicts:
-            return f"the registry lists several hashes for {min(self.names & self.conflicts)}"
+            return f"the registry lists conflicting checksums for {min(self.names & self.conflicts)}"
         if self.zh not in self.listed_hashes:
             if self.refers_to_other_file:
-                return f"{name} lists it as a different file, not as the {self.response.platform} package"
+                return f"{name} lists this checksum for a different file, not for the {self.response.platform} package"
             return f"the package does not match its checksum in {name}"
         return self.unsigned_rejection
 
@@ -109,7 +109,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         if rejection:
             return rejection
         if self.facts is None:
-            return f"it is not a valid archive: {self.archive_error}"
+            return f"the package is not a valid archive: {self.archive_error}"
         return find_archive_rejection(self.facts, self.checksums.address.type)
 
     def iter_observations(self) -> Iterator[tuple[Hash, Observation]]:
@@ -142,8 +142,8 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         digest, metadata = self.response.digest, self.response.metadata
         listed = sorted(hash_.value for hash_ in self.listed_hashes)
         mismatch_hint = (
-            "compare with the publisher's release. The registry may be stale, or the release may have been "
-            "republished or tampered with"
+            "compare the checksums with those on the publisher's release page. The registry may be out of "
+            "date, or the release may have been republished or tampered with"
         )
         if not listed:
             yield (
@@ -151,8 +151,8 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                 Severity.ERROR,
                 f"{name} has no hash for the {platform} package “{metadata.filename}”",
                 (
-                    "contact the registry's administrator. `init` needs an entry with this exact name, and no "
-                    "signature covers the package"
+                    "ask the registry's administrator why the package is missing from SHA256SUMS. No "
+                    "signature covers the package, and `init` rejects it"
                 ),
             )
         elif metadata.filename not in self.checksums.sums.by_name:
@@ -163,7 +163,10 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                     f"the registry names the {platform} package “{metadata.filename[:120]}”, but {name} "
                     "lists it under a different name"
                 ),
-                "contact the registry's administrator. `init` rejects the package unless the names match exactly",
+                (
+                    "ask the registry's administrator to use the file name from SHA256SUMS. `init` rejects the "
+                    "package unless the names match exactly"
+                ),
             )
         if listed and digest and digest not in listed:
             file_note = f" (for a different file, “{metadata.filename[:120]}”)" if self.refers_to_other_file else ""
@@ -172,9 +175,12 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                 Severity.ERROR,
                 (
                     f"checksum mismatch for {platform}: the registry reports {digest}{file_note}, but {name} "
-                    f"lists {' and '.join(listed)}. The package has {self.zh.value}"
+                    f"lists {' and '.join(listed)}. The package's actual checksum is {self.zh.value}"
                 ),
-                "contact the registry's administrator. `init` accepts this file because its name is in SHA256SUMS"
+                (
+                    "ask the registry's administrator to serve the right file for this platform. `init` accepts "
+                    "the wrong file because SHA256SUMS lists it too"
+                )
                 if self.refers_to_other_file
                 else mismatch_hint,
             )
@@ -209,10 +215,13 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                 ProblemCode.PACKAGE_SIZE_DIFFERS,
                 Severity.ERROR,
                 (
-                    f"size mismatch: the registry reports {claim.size} bytes for the {claim.platform} package, "
-                    f"but it has {self.size}"
+                    f"size mismatch: the registry reports {claim.size} bytes for the {claim.platform} "
+                    f"package, but its actual size is {self.size} bytes"
                 ),
-                "ask the registry's administrator to re-index the package. OpenTofu rejects it",
+                (
+                    "ask the registry's administrator to correct the reported size. Until then, OpenTofu "
+                    "rejects the package"
+                ),
             )
 
 
@@ -226,7 +235,7 @@ def _check_response(
     response: PackageResponse, settings: ClientSettings
 ) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     platform, metadata = response.platform, response.metadata
-    contact_hint = "contact the registry's administrator"
+    contact_hint = "ask the registry's administrator to correct the package metadata"
     if response.other_release:
         message = (
             f"requested {response.type_name} {response.version} for {platform}, but the registry returned "
@@ -236,7 +245,7 @@ def _check_response(
             ProblemCode.ANSWER_FOR_OTHER_RELEASE,
             Severity.ERROR,
             message,
-            f"{contact_hint}. Lockwarden ignores this response and the files it links to",
+            f"{contact_hint}. Lockwarden ignores the files of the other release",
         )
     if response.other_target:
         message = f"requested {platform}, but the registry returned a package for {response.other_target[:80]}"
@@ -244,14 +253,14 @@ def _check_response(
             ProblemCode.ANSWER_FOR_OTHER_PLATFORM,
             Severity.ERROR,
             message,
-            f"{contact_hint}. `init` rejects this response",
+            f"{contact_hint}. `init` rejects a package for another platform",
         )
     elif response.other_file:
         message = (
             f"requested {platform}, but the registry returned “{metadata.filename[:120]}”, the package for "
             f"{response.other_file}"
         )
-        hint = f"{contact_hint}. Lockwarden ignores this response, but `init` accepts it"
+        hint = f"{contact_hint}. Lockwarden ignores the other platform's package, but `init` accepts it"
         yield (ProblemCode.ANSWER_FOR_OTHER_PLATFORM, Severity.ERROR, message, hint)
     if not response.digest:
         message = f"the registry's response for {platform} has an invalid SHA-256 digest: “{metadata.shasum[:80]}”"
@@ -259,11 +268,16 @@ def _check_response(
             ProblemCode.ANSWER_WITHOUT_DIGEST,
             Severity.ERROR,
             message,
-            f"{contact_hint}. `init` rejects this response",
+            f"{contact_hint}. `init` rejects a package without a valid checksum",
         )
     if rejection := response.protocol_rejection:
         message = f"`init` will reject the {platform} package: {rejection}"
-        yield (ProblemCode.PROTOCOL_UNSUPPORTED, Severity.WARNING, message, "choose a newer version of the provider")
+        yield (
+            ProblemCode.PROTOCOL_UNSUPPORTED,
+            Severity.WARNING,
+            message,
+            "choose a version of the provider that uses a supported plugin protocol",
+        )
     if metadata.surplus_keys:
         message = f"the registry offers too many signing keys, so Lockwarden ignored the last {metadata.surplus_keys}"
         yield (ProblemCode.TOO_MANY_SIGNING_KEYS, Severity.WARNING, message, contact_hint)
@@ -271,18 +285,18 @@ def _check_response(
         return
     claim = metadata.packages.get_claim(platform)
     if claim is None:
-        message = f"the registry's `packages` object has no entry for {platform}"
+        message = f"the registry's response has no entry for {platform} in its `packages` field"
         yield (
             ProblemCode.PACKAGES_INCOMPLETE,
             Severity.WARNING,
             message,
-            f"{contact_hint}. OpenTofu rejects this package",
+            f"{contact_hint}. Until then, OpenTofu rejects this package",
         )
     elif claim.size <= 0:
-        message = f"the registry's `packages` object has an invalid size for {platform}: {claim.size} bytes"
+        message = f"the registry reports an invalid size for the {platform} package: {claim.size} bytes"
         yield (
             ProblemCode.PACKAGE_SIZE_INVALID,
             Severity.WARNING,
             message,
-            f"{contact_hint}. OpenTofu rejects this package",
+            f"{contact_hint}. Until then, OpenTofu rejects this package",
         )

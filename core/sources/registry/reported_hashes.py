@@ -19,7 +19,7 @@ from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 from lockwarden.core.values.hashes import ZH
 
 _MAX_EXAMPLES = 5
-_NOT_IN_AVAILABLE_SUMS = "the package is not in any SHA256SUMS file that could be read"
+_NOT_IN_AVAILABLE_SUMS = "the package is not listed in any SHA256SUMS file that Lockwarden could read"
 
 
 class _Report(Struct, frozen=True, kw_only=True):
@@ -104,7 +104,7 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
     def iter_problems(self) -> Iterator[Problem]:
         """Report parse errors and unique contradictions with the checksums."""
         contradictions = dict.fromkeys(
-            f"the registry reports {report.hash} in “{report.shape}”, but {report.rejection}"
+            f"the registry's response lists {report.hash} in “{report.shape}”, but {report.rejection}"
             for report in self._reports
             if report.rejection not in {"", _NOT_IN_AVAILABLE_SUMS} and report.hash.scheme == ZH
         )
@@ -113,8 +113,8 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
                 code=ProblemCode.REPORTED_HASHES_CONTRADICT_SUMS,
                 severity=Severity.ERROR,
                 message=message,
-                hint="compare with the publisher's release. The registry's data may be stale or may have been "
-                "tampered with",
+                hint="compare the hash with the checksums on the publisher's release page. The registry's data "
+                "may be out of date or may have been tampered with",
                 source=self.source,
             )
         errors = [
@@ -127,7 +127,7 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
                 code=ProblemCode.REPORTED_HASHES_UNREADABLE,
                 severity=Severity.WARNING,
                 message=f"the registry's response {error}",
-                hint="contact the registry's administrator. The malformed hashes are ignored",
+                hint="ask the registry's administrator to fix the malformed hash data, which Lockwarden ignores",
                 source=self.source,
             )
 

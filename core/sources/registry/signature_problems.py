@@ -68,9 +68,10 @@ def _check_digest_and_client(checksums: SignedSums) -> Iterator[_ProblemFields]:
             Severity.WARNING,
             (
                 f"{CLIENT_NAMES[checksums.settings.client]} rejects this release because "
-                f"{checksums.conclusion.reason}, although another of the registry's keys verifies the signature"
+                f"{checksums.conclusion.reason}. However, another key from the registry does verify the "
+                "signature"
             ),
-            "ask the registry's administrator to remove the failing key",
+            "ask the registry's administrator to remove the signing key that makes `init` fail",
         )
 
 
@@ -82,8 +83,8 @@ def _report_missing_key(checksums: SignedSums) -> _ProblemFields:
             Severity.WARNING,
             f"{host} has no signing key for this provider, so {checksums.document.name} is not authenticated",
             (
-                "compare with a registry that has the publisher's key. To reject unsigned providers, set "
-                "`OPENTOFU_ENFORCE_GPG_VALIDATION=true`"
+                "compare the hashes with those on a registry that has the publisher's signing key. To "
+                "reject unsigned providers, set `OPENTOFU_ENFORCE_GPG_VALIDATION=true`"
             ),
         )
     return (
@@ -112,15 +113,18 @@ def _report_bad_signature(checksums: SignedSums, evaluation: KeyEvaluation, seve
                 f"bad signature on {name} from key {evaluation.key_id}. Line {signature_line.number} lists the "
                 "signature file itself, so the checksums were changed after signing"
             ),
-            "ask the publisher to sign the checksums again. Some release tools append this line by mistake",
+            (
+                "ask the publisher to remove the `SHA256SUMS.sig` line and sign the checksums again. Some "
+                "release tools add that line by mistake"
+            ),
         )
     return (
         ProblemCode.SIGNATURE_BAD,
         severity,
         f"bad signature on {name} from key {evaluation.key_id}: the signature does not match the file",
         (
-            "do not use this release until you know the cause. The file was changed after signing or belongs to "
-            "another version"
+            "do not use this release until its publisher has explained the bad signature. SHA256SUMS was "
+            "changed after signing, or the signature belongs to another release"
         ),
     )
 
@@ -142,7 +146,7 @@ def _report_expiry(checksums: SignedSums, evaluation: KeyEvaluation, source: str
         hint = "check the system clock. If it is correct, ask the publisher to sign the release again"
     elif checksums.get_expiry_rejection(evaluation):
         code = ProblemCode.SIGNING_KEY_EXPIRED
-        consequence = "`OPENTOFU_ENFORCE_GPG_EXPIRATION` rejects the signature"
+        consequence = "The signature is rejected because `OPENTOFU_ENFORCE_GPG_EXPIRATION` is set"
         hint = "ask the publisher to upload the renewed key to the registry, or unset `OPENTOFU_ENFORCE_GPG_EXPIRATION`"
     else:
         return build_expiry_warning(evaluation, source=source)
@@ -159,7 +163,7 @@ def _report_undecodable_signature(
         ProblemCode.SIGNATURE_UNDECODABLE,
         severity,
         f"the signature of {checksums.document.name} cannot be decoded{detail}",
-        "ask the publisher for a detached binary OpenPGP signature",
+        "ask the publisher to sign SHA256SUMS with `gpg --detach-sign`, without `--armor`",
     )
 
 
@@ -171,8 +175,14 @@ def _report_undecodable_keys(checksums: SignedSums, evaluations: list[KeyEvaluat
     return (
         ProblemCode.SIGNING_KEY_UNDECODABLE,
         Severity.ERROR if is_rejected else Severity.WARNING,
-        f"cannot decode the registry's signing key {positions}{more} (of {len(checksums.report.judgements)}){detail}",
-        "ask the registry's administrator to replace the key. `init` fails on it unless an earlier key matches",
+        (
+            f"cannot decode the registry's signing key (number {positions}{more} of "
+            f"{len(checksums.report.judgements)}){detail}"
+        ),
+        (
+            "ask the registry's administrator to replace the unreadable signing key. `init` fails unless a key "
+            "listed before it verifies the signature"
+        ),
     )
 
 
@@ -181,13 +191,17 @@ def _report_unknown_issuer(checksums: SignedSums) -> _ProblemFields:
     offered = [key.fingerprint for evaluation in checksums.report.judgements for key in evaluation.keys]
     unique = list(dict.fromkeys(offered))
     more = ", …" if len(unique) > _MAX_EXAMPLES else ""
-    offered_keys = f"offers {', '.join(unique[:_MAX_EXAMPLES])}{more}" if unique else "offers no readable key"
+    offered_keys = (
+        f"offers only these keys: {', '.join(unique[:_MAX_EXAMPLES])}{more}"
+        if unique
+        else "offers no readable signing key"
+    )
     return (
         ProblemCode.SIGNATURE_UNKNOWN_ISSUER,
         Severity.ERROR,
         f"{checksums.document.name} is signed by {issuers}, but {checksums.address.hostname.display} {offered_keys}",
         (
-            "confirm the fingerprint with the publisher. They may have rotated their key, or someone else may "
-            "have signed this release"
+            "confirm the signing key's fingerprint with the publisher. The key may have been rotated, or "
+            "someone else may have signed this release"
         ),
     )

@@ -31,13 +31,13 @@ from lockwarden.core.values.signing_keys import (
 
 _EXPIRED = frozenset({SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE})
 _FAILURES = (
-    (SignatureState.BAD, "its signature is bad"),
-    (SignatureState.REVOKED, "it is signed with a key that was revoked"),
-    (SignatureState.EXPIRED_KEY, "its signing key was not valid at the time of signing"),
-    (SignatureState.EXPIRED_SIGNATURE, "its signature was not valid when it was made"),
-    (SignatureState.UNDECODABLE_SIGNATURE, "its signature cannot be decoded"),
-    (SignatureState.UNKNOWN_ISSUER, "it is not signed by any of the registry's keys"),
-    (SignatureState.UNDECODABLE_KEY, "the offered signing key cannot be decoded"),
+    (SignatureState.BAD, "the GPG signature is bad"),
+    (SignatureState.REVOKED, "the signing key was revoked"),
+    (SignatureState.EXPIRED_KEY, "the signing key was not valid at the time of signing"),
+    (SignatureState.EXPIRED_SIGNATURE, "the GPG signature was not valid when it was made"),
+    (SignatureState.UNDECODABLE_SIGNATURE, "the GPG signature cannot be decoded"),
+    (SignatureState.UNKNOWN_ISSUER, "the checksums are not signed by any of the registry's keys"),
+    (SignatureState.UNDECODABLE_KEY, "the registry's signing key cannot be decoded"),
 )
 """Reasons for signature failures, most informative first."""
 _MAX_EXAMPLES = 3
@@ -77,7 +77,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
     def get_expiry_rejection(self, evaluation: KeyEvaluation) -> str:
         """Return why the settings reject an otherwise valid signature, or an empty string."""
         if self.settings.enforce_expiration and evaluation.state in _EXPIRED:
-            return "the key or signature has expired, and expiration is enforced"
+            return "the key or signature has expired, and `OPENTOFU_ENFORCE_GPG_EXPIRATION` is set"
         return ""
 
     @cached_property
@@ -89,7 +89,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
             return "the registry has no signing key, but `init` requires one"
         states = {evaluation.state for evaluation in self.report.judgements}
         if self.report.accepted_evaluations:
-            return "every key that signed it has expired, and expiration is enforced"
+            return "every key that signed the checksums has expired, and `OPENTOFU_ENFORCE_GPG_EXPIRATION` is set"
         return next(text for state, text in _FAILURES if state in states)
 
     @cached_property
@@ -102,7 +102,10 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
         if FileKind.PACKAGE in kinds:
             return ""
         if FileKind.FOREIGN_PACKAGE in kinds or kinds == {FileKind.FOREIGN}:
-            return f"it lists no packages for {self.release} and appears to belong to {self.other_releases}"
+            return (
+                f"the checksums file lists no packages for {self.release} and appears to belong to "
+                f"{self.other_releases}"
+            )
         return ""
 
     @property
@@ -130,7 +133,11 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
     def describe_foreign_line(self, line: SumsLine) -> str:
         """Return why a line belongs to another release, or an empty string."""
         label = self.get_label(line)
-        return f"the line is for a package of {label.release[:80]}" if label.kind is FileKind.FOREIGN_PACKAGE else ""
+        return (
+            f"SHA256SUMS lists this hash for a package of another release, {label.release[:80]}"
+            if label.kind is FileKind.FOREIGN_PACKAGE
+            else ""
+        )
 
     @cached_property
     def hashes(self) -> frozenset[Hash]:

@@ -173,5 +173,5 @@ def _make_size_error(size: str) -> BadAnswerError:
         f"SHA256SUMS is too large: {size}",
         stage=Stage.SUMS,
         code=ProblemCode.SUMS_TOO_LARGE,
-        hint="contact the registry's administrator. This file normally has one line per platform",
+        hint="ask the registry's administrator to check the SHA256SUMS file, which normally has one line per platform",
     )

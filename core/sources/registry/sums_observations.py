@@ -17,7 +17,9 @@ from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 
 MAX_SIGNED_LINES: Final = 50_000
 """Maximum signature observations per release (lines times signers)."""
-ONLY_IN_UNSIGNED_SUMS: Final = "the hash is only in an unsigned SHA256SUMS file, not in the release's signed one"
+ONLY_IN_UNSIGNED_SUMS: Final = (
+    "the hash is listed only in an unsigned SHA256SUMS file, not in the release's signed SHA256SUMS"
+)
 
 
 def select_authoritative_sums(lists: Sequence[SignedSums]) -> tuple[SignedSums, ...]:
@@ -46,7 +48,7 @@ def iter_sums_observations(
         evaluations = _list_unique_signers(checksums)[:signer_limit]
         unsigned_reason = "" if any(checksums is candidate for candidate in authoritative) else ONLY_IN_UNSIGNED_SUMS
         for line in checksums.sums.lines:
-            conflict = f"the registry lists several hashes for {line.file_name}"
+            conflict = f"the registry lists conflicting checksums for {line.file_name}"
             line_rejection = checksums.describe_foreign_line(line) or (conflict if line.file_name in conflicts else "")
             unsigned_rejection = unsigned_reason if line.hash not in authoritative_hashes else ""
             platform = checksums.get_label(line).platform
@@ -110,8 +112,8 @@ def report_omitted_signers(lists: Sequence[SignedSums], *, source: str) -> Itera
             yield Problem(
                 code=ProblemCode.TOO_MANY_SIGNERS,
                 severity=Severity.WARNING,
-                message=f"{checksums.document.name} has too many signing keys to record for every hash ({omitted} "
-                f"omitted). The limit is {MAX_SIGNED_LINES} combinations of line and key",
+                message=f"{checksums.document.name} is signed by too many keys to list them all for each hash "
+                f"({omitted} omitted)",
                 hint="ask the registry's administrator why this release has so many signing keys",
                 source=source,
             )

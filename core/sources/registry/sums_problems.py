@@ -28,10 +28,11 @@ def find_unsigned_sums_problems(lists: Sequence[SignedSums], *, source: str) -> 
             yield Problem(
                 code=ProblemCode.SUMS_UNSIGNED_BESIDE_SIGNED,
                 severity=Severity.ERROR,
-                message=f"the registry also serves an unsigned {checksums.document.name} with {extra_count} "
-                f"{'hash' if extra_count == 1 else 'hashes'} missing from the signed one for {checksums.release}",
-                hint="contact the registry's administrator. Lockwarden ignores these hashes, but `init` may "
-                "accept them",
+                message=f"the registry serves both a signed and an unsigned {checksums.document.name} for "
+                f"{checksums.release}. The unsigned file has {extra_count} extra "
+                f"{'hash' if extra_count == 1 else 'hashes'}",
+                hint="ask the registry's administrator to serve only the signed SHA256SUMS. Lockwarden ignores "
+                "the unsigned hashes, but `init` may accept them",
                 source=source,
             )
 
@@ -58,13 +59,16 @@ def _check_conflicts(checksums: SignedSums, conflicts: frozenset[str]) -> Iterat
                 f"the registry lists conflicting checksums for {_truncate(name)} ({checksums.document.name}, "
                 f"{_format_lines(lines)}), so none is accepted"
             ),
-            "ask the registry's administrator which checksum is correct. `init` uses the first",
+            "ask the registry's administrator which checksum is correct. `init` uses the first one listed",
         )
     if len(names) > _MAX_EXAMPLES:
         yield (
             ProblemCode.SUMS_CONFLICT,
             Severity.ERROR,
-            f"{len(names) - _MAX_EXAMPLES} more files in {checksums.document.name} have conflicting checksums",
+            (
+                f"more files in {checksums.document.name} have conflicting checksums "
+                f"({len(names) - _MAX_EXAMPLES} not shown)"
+            ),
             "",
         )
 
@@ -89,13 +93,10 @@ def _check_release(checksums: SignedSums) -> Iterator[_ProblemFields]:
             ProblemCode.SUMS_OF_NO_RELEASE,
             Severity.WARNING,
             (
-                f"the file names in {name} do not identify the release as {checksums.release}: "
-                f"{_format_names(line.file_name for line in checksums.sums.lines)}"
+                f"{name} could belong to another release, because its file names do not identify "
+                f"{checksums.release}: {_format_names(line.file_name for line in checksums.sums.lines)}"
             ),
-            (
-                "ask the publisher to name packages `terraform-provider-TYPE_VERSION_OS_ARCH.zip`. These "
-                "checksums could belong to another release"
-            ),
+            ("ask the publisher to name packages `terraform-provider-TYPE_VERSION_OS_ARCH.zip`"),
         )
     if packages := _select_names(checksums, FileKind.FOREIGN_PACKAGE):
         yield (
@@ -106,8 +107,8 @@ def _check_release(checksums: SignedSums) -> Iterator[_ProblemFields]:
                 f"or versions: {_format_names(packages)}"
             ),
             (
-                "ask the publisher why these files are listed. `init` records these hashes, but "
-                "Lockwarden does not accept them"
+                "ask the publisher why SHA256SUMS lists packages of other releases. `init` adds their "
+                "hashes to the lock file, but Lockwarden does not accept them"
             ),
         )
     if others := _select_names(checksums, FileKind.FOREIGN):
@@ -115,7 +116,10 @@ def _check_release(checksums: SignedSums) -> Iterator[_ProblemFields]:
             ProblemCode.SUMS_FOREIGN_FILES,
             Severity.WARNING,
             f"{name} for {checksums.release} also lists files of other providers or versions: {_format_names(others)}",
-            "ask the publisher why these files are listed. `init` also records these hashes",
+            (
+                "ask the publisher why SHA256SUMS lists files of other releases. `init` adds their hashes to "
+                "the lock file too"
+            ),
         )
 
 
@@ -144,15 +148,18 @@ def _check_name_styles(checksums: SignedSums) -> Iterator[_ProblemFields]:
                 f"{checksums.document.name} for {checksums.release} has file names that could belong to another "
                 f"version: {_format_names(names)}"
             ),
-            "compare with the publisher's release. Some hosting sites replace “+” with “.” in file names",
+            (
+                "check on the publisher's release page that the files belong to this version. Some hosting "
+                "sites replace “+” with “.” in file names"
+            ),
         )
 
 
 def _check_syntax(checksums: SignedSums) -> Iterator[_ProblemFields]:
     sums, name = checksums.sums, checksums.document.name
     format_hint = (
-        "ask the publisher to list only a checksum and a file name on each line. Terraform and OpenTofu discard "
-        "the whole file otherwise"
+        "ask the publisher to put only a checksum and a file name on each line of SHA256SUMS. Otherwise, "
+        "Terraform and OpenTofu discard the whole file"
     )
     if sums.web_page:
         yield (
@@ -167,13 +174,18 @@ def _check_syntax(checksums: SignedSums) -> Iterator[_ProblemFields]:
         more = f"; and {len(sums.bad_lines) - _MAX_EXAMPLES} more" if len(sums.bad_lines) > _MAX_EXAMPLES else ""
         yield (ProblemCode.SUMS_BAD_LINE, Severity.WARNING, f"{name} has malformed lines: {details}{more}", format_hint)
     if sums.byte_order_mark:
-        yield (ProblemCode.SUMS_BYTE_ORDER_MARK, Severity.WARNING, f"{name} starts with a byte order mark", format_hint)
+        yield (
+            ProblemCode.SUMS_BYTE_ORDER_MARK,
+            Severity.WARNING,
+            f"{name} starts with a byte order mark (BOM), so `init` cannot parse its first line",
+            format_hint,
+        )
     if sums.crash_line is not None:
         yield (
             ProblemCode.SUMS_EMPTY_LINE,
             Severity.WARNING,
             f"line {sums.crash_line} of {name} is blank, which crashes Terraform and OpenTofu",
-            "ask the publisher to remove the blank lines",
+            "ask the publisher to remove the blank lines from SHA256SUMS and sign it again",
         )
 
 
@@ -186,9 +198,9 @@ def _check_markers(checksums: SignedSums) -> Iterator[_ProblemFields]:
             Severity.WARNING,
             (
                 f"{name} has an asterisk before some file names, so `init` cannot find their checksums and "
-                f"rejects them: {_format_names(line.file_name for line in starred)}"
+                f"rejects these packages: {_format_names(line.file_name for line in starred)}"
             ),
-            "ask the publisher to run `sha256sum` without `-b`",
+            "ask the publisher to regenerate SHA256SUMS without the `-b` (binary) option of `sha256sum`",
         )
     if sums.lines_with_extra_fields:
         yield (
