@@ -7,8 +7,8 @@ from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 PUBLIC_REGISTRY_DENIED_HINT: Final = (
-    "this registry needs no credentials, so a proxy, a firewall or the registry may be blocking your "
-    "network. Open the registry in a browser, or try another network"
+    "open the registry in a browser, or try another network. This public registry needs no credentials, so "
+    "a proxy, a firewall or the registry itself may be blocking you"
 )
 
 
@@ -22,8 +22,8 @@ def get_not_found_hint(document: HttpDocument, host: Hostname, default: str) -> 
     if host.ascii in DEFAULT_REGISTRIES:
         return default
     if document.credentials_sent:
-        return f"if the source is private, check that your token for {host.display} has read access"
-    return f"no credentials were sent. If the source is private, {get_credentials_hint(host)}"
+        return f"if the provider or module is private, check that your token for {host.display} has read access"
+    return f"no credentials were sent. If the provider or module is private, {get_credentials_hint(host)}"
 
 
 def get_access_denied_hint(document: HttpDocument, host: Hostname) -> str:

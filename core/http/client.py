@@ -315,10 +315,10 @@ class HttpClient:
         initial_url = validate_request_url(url, stage=stage, insecure_hosts=self.settings.insecure_http_hosts)
         if self.interceptor.replays:
             raise NoAnswerError(
-                f"the evidence bundle has no response for {redact_url(initial_url)}",
+                f"the evidence bundle has no recorded response for {redact_url(initial_url)}",
                 stage=stage,
                 code=ProblemCode.NOT_IN_EVIDENCE,
-                hint="record the evidence bundle again with the same options",
+                hint="record a new evidence bundle with the same options as this run",
             )
         if self.settings.offline:
             raise NoAnswerError(

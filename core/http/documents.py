@@ -124,7 +124,7 @@ async def _read_body(reply: HttpResponse, stage: Stage, limit: int) -> bytes:
         f"the response from {url} exceeds the limit of {limit} bytes",
         stage=stage,
         code=ProblemCode.TOO_LARGE,
-        hint="check that the URL points to a registry or mirror. The response is normally a few kilobytes",
+        hint="check that the URL points to a registry or mirror, whose responses are normally a few kilobytes",
     )
     body = bytearray()
     budget = get_current_budget()

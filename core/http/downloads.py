@@ -51,14 +51,17 @@ def make_download_error(stream: PackageStream, stage: Stage) -> SourceError:
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
             hint="if the download needs a password, check the host's entry in `~/.netrc` (or `$NETRC`). OpenTofu "
-            "does not use that file for providers and needs a URL that works without credentials",
+            "ignores `.netrc` for providers, so it needs a download URL that works without credentials",
         )
     if stream.status == _PROXY:
         hint = "add the proxy's username and password to `HTTPS_PROXY` or `HTTP_PROXY`"
         return NoAnswerError(message, stage=stage, code=ProblemCode.HTTP_STATUS, hint=hint)
     if stream.status >= 500:
         return NoAnswerError(
-            message, stage=stage, code=ProblemCode.HTTP_STATUS, hint="the server is failing. Try again later"
+            message,
+            stage=stage,
+            code=ProblemCode.HTTP_STATUS,
+            hint="the download server has an internal error or is unavailable. Try again later",
         )
     return BadAnswerError(
         message,
@@ -211,7 +214,7 @@ def _make_resume_error(stream: PackageStream, stage: Stage) -> SourceError:
         f"cannot resume the interrupted download of {stream.url}",
         stage=stage,
         code=ProblemCode.NOT_CONTINUED,
-        hint="try again. The package may have been replaced during the download",
+        hint="retry the download. The package may have been replaced on the server while it was downloading",
     )
 
 

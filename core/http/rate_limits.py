@@ -83,10 +83,10 @@ class RateLimiter:
         name = get_url_host(url)
         if self.allowed_hosts and name not in self.allowed_hosts:
             raise NoAnswerError(
-                f"{name} is not an allowed host",
+                f"{name} was not contacted because it is not one of the hosts allowed with `--host`",
                 stage=Stage.PACKAGE,
                 code=ProblemCode.REDIRECT_REFUSED,
-                hint=f"allow it with `--host {name}`",
+                hint=f"to allow downloads from this host, add `--host {name}`",
             )
         host = self._get_host(name)
         async with host.slots:
@@ -103,7 +103,7 @@ class RateLimiter:
                         "or repeated errors",
                         stage=Stage.PACKAGE,
                         code=ProblemCode.HOST_PAUSED,
-                        hint="resume the run later",
+                        hint="run the same command again after the pause to process the remaining packages",
                     )
                 await self.sleep(wait)
             start = max(clock(), host.next_start)

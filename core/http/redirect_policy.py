@@ -86,7 +86,7 @@ def get_redirect_target(
             code=ProblemCode.REDIRECT_BROKEN,
         )
     if contains_secret(location.partition("?")[0], secrets) and not contains_secret(str(url), secrets):
-        raise _make_redirect_error(url, "another URL", "the URL contains the request's credentials", stage)
+        raise _make_redirect_error(url, "another URL", "the target URL would expose the request's credentials", stage)
     return resolve_redirect(url, location, stage=stage, insecure_hosts=insecure_hosts)
 
 
@@ -94,19 +94,19 @@ def resolve_redirect(url: httpx.URL, location: str, *, stage: Stage, insecure_ho
     """Resolve `location`, which httpx has already parsed. Raises NoAnswerError if the target is forbidden."""
     if len(location) > LONGEST_URL:
         raise _make_redirect_error(
-            url, "another URL", f"the URL is too long ({len(location)} characters, limit {LONGEST_URL})", stage
+            url, "another URL", f"the target URL is too long ({len(location)} characters, limit {LONGEST_URL})", stage
         )
     import httpx
 
     try:
         target = parse_http_url(join_url(url, location)).copy_with(fragment=None)
     except (httpx.InvalidURL, ValueError):
-        raise _make_redirect_error(url, "another URL", "the URL is invalid", stage) from None
+        raise _make_redirect_error(url, "another URL", "the target URL is invalid", stage) from None
     reason = find_url_violation(target, insecure_hosts)
     if url.scheme == "https" and target.scheme == "http":
-        reason = "it downgrades HTTPS to HTTP"
+        reason = "the redirect downgrades HTTPS to HTTP"
     elif not reason and is_local_address(target.host) and not is_local_address(url.host):
-        reason = "the target is a loopback or link-local address"
+        reason = "a remote server must not redirect to a loopback or link-local address"
     if reason:
         raise _make_redirect_error(url, redact_url(target), reason, stage)
     return target
@@ -118,7 +118,7 @@ def make_invalid_redirect_error(url: httpx.URL, stage: Stage) -> SourceError:
         f"refusing to follow the redirect from {redact_url(url)}: the target URL is invalid",
         stage=stage,
         code=ProblemCode.REDIRECT_REFUSED,
-        hint="report this to the server's administrator",
+        hint="ask the server's administrator to fix the redirect's Location header",
     )
 
 
@@ -127,5 +127,5 @@ def _make_redirect_error(url: httpx.URL, target: str, reason: str, stage: Stage)
         f"refusing to follow the redirect from {redact_url(url)} to {target}: {reason}",
         stage=stage,
         code=ProblemCode.REDIRECT_REFUSED,
-        hint="correct the URL in your configuration, or contact the server's administrator",
+        hint="check the server URL that you configured, or ask the server's administrator to fix the redirect",
     )

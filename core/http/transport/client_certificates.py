@@ -33,7 +33,7 @@ def load_client_certificate(context: ssl.SSLContext, *, certificate: str, key: s
     if b"ENCRYPTED" in content:
         raise InputError(
             f"the private key in “{key_path}” (`{variable}`) is protected by a passphrase",
-            hint="use an unencrypted key. Lockwarden cannot prompt for the passphrase",
+            hint="use an unencrypted private key, because Lockwarden cannot prompt for the passphrase",
         )
     try:
         context.load_cert_chain(certificate, key or None, password=_get_empty_password)

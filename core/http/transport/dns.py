@@ -59,7 +59,7 @@ async def connect_to_any(
     """
     remaining = list(addresses)
     attempts: set[asyncio.Future[_T]] = set()
-    failure: BaseException = OSError("the host has no address")
+    failure: BaseException = OSError("the hostname does not resolve to any IP address")
     try:
         while remaining or attempts:
             if remaining:

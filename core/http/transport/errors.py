@@ -16,15 +16,15 @@ from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 
 _CA_HINT: Final = (
-    "if you use a private CA or a TLS-inspecting proxy, set `SSL_CERT_FILE` to its CA certificate. "
-    "Verification cannot be disabled"
+    "if you use a private CA or a TLS-inspecting proxy, set `SSL_CERT_FILE` to its CA certificate. TLS "
+    "verification cannot be disabled"
 )
 _SELF_SIGNED_HINT: Final = (
-    "if you trust this certificate, set `SSL_CERT_FILE` to it. It may come from a TLS-inspecting proxy. "
-    "Verification cannot be disabled"
+    "if you trust this self-signed certificate (it may be your proxy's), save it as a PEM file and set "
+    "`SSL_CERT_FILE` to that file. TLS verification cannot be disabled"
 )
-_UNKNOWN_ISSUER: Final = "it is signed by an unknown authority"
-_WRONG_NAME: Final = "it is not valid for this hostname"
+_UNKNOWN_ISSUER: Final = "the certificate is signed by an unknown authority"
+_WRONG_NAME: Final = "the certificate is not valid for this hostname"
 _HOSTNAME_HINT: Final = (
     "check the URL and proxy settings, or ask the server's administrator for a certificate that covers this host"
 )
@@ -45,12 +45,15 @@ class TlsProblem(Struct, frozen=True, kw_only=True):
 _VERIFICATION_ERRORS: Final[Mapping[int, tuple[str, str]]] = MappingProxyType(
     {
         2: (_UNKNOWN_ISSUER, _CA_HINT),
-        9: ("it is not valid yet", "check the system clock, or ask the server's administrator to fix the certificate"),
+        9: (
+            "the certificate is not valid yet",
+            "check the system clock, or ask the server's administrator to fix the certificate",
+        ),
         10: (
-            "a certificate in its chain has expired",
+            "the certificate or one of its CA certificates has expired",
             "check the system clock, or ask the server's administrator to renew the certificate",
         ),
-        18: ("it is self-signed", _SELF_SIGNED_HINT),
+        18: ("the certificate is self-signed", _SELF_SIGNED_HINT),
         19: (f"{_UNKNOWN_ISSUER} (self-signed certificate in the chain)", _CA_HINT),
         20: (_UNKNOWN_ISSUER, _CA_HINT),
         21: (_UNKNOWN_ISSUER, _CA_HINT),
@@ -64,15 +67,24 @@ _HANDSHAKE_ERRORS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
     {
         "UNSUPPORTED_PROTOCOL": ("the server supports only TLS 1.1 or older", _VERSION_HINT),
         "TLSV1_ALERT_PROTOCOL_VERSION": ("the server rejected TLS 1.2 and TLS 1.3", _VERSION_HINT),
-        "WRONG_VERSION_NUMBER": ("the response is not TLS", "check whether this port serves plain HTTP"),
-        "PACKET_LENGTH_TOO_LONG": ("the response is not TLS", "check whether this port serves plain HTTP"),
-        "RECORD_LAYER_FAILURE": ("the response is not TLS", "check whether this port serves plain HTTP"),
+        "WRONG_VERSION_NUMBER": (
+            "the server did not respond with TLS",
+            "check the port in the URL. It may serve plain HTTP instead of HTTPS",
+        ),
+        "PACKET_LENGTH_TOO_LONG": (
+            "the server did not respond with TLS",
+            "check the port in the URL. It may serve plain HTTP instead of HTTPS",
+        ),
+        "RECORD_LAYER_FAILURE": (
+            "the server did not respond with TLS",
+            "check the port in the URL. It may serve plain HTTP instead of HTTPS",
+        ),
         "NO_SHARED_CIPHER": ("the server offers no secure cipher suite", _VERSION_HINT),
         "SSLV3_ALERT_HANDSHAKE_FAILURE": (
             "the server rejected the handshake",
             (
-                "if the server requires a client certificate, "
-                f"{_CLIENT_CERTIFICATE_HINT}. Otherwise check its cipher suites"
+                f"if the server requires a client certificate, {_CLIENT_CERTIFICATE_HINT}. Otherwise, ask "
+                "the server's administrator to enable modern cipher suites"
             ),
         ),
     }
@@ -84,8 +96,8 @@ _CERTIFICATE_REJECTED: Final[Mapping[str, str]] = MappingProxyType(
     {
         "TLSV1_ALERT_UNKNOWN_CA": "unknown certificate authority",
         "SSLV3_ALERT_BAD_CERTIFICATE": "bad certificate",
-        "SSLV3_ALERT_CERTIFICATE_EXPIRED": "it has expired",
-        "SSLV3_ALERT_CERTIFICATE_REVOKED": "it was revoked",
+        "SSLV3_ALERT_CERTIFICATE_EXPIRED": "the certificate has expired",
+        "SSLV3_ALERT_CERTIFICATE_REVOKED": "the certificate was revoked",
         "SSLV3_ALERT_CERTIFICATE_UNKNOWN": "no reason given",
         "SSLV3_ALERT_UNSUPPORTED_CERTIFICATE": "unsupported certificate type",
         "TLSV1_ALERT_ACCESS_DENIED": "access denied",
@@ -96,10 +108,10 @@ _CERTIFICATE_REJECTED: Final[Mapping[str, str]] = MappingProxyType(
 
 def describe_certificate_error(error: ssl.SSLCertVerificationError, host: str) -> TlsProblem:
     """Describe a rejected server certificate. The exception does not include the issuer."""
-    text = getattr(error, "verify_message", "") or "it cannot be verified"
+    text = getattr(error, "verify_message", "") or "the certificate is not trusted"
     reason, hint = _VERIFICATION_ERRORS.get(getattr(error, "verify_code", -1), (text, _CA_HINT))
     return TlsProblem(
-        code=ProblemCode.TLS_CERTIFICATE, message=f"the TLS certificate of {host} is not trusted: {reason}", hint=hint
+        code=ProblemCode.TLS_CERTIFICATE, message=f"TLS verification failed for {host}: {reason}", hint=hint
     )
 
 
@@ -121,7 +133,7 @@ def describe_handshake_error(error: ssl.SSLError, host: str) -> TlsProblem:
             "accepted",
         )
     description, hint = _HANDSHAKE_ERRORS.get(
-        reason, (reason or "the handshake failed", "check that this host and port serve TLS")
+        reason, (reason or "the handshake failed", "check that the host and port in the URL serve HTTPS")
     )
     return TlsProblem(
         code=ProblemCode.TLS_FAILURE, message=f"TLS connection to {host} failed: {description}", hint=hint
@@ -131,7 +143,7 @@ def describe_handshake_error(error: ssl.SSLError, host: str) -> TlsProblem:
 _UNREACHABLE: Final = frozenset({errno.EHOSTUNREACH, errno.ENETUNREACH, errno.ENETDOWN, errno.EADDRNOTAVAIL})
 _MAX_CAUSE_DEPTH: Final = 20
 """Guards against cyclic exception chains."""
-_STALLED_HINT: Final = "try again. The server or network is slow"
+_STALLED_HINT: Final = "check your network connection, or try again when the server is less busy"
 _TIMEOUT_HINT: Final = "try again, or increase `TF_REGISTRY_CLIENT_TIMEOUT` (in seconds)"
 _RESET_HINT: Final = f"try again. If the server requires a client certificate, set `{CLIENT_CERT_VARIABLE}`"
 
@@ -225,7 +237,7 @@ def _classify_system_error(error: BaseException, host: str) -> TransportFailure 
             return TransportFailure(
                 code=ProblemCode.UNREACHABLE,
                 message=f"{host} cannot be reached",
-                hint="check the network and the proxy settings",
+                hint="check your network or VPN connection, and the `HTTPS_PROXY` and `NO_PROXY` variables",
             )
     return None
 
@@ -243,21 +255,21 @@ def _classify_httpx_error(
             return TransportFailure(
                 code=ProblemCode.REDIRECT_REFUSED,
                 message=f"refusing to follow a redirect from {host}: the target URL is invalid",
-                hint="report this to the server's administrator",
+                hint="ask the server's administrator to fix the redirect's Location header",
                 retryable=False,
             )
         case httpx.RemoteProtocolError() if in_body:
             return TransportFailure(
                 code=ProblemCode.SHORT_BODY,
                 message=f"the response from {host} was truncated",
-                hint="try again. A proxy may have interrupted the transfer",
+                hint="try again. If responses are still truncated, check whether a proxy is interrupting them",
                 has_response=True,
             )
         case httpx.RemoteProtocolError() if len(causes) > 2:  # caused by an HTTP parser error
             return TransportFailure(
                 code=ProblemCode.NOT_HTTP,
                 message=f"the response from {host} is not valid HTTP",
-                hint="check that this host and port belong to a web server",
+                hint="check that the host and port in the URL belong to a web server",
                 retryable=False,
                 has_response=True,
             )
@@ -265,7 +277,7 @@ def _classify_httpx_error(
             return TransportFailure(
                 code=ProblemCode.PROXY_REFUSED,
                 message=f"the proxy failed to connect to {host}: {error}",
-                hint="check `HTTPS_PROXY` and `NO_PROXY`",
+                hint="check the proxy URL in `HTTPS_PROXY`, or add the host to `NO_PROXY` to connect directly",
                 retryable=False,
             )
         case httpx.LocalProtocolError() | httpx.UnsupportedProtocol():
@@ -277,8 +289,12 @@ def _classify_httpx_error(
             )
         case httpx.RemoteProtocolError() | httpx.ReadError() | httpx.WriteError() | httpx.CloseError():
             return TransportFailure(
-                code=ProblemCode.CONNECTION_RESET, message=f"the connection to {host} was closed", hint=_RESET_HINT
+                code=ProblemCode.CONNECTION_RESET,
+                message=f"the connection to {host} was closed before the response was complete",
+                hint=_RESET_HINT,
             )
     return TransportFailure(
-        code=ProblemCode.NO_CONNECTION, message=f"cannot connect to {host}", hint="check the network"
+        code=ProblemCode.NO_CONNECTION,
+        message=f"cannot connect to {host}",
+        hint="check your network or VPN connection, and the `HTTPS_PROXY` and `NO_PROXY` variables",
     )
