@@ -181,11 +181,11 @@ class RepositoryAuth:
 
     def _parse_realm(self, challenge: Challenge, stage: Stage) -> httpx.URL:
         realm = parse_realm(challenge.parameters.get("realm", ""))
-        violation = "its URL is invalid" if realm is None else find_realm_violation(realm, self.base)
+        violation = "the token server's URL is invalid" if realm is None else find_realm_violation(realm, self.base)
         if realm is None or violation:
-            display_url = "" if realm is None else f" “{redact_url(realm)}”"
+            display_url = "" if realm is None else f" from “{redact_url(realm)}”"
             raise NoAnswerError(
-                f"refusing to use the token server{display_url} specified by {self.repository.domain}: {violation}",
+                f"refusing to request a login token for {self.repository.domain}{display_url}: {violation}",
                 stage=stage,
                 code=ProblemCode.TOKEN_REALM_REFUSED,
                 hint="ask the registry's administrator to configure a secure token server URL",
@@ -215,8 +215,8 @@ class RepositoryAuth:
     def _get_login_hint(self) -> str:
         if self.repository.domain != self.repository.host:
             return (
-                f"use {self.repository.host} in `repository_template` and in your credentials. OpenTofu "
-                f"sends requests for {self.repository.domain} to that host without credentials"
+                f"replace {self.repository.domain} with {self.repository.host} in `repository_template` and "
+                "in your credentials. Otherwise, OpenTofu does not send the credentials"
             )
         return _LOGIN_HINT.format(domain=self.repository.domain)
 
@@ -228,7 +228,7 @@ class RepositoryAuth:
             stage=stage,
             code=ProblemCode.CREDENTIALS_WITHHELD,
             hint=Hint(
-                f"if you trust that host with your credentials, pass `--token-host {self._withheld_from}`",
+                f"if you trust the token server with your credentials, pass `--token-host {self._withheld_from}`",
                 Action.ALLOW_TOKEN_HOST,
                 host=self._withheld_from,
             ),
@@ -252,12 +252,17 @@ class RepositoryAuth:
 
     def _make_unsupported_scheme_error(self, challenges: tuple[Challenge, ...], stage: Stage) -> SourceError:
         schemes = ", ".join(f"“{challenge.scheme[:40]}”" for challenge in challenges)
-        detail = f"offers only unsupported schemes: {schemes}" if schemes else "did not specify a scheme"
+        detail = (
+            f"offers only unsupported authentication schemes: {schemes}"
+            if schemes
+            else "did not specify an authentication scheme"
+        )
         return NoAnswerError(
             f"{self.repository.domain} requires authentication (401), but {detail}",
             stage=stage,
             code=ProblemCode.AUTHENTICATION_UNKNOWN,
-            hint="check whether a proxy is intercepting the request. Registries use Basic or Bearer authentication",
+            hint="check whether a proxy is intercepting the request. Only Basic and Bearer authentication are "
+            "supported",
         )
 
     def _check_sendable(self, credential: OciCredential, stage: Stage) -> None:

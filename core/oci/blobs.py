@@ -135,7 +135,7 @@ class BlobClient:
             return self._access.make_access_error(403, detail, stage=stage)
         if stream.status in {404, 410}:
             return BadAnswerError(
-                f"{self._access.repository} references a blob that is missing from the registry: {detail}",
+                f"a file (blob) of this artifact is missing from {self._access.repository}: {detail}",
                 stage=stage,
                 code=ProblemCode.HTTP_STATUS,
                 hint="ask the registry's administrator to push the artifact again",
@@ -149,11 +149,12 @@ class BlobClient:
 
     def _make_redirected_auth_error(self, error: _ChallengedError) -> SourceError:
         return NoAnswerError(
-            f"{self._access.repository.domain} redirected a blob download, and {error.message}. Registry "
+            f"{self._access.repository.domain} redirected the download, and {error.message}. Registry "
             "credentials are not forwarded to other hosts",
             stage=Stage.PACKAGE,
             code=ProblemCode.HTTP_STATUS,
-            hint="report this to the registry's administrator",
+            hint="ask the registry's administrator to redirect only to URLs that need no credentials, such as "
+            "pre-signed URLs",
         )
 
     async def read_small(
@@ -166,7 +167,8 @@ class BlobClient:
         digest = self._parse_digest(descriptor, stage)
         if descriptor.size > limit:
             raise BadAnswerError(
-                f"a config blob in {self._access.repository} is too large ({descriptor.size} bytes, limit {limit})",
+                f"an image config in {self._access.repository} is too large to download ({descriptor.size} "
+                f"bytes, limit {limit})",
                 stage=stage,
                 code=ProblemCode.TOO_LARGE,
             )
@@ -175,7 +177,8 @@ class BlobClient:
             raise make_status_error(document, self._access, stage=stage)
         if len(document.body) != descriptor.size or Digest.of(document.body, digest.algorithm) != digest:
             raise BadAnswerError(
-                f"{self._access.repository}: digest or size mismatch for blob {digest}",
+                f"a file downloaded from {self._access.repository} does not match the digest or size in its "
+                f"manifest (blob {digest})",
                 stage=stage,
                 code=ProblemCode.DIGEST_MISMATCH,
                 hint="do not use this registry until its administrator has explained the mismatch",
@@ -190,7 +193,7 @@ class BlobClient:
             return Digest.parse(descriptor.digest)
         except ValueError as error:
             raise BadAnswerError(
-                f"{self._access.repository} references a blob by an invalid or unsupported digest: {error}",
+                f"a manifest in {self._access.repository} lists a file with an invalid or unsupported digest: {error}",
                 stage=stage,
                 code=ProblemCode.DIGEST_UNSUPPORTED,
             ) from error

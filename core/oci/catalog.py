@@ -37,7 +37,7 @@ async def list_repositories(registries: OciClient, domain: str) -> tuple[str, ..
         paths.update(dict.fromkeys(name for name in _parse_page(document, access) if len(name) <= MAX_NAME))
         if len(paths) > MAX_REPOSITORIES:
             raise BadAnswerError(
-                f"the catalog of {domain} exceeds the limit of {MAX_REPOSITORIES} repositories",
+                f"{domain} has too many repositories to list (more than {MAX_REPOSITORIES})",
                 stage=Stage.DISCOVERY,
                 code=ProblemCode.TOO_MANY_REPOSITORIES,
             )
@@ -73,11 +73,14 @@ async def list_matching_repositories(registries: OciClient, names: RepositoryNam
         domain = get_template_registry(names)
     except InputError as error:
         raise NotThereError(
-            f"cannot determine which registry to list: {error.message}", stage=Stage.DISCOVERY, hint=error.hint
+            f"cannot determine the OCI registry's hostname from the repository template: {error.message}",
+            stage=Stage.DISCOVERY,
+            hint=error.hint,
         ) from error
     if domain is None:
         raise NotThereError(
-            f"cannot list repositories: the registry in template {names.text} depends on the provider",
+            "cannot list the mirror's repositories, because the registry hostname in the template "
+            f"{names.text} depends on the provider",
             stage=Stage.DISCOVERY,
         )
     paths = filter_matching_paths(names, await list_repositories(registries, domain))

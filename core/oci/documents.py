@@ -128,7 +128,7 @@ def read_index(body: bytes) -> IndexDocument:
     """Parse an index manifest. Raises BodyError for anything else."""
     manifest = read_json(body, _Manifest, whole=True)
     if not manifest.manifests and (manifest.layers or manifest.config):
-        raise BodyError("is an image manifest, but an index manifest was expected")
+        raise BodyError("is an image manifest, but a multi-platform index manifest was expected")
     _check_limits(manifest, manifest.manifests, "manifests")
     return IndexDocument(
         media_type=manifest.mediaType,
@@ -141,7 +141,7 @@ def read_image(body: bytes) -> ImageDocument:
     """Parse an image manifest. Raises BodyError for anything else."""
     manifest = read_json(body, _Manifest, whole=True)
     if manifest.manifests and not manifest.layers:
-        raise BodyError("is an index manifest, but an image manifest was expected")
+        raise BodyError("is an index manifest, but the image manifest of a single package was expected")
     _check_limits(manifest, manifest.layers, "layers")
     return ImageDocument(
         media_type=manifest.mediaType,

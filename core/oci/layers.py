@@ -25,7 +25,7 @@ from lockwarden.core.values.oci_references import Digest
 MAX_LAYERS: Final = 127
 """The limit in container runtimes."""
 _READ_SIZE: Final = 64 * 1024
-_HINT: Final = "contact the image's publisher"
+_HINT: Final = "report this error to the publisher of the container image"
 _OVER_BUDGET: Final = {OddityCode.RATIO: ArchiveFault.RATIO, OddityCode.TOO_LARGE: ArchiveFault.TOO_LARGE}
 
 
@@ -49,7 +49,8 @@ def inspect_layers(
     effective_limits = limits or ArchiveLimits()
     if len(layers) > MAX_LAYERS:
         raise ArchiveError(
-            f"the image has {len(layers)} layers; the limit is {MAX_LAYERS}", code=ArchiveFault.TOO_MANY_LAYERS
+            f"the container image has {len(layers)} layers; the limit is {MAX_LAYERS}",
+            code=ArchiveFault.TOO_MANY_LAYERS,
         )
     budget = UnpackBudget(
         max_size=effective_limits.unpacked_size,
@@ -88,7 +89,9 @@ class _EntryBudget:
         if self.members < 0 or self.names < 0:
             quantity = "number of entries" if self.members < 0 else "total length of file names"
             raise ArchiveError(
-                f"the {quantity} in the image exceeds the limit", code=ArchiveFault.TOO_MANY_MEMBERS, hint=_HINT
+                f"the {quantity} in the container image exceeds Lockwarden's limit",
+                code=ArchiveFault.TOO_MANY_MEMBERS,
+                hint=_HINT,
             )
 
 
@@ -131,13 +134,13 @@ class _LayerReader:
             pass
         if self._file_hash.hexdigest() != self._layer.digest.value:
             raise ArchiveError(
-                f"digest mismatch for layer {self._layer.digest}",
+                f"a downloaded image layer does not match its digest {self._layer.digest}",
                 code=ArchiveFault.DIGEST_MISMATCH,
                 hint="do not use this registry until its administrator has explained the mismatch",
             )
         if self._layer.diff_id is not None and self._content_hash.hexdigest() != self._layer.diff_id.value:
             raise ArchiveError(
-                "a decompressed layer does not match its diff ID in the image config",
+                "a decompressed image layer does not match its checksum (diff ID) in the image config",
                 code=ArchiveFault.WRONG_DATA,
                 hint=_HINT,
             )

@@ -118,7 +118,7 @@ class ManifestClient:
                 "OpenTofu's size limit of 4 MiB",
                 stage=stage,
                 code=ProblemCode.TOO_LARGE,
-                hint="contact the publisher. A manifest is normally a few kilobytes",
+                hint="ask the publisher to push the artifact with a smaller manifest. A few kilobytes is normal",
             )
         document = await self._request(str(digest), descriptor.media_type or ACCEPTED, stage=stage)
         if document.status != 200:
@@ -159,7 +159,7 @@ class ManifestClient:
             return Digest.parse(text)
         except ValueError as error:
             raise BadAnswerError(
-                f"{self._access.repository} references a manifest by an invalid or unsupported digest: {error}",
+                f"{self._access.repository} lists a manifest with an invalid or unsupported digest: {error}",
                 stage=stage,
                 code=ProblemCode.DIGEST_UNSUPPORTED,
             ) from error
@@ -172,7 +172,7 @@ class ManifestClient:
             f"expected “{descriptor.media_type[:_MAX_HEADER_LENGTH]}”",
             stage=stage,
             code=ProblemCode.CONTENT_TYPE,
-            hint="check whether the registry or a caching proxy converts manifests, which changes their digest",
+            hint="check whether the registry or a caching proxy converts OCI manifests to another format",
         )
 
     def _check_size(self, document: HttpDocument, descriptor: Descriptor, stage: Stage) -> None:
@@ -192,7 +192,8 @@ class ManifestClient:
         header_digest = document.headers.get(_DIGEST_HEADER, "")
         if header_digest and header_digest != str(digest):
             raise self._make_mismatch_error(
-                f"digest mismatch: requested {digest}, but the registry reported {header_digest[:_MAX_HEADER_LENGTH]}",
+                f"digest mismatch: requested manifest {digest}, but the registry reported "
+                f"{header_digest[:_MAX_HEADER_LENGTH]}",
                 stage,
             )
 

@@ -47,7 +47,9 @@ async def fetch_pages(
     next_url: str | None = url
     while next_url is not None:
         if next_url in seen:
-            raise _make_pagination_error(next_url, "has a pagination loop", ProblemCode.LINK_LOOP, stage)
+            raise _make_pagination_error(
+                next_url, "never ends, because its next-page links form a loop", ProblemCode.LINK_LOOP, stage
+            )
         seen.add(next_url)
         if len(seen) > max_pages:
             raise _make_pagination_error(
@@ -70,7 +72,8 @@ async def _await_page(request: Awaitable[HttpDocument], url: str, seconds: float
             f"timed out after {MAX_SECONDS:.0f} seconds while listing {redact_url(url)}",
             stage=stage,
             code=ProblemCode.TIMEOUT,
-            hint="try again later. The registry may be overloaded, or its pagination may never end",
+            hint="try again later. If the listing still times out, ask the registry's administrator to check its "
+            "pagination",
         ) from error
 
 
@@ -84,11 +87,11 @@ def _get_next_url(document: HttpDocument, access: RepositoryAuth, stage: Stage) 
     url = resolve_url(document.url, reference, stage=stage)
     if not access.is_registry_url(url) or httpx.URL(url).userinfo:
         raise BadAnswerError(
-            f"refusing to follow a pagination link from {redact_url(document.url)} to {redact_url(url)}: it "
-            "leaves the registry or contains credentials",
+            f"refusing to follow a pagination link from {redact_url(document.url)} to {redact_url(url)}: the "
+            "link points outside the registry or contains credentials",
             stage=stage,
             code=ProblemCode.LINK_ELSEWHERE,
-            hint="report this to the registry's administrator",
+            hint="ask the registry's administrator to fix the pagination links (`Link` header)",
         )
     return url
 
@@ -110,5 +113,5 @@ def _make_pagination_error(url: str, detail: str, code: ProblemCode, stage: Stag
         f"the list at {redact_url(url)} {detail}",
         stage=stage,
         code=code,
-        hint="report this to the registry's administrator",
+        hint="ask the registry's administrator to check the registry's pagination (`Link` header)",
     )

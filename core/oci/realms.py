@@ -54,17 +54,21 @@ def find_realm_violation(realm: httpx.URL, registry: httpx.URL) -> str:
     a private network.
     """
     if realm.scheme not in ("https", "http"):
-        return f"its scheme “{realm.scheme[:20]}” is not https" if realm.scheme else "its URL is not absolute"
+        return (
+            f"the token server's URL scheme “{realm.scheme[:20]}” is not https"
+            if realm.scheme
+            else "the token server's URL is not absolute"
+        )
     if not realm.host:
-        return "its URL has no host"
+        return "the token server's URL has no host"
     if realm.userinfo:
-        return "its URL contains a username or password"
+        return "the token server's URL contains a username or password"
     if realm.scheme == "http" and not (registry.scheme == "http" and is_loopback(realm.host)):
-        return "it uses plain HTTP"
+        return "the token server uses plain HTTP, which is not encrypted"
     if is_local_address(realm.host) and not is_local_address(registry.host):
-        return "it has a loopback or link-local address, but the registry does not"
+        return "a remote registry must not use a token server at a loopback or link-local address"
     if _is_private(realm.host) and not (_is_private(registry.host) or is_local_address(registry.host)):
-        return "it has a private network address, but the registry does not"
+        return "a public registry must not use a token server at a private network address"
     return ""
 
 

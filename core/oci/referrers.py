@@ -83,7 +83,10 @@ class ReferrerClient:
         for referrer in listed:
             referrers.setdefault(referrer.descriptor.digest, referrer)
         if len(referrers) > MAX_REFERRERS:
-            gaps.append(f"there are {len(referrers)} referrers of {digest}; the limit is {MAX_REFERRERS}")
+            gaps.append(
+                f"only the first {MAX_REFERRERS} of the {len(referrers)} artifacts attached to {digest} were "
+                "searched for signatures"
+            )
         selected = list(referrers.values())[:MAX_REFERRERS]
         images = [await self._fetch_legacy_signature(digest, gaps)]
         images += await asyncio.gather(*(self._fetch_referrer(referrer, digest, gaps) for referrer in selected))
@@ -119,7 +122,7 @@ class ReferrerClient:
             )
         except SourceError as error:
             if error.code not in _REDIRECT_ERRORS:
-                gaps.append(f"cannot list the referrers of {digest}: {error.message}")
+                gaps.append(f"cannot list the signatures and other artifacts attached to {digest}: {error.message}")
         return referrers
 
     async def _list_by_tag(self, digest: Digest, gaps: list[str]) -> list[_Referrer]:
@@ -144,7 +147,7 @@ class ReferrerClient:
         try:
             return await self._manifests.get_by_tag(tag, accept=accept, limit=MAX_LIST_SIZE, stage=Stage.METADATA)
         except SourceError as error:
-            gaps.append(f"cannot fetch tag {tag}: {error.message}")
+            gaps.append(f"cannot fetch the signature tag {tag}: {error.message}")
             return None
 
     async def _fetch_referrer(
@@ -155,19 +158,24 @@ class ReferrerClient:
             return None
         short_digest = descriptor.digest[:_MAX_DIGEST_LENGTH]
         if descriptor.size > MAX_LIST_SIZE:
-            gaps.append(f"the referrer {short_digest} has {descriptor.size} bytes; the limit is {MAX_LIST_SIZE}")
+            gaps.append(
+                f"the attached artifact {short_digest} is too large to search for signatures ({descriptor.size} "
+                f"bytes, limit {MAX_LIST_SIZE})"
+            )
             return None
         try:
             manifest = await self._manifests.get(descriptor, stage=Stage.METADATA)
         except SourceError as error:
-            gaps.append(f"cannot fetch referrer {short_digest}: {error.message}")
+            gaps.append(
+                f"cannot fetch the attached artifact {short_digest}, which may contain a signature: {error.message}"
+            )
             return None
         image = _parse_image(manifest, f"{referrer.found_at}, manifest {manifest.digest}", gaps)
         subject = None if image is None or image[0].subject is None else image[0].subject.digest
         if image is not None and subject != str(digest):
             gaps.append(
-                f"{short_digest} is listed as a referrer of {digest}, but its subject is "
-                f"{(subject or 'missing')[: _MAX_DIGEST_LENGTH * 2]}"
+                f"the registry lists artifact {short_digest} as attached to {digest}, but its subject digest "
+                f"is {(subject or 'missing')[: _MAX_DIGEST_LENGTH * 2]}"
             )
         return image
 
@@ -176,7 +184,7 @@ class ReferrerClient:
     ) -> list[AttachedLayer]:
         candidates = list(_select_layers(images, get_size_limit))
         if len(candidates) > MAX_LAYERS:
-            gaps.append(f"there are {len(candidates)} layers with signatures; the limit is {MAX_LAYERS}")
+            gaps.append(f"skipped all but the first {MAX_LAYERS} of {len(candidates)} attached signatures")
         selected = candidates[:MAX_LAYERS]
         bodies: dict[str, bytes | None] = {}
         for layer, _, limit in selected:
@@ -191,12 +199,12 @@ class ReferrerClient:
     async def _fetch_body(self, layer: Descriptor, limit: int, gaps: list[str]) -> bytes | None:
         short_digest = layer.digest[:_MAX_DIGEST_LENGTH]
         if layer.size > limit:
-            gaps.append(f"the layer {short_digest} has {layer.size} bytes; the limit is {limit}")
+            gaps.append(f"the signature {short_digest} is too large to download ({layer.size} bytes, limit {limit})")
             return None
         try:
             return await self._blobs.read_small(layer, limit=limit)
         except SourceError as error:
-            gaps.append(f"cannot fetch layer {short_digest}: {error.message}")
+            gaps.append(f"cannot fetch the signature {short_digest}: {error.message}")
             return None
 
 
@@ -204,7 +212,7 @@ def _parse_image(manifest: Manifest, found_at: str, gaps: list[str]) -> tuple[Im
     try:
         return read_image(manifest.body), found_at
     except BodyError as error:
-        gaps.append(f"cannot read {found_at}: the manifest {error}")
+        gaps.append(f"cannot read signatures from {found_at}: the manifest {error}")
         return None
 
 

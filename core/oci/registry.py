@@ -157,7 +157,8 @@ def make_status_error(document: HttpDocument, access: RepositoryAuth, *, stage: 
                 "Registry credentials are not forwarded to other hosts",
                 stage=stage,
                 code=ProblemCode.HTTP_STATUS,
-                hint="report this to the registry's administrator",
+                hint="ask the registry's administrator to redirect only to URLs that need no credentials, such "
+                "as pre-signed URLs",
             )
         return access.make_access_error(document.status, describe_response(document), stage=stage)
     if 400 <= document.status < 500:
@@ -165,11 +166,11 @@ def make_status_error(document: HttpDocument, access: RepositoryAuth, *, stage: 
             describe_response(document),
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
-            hint="report this to the registry's administrator",
+            hint="check the repository address, or ask the registry's administrator why the request was rejected",
         )
     return NoAnswerError(
         describe_response(document),
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
-        hint="check that the address points to an OCI registry",
+        hint="check that the repository address points to an OCI registry",
     ).with_response(status=document.status)

@@ -63,7 +63,7 @@ async def list_tags(registries: OciClient, access: RepositoryAuth) -> TagList:
         tags.extend(_parse_page(document))
         if len(tags) > MAX_TAGS:
             raise BadAnswerError(
-                f"{access.repository} exceeds the limit of {MAX_TAGS} tags",
+                f"{access.repository} has too many tags to list (more than {MAX_TAGS})",
                 stage=Stage.VERSIONS,
                 code=ProblemCode.TOO_MANY_TAGS,
             )

@@ -104,7 +104,7 @@ def _make_status_error(
     server = get_url_host(request.realm)
     if document.status not in _REFUSED:
         return NoAnswerError(
-            f"the token server {server} did not issue a token: {describe_response(document)}",
+            f"the registry's token server {server} did not issue a token: {describe_response(document)}",
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
             hint="check the registry address, and whether a proxy or login page is intercepting the request",

@@ -97,7 +97,10 @@ class FileTree:
     def _add(self, path: list[bytes], entry: TarEntry) -> None:
         if not path:
             if entry.kind is not MemberKind.FOLDER:
-                raise ArchiveError("the root of the image is not a directory", code=ArchiveFault.CONFLICTING_NAMES)
+                raise ArchiveError(
+                    "the container image is invalid: its root (/) is not a directory",
+                    code=ArchiveFault.CONFLICTING_NAMES,
+                )
             return
         directory = self._ensure_directory(path[:-1])
         name = path[-1]
@@ -122,7 +125,7 @@ class FileTree:
                 raise _make_link_traversal_error(path)
             if isinstance(node, _File):
                 raise ArchiveError(
-                    f"“{format_member_name(b'/'.join(path))}” is both a file and a directory",
+                    f"“{format_member_name(b'/'.join(path))}” is both a file and a directory in the container image",
                     code=ArchiveFault.CONFLICTING_NAMES,
                 )
             directory = node
@@ -170,7 +173,8 @@ class FileTree:
             self._steps += 1
             if self._steps > MAX_SYMLINK_STEPS:
                 raise ArchiveError(
-                    f"the image's symlinks exceed the limit of {MAX_SYMLINK_STEPS} path components in total",
+                    f"the container image has too many symlinks to resolve (more than {MAX_SYMLINK_STEPS} "
+                    "path components in total)",
                     code=ArchiveFault.TOO_MANY_MEMBERS,
                 )
             part = remaining.pop()
@@ -238,7 +242,10 @@ def _split_path(name: bytes) -> list[bytes]:
             f"path traversal: “{format_member_name(name)}” points outside the image", code=ArchiveFault.CLIMBING_NAME
         )
     if b"\0" in path:
-        raise ArchiveError(f"“{format_member_name(name)}” has a NUL byte", code=ArchiveFault.NUL_IN_NAME)
+        raise ArchiveError(
+            f"the file name “{format_member_name(name)}” is invalid because it contains a NUL byte",
+            code=ArchiveFault.NUL_IN_NAME,
+        )
     if len(path) > _MAX_PATH_LENGTH or max(map(len, parts), default=0) > _MAX_NAME_LENGTH:
         raise ArchiveError(f"“{format_member_name(name)}” is too long for a file name", code=ArchiveFault.TOO_LONG_NAME)
     return parts
@@ -261,7 +268,9 @@ def _make_escaping_link_error(path: list[bytes], link: _Link) -> ArchiveError:
 
 def _make_link_traversal_error(path: list[bytes]) -> ArchiveError:
     return ArchiveError(
-        f"an entry under “{_format_path(path)}” would be written through a symlink", code=ArchiveFault.THROUGH_LINK
+        f"the container image is unsafe to unpack: an entry under “{_format_path(path)}” would be written "
+        "through a symlink",
+        code=ArchiveFault.THROUGH_LINK,
     )
 
 
