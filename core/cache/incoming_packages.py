@@ -97,7 +97,7 @@ class IncomingPackage(Generic[_T]):
 
 def make_package_size_error(limit: int, stage: Stage) -> SourceError:
     return BadAnswerError(
-        f"the package is larger than the limit of {limit} bytes", stage=stage, code=ProblemCode.TOO_LARGE
+        f"the package is larger than Lockwarden's limit of {limit} bytes", stage=stage, code=ProblemCode.TOO_LARGE
     )
 
 
@@ -111,7 +111,7 @@ async def run_disk_operation(function: Callable[..., _T], *arguments: object) ->
 
 def make_storage_error(error: OSError) -> SourceError:
     return NoAnswerError(
-        f"cannot store the package: {error.strerror}",
+        f"cannot save the downloaded package to disk: {error.strerror}",
         stage=Stage.PACKAGE,
         code=ProblemCode.STORE_FAILED,
         hint=Hint(
@@ -125,5 +125,5 @@ def _make_size_mismatch_error(declared: int, received: str, code: ProblemCode) -
         f"the server declared a package size of {declared} bytes but sent {received}",
         stage=Stage.PACKAGE,
         code=code,
-        hint="try again. A proxy may have truncated or modified the download",
+        hint="retry the download. If it fails again, check whether a proxy truncates or modifies downloads",
     )

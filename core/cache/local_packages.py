@@ -85,7 +85,9 @@ class LocalPackageReader(Struct, frozen=True, kw_only=True):
             if zh_of_digest(copied.digest) != zh:
                 return None
             if not matches_digest(copied.file):
-                raise ArchiveError("the package does not match the expected digest", code=ArchiveFault.CHANGED)
+                raise ArchiveError(
+                    "the downloaded package does not match its expected checksum", code=ArchiveFault.CHANGED
+                )
             from lockwarden.core.archives.tar_unpacking import unpack_archive
 
             return unpack_archive(copied.file, directory, kind, limits=self.limits.archive, stop=stop)
@@ -117,7 +119,7 @@ class LocalPackageReader(Struct, frozen=True, kw_only=True):
             raise error_type(f"“{path}”: {error.message}", stage=Stage.FOLDER, code=package_code(error.code)) from error
         except OSError as error:
             raise NoAnswerError(
-                f"cannot read “{path}” or copy it for inspection: {error.strerror}",
+                f"cannot read the package “{path}” or make a temporary copy of it: {error.strerror}",
                 stage=Stage.FOLDER,
                 code=ProblemCode.PACKAGE_UNREADABLE,
             ) from error

@@ -91,7 +91,7 @@ class IncomingFile:
         """
         target = get_package_path(self._directory, self.digest.hex())
         if self._path is None:
-            raise ValueError("the file was already committed")
+            raise ValueError("commit() was already called for this package file")
         self._path.replace(target)
         self._path = None
         return target
@@ -161,9 +161,11 @@ class OpenFile:
         max_size = sys.maxsize if limit is None else limit
         before = os.fstat(self.file)
         if not stat.S_ISREG(before.st_mode):
-            raise ArchiveError("not a regular file", code=ArchiveFault.NOT_A_FILE)
+            raise ArchiveError("the package is not a regular file", code=ArchiveFault.NOT_A_FILE)
         if before.st_size > max_size:
-            raise ArchiveError(f"the package is larger than the limit of {max_size} bytes", code=ArchiveFault.TOO_LARGE)
+            raise ArchiveError(
+                f"the package is larger than Lockwarden's limit of {max_size} bytes", code=ArchiveFault.TOO_LARGE
+            )
         with tempfile.TemporaryFile(dir=directory) as copy:
             digest = hashlib.sha256()
             size = 0
@@ -171,7 +173,8 @@ class OpenFile:
                 size += len(data)
                 if size > max_size:
                     raise ArchiveError(
-                        f"the package is larger than the limit of {max_size} bytes", code=ArchiveFault.TOO_LARGE
+                        f"the package is larger than Lockwarden's limit of {max_size} bytes",
+                        code=ArchiveFault.TOO_LARGE,
                     )
                 digest.update(data)
                 copy.write(data)
@@ -180,7 +183,9 @@ class OpenFile:
             copy.flush()
             if get_stat_signature(before) != get_stat_signature(os.fstat(self.file)):
                 raise ArchiveError(
-                    "the file changed while it was being read", code=ArchiveFault.CHANGED, hint="try again"
+                    "the package file changed while it was being read",
+                    code=ArchiveFault.CHANGED,
+                    hint="wait until no other program is writing to the package, then try again",
                 )
             return CopiedFile(os.dup(copy.fileno()), size, digest.digest())
 
@@ -223,12 +228,18 @@ def make_private_directory(directory: Path) -> None:
     CI jobs may put the cache inside the checkout, where a pull request could redirect it with a symlink.
     """
     if (link := find_symlinked_parent(directory / PACKAGES_DIRECTORY)) is not None:
-        raise OSError(errno.ELOOP, "a directory in the working tree is a symlink", str(link))
+        raise OSError(
+            errno.ELOOP,
+            "the cache path goes through a symlink in the working tree, which could redirect writes",
+            str(link),
+        )
     directory.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     directory.mkdir(mode=0o700, exist_ok=True)
     status = directory.lstat()
     if not stat.S_ISDIR(status.st_mode) or status.st_uid != os.geteuid():
-        raise PermissionError(errno.EPERM, "the directory is a symlink or belongs to another user", str(directory))
+        raise PermissionError(
+            errno.EPERM, "the cache directory is a symlink or belongs to another user", str(directory)
+        )
     if status.st_mode & 0o077:
         directory.chmod(0o700)
 

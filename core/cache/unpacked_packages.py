@@ -104,7 +104,8 @@ def _walk_files(root: bytes, limits: DirectoryLimits, *, exclude: bytes = b"") -
                     entry_count += 1
                     if entry_count > limits.entries:
                         raise ArchiveError(
-                            f"the directory has more than {limits.entries} entries", code=ArchiveFault.TOO_MANY_FILES
+                            f"the package directory is too large to hash: it has more than {limits.entries} entries",
+                            code=ArchiveFault.TOO_MANY_FILES,
                         )
                     name = directory + entry.name
                     if entry.is_dir(follow_symlinks=False):
@@ -140,7 +141,10 @@ def _hash_file(root: bytes, name: bytes, max_size: int, stop: Callable[[], bool]
         while chunk := os.read(file, _READ_SIZE):
             length += len(chunk)
             if length > max_size:
-                raise ArchiveError("the total size of the files exceeds the limit", code=ArchiveFault.TOO_LARGE)
+                raise ArchiveError(
+                    "the package directory is too large to hash: its total size exceeds Lockwarden's limit",
+                    code=ArchiveFault.TOO_LARGE,
+                )
             digest.update(chunk)
             if stop():
                 raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED)
@@ -148,7 +152,7 @@ def _hash_file(root: bytes, name: bytes, max_size: int, stop: Callable[[], bool]
             raise ArchiveError(
                 f"“{format_member_name(name)}” changed while it was being read",
                 code=ArchiveFault.CHANGED,
-                hint="try again",
+                hint="wait until no other program is writing to the package directory, then try again",
             )
     except OSError as error:
         raise _make_read_error(path, name, error) from error
@@ -167,7 +171,8 @@ def _require_regular_file(mode: int, path: bytes, name: bytes) -> None:
             hint="replace the symlink with a copy of the directory",
         )
     raise ArchiveError(
-        f"“{format_member_name(name)}” is not a regular file or directory", code=ArchiveFault.SPECIAL_FILE
+        f"“{format_member_name(name)}” is not a regular file or directory, so it cannot be hashed",
+        code=ArchiveFault.SPECIAL_FILE,
     )
 
 
