@@ -25,8 +25,8 @@ from lockwarden.core.values.errors import ToolError
 _KEYRINGS: Final = ("pubring.kbx", "pubring.gpg")
 _SIGNATURE_SUFFIX_BYTES: Final = 16
 """The number of trailing bytes used to find a signature in gpg's keyring."""
-_NO_USER_ID: Final = "gpg found no user ID with a valid self-signature"
-_CONTAINS_PRIVATE_KEYS: Final = "the key block contains private keys, which must be considered compromised"
+_NO_USER_ID: Final = "the signing key has no user ID (owner name) with a valid self-signature"
+_CONTAINS_PRIVATE_KEYS: Final = "the PGP key block contains private keys, which must be considered compromised"
 
 _CANCELLATION_SECONDS: Final = 0.02
 """How often a waiting thread checks for cancellation."""
@@ -108,7 +108,9 @@ class KeyBlockReader:
         """
         text = armor.encode("utf-8", "surrogatepass")
         if len(text) > self._limits.armor_bytes:
-            return KeyBlock(armor="", defect=f"the key block is larger than {self._limits.armor_bytes} bytes")
+            return KeyBlock(
+                armor="", defect=f"the PGP key block is larger than the limit of {self._limits.armor_bytes} bytes"
+            )
         entry = self._get_entry(hashlib.sha256(text).digest())
         while not entry.lock.acquire(timeout=_CANCELLATION_SECONDS):
             if cancellation.cancelled:
@@ -148,7 +150,10 @@ class KeyBlockReader:
         except (ArmorError, MalformedPacketError) as error:
             return KeyBlock(armor=armor, defect=str(error))
         if len(shape.keys) > self._limits.keys:
-            return KeyBlock(armor=armor, defect=f"the key block contains more than {self._limits.keys} keys")
+            return KeyBlock(
+                armor=armor,
+                defect=f"the PGP key block contains more than {self._limits.keys} keys, which is Lockwarden's limit",
+            )
         if block.kind == PRIVATE_KEY_BLOCK or shape.holds_secret_keys:
             return KeyBlock(armor="", defect=_CONTAINS_PRIVATE_KEYS)
         return self._import_block(armor, block.data, shape, gpg_at)
@@ -164,7 +169,9 @@ class KeyBlockReader:
                 return KeyBlock(armor=armor, defect=self._explain_failed_import(log, gpg_at))
             keyring = next((home / name for name in _KEYRINGS if (home / name).exists()), None)
             if keyring is None:
-                raise ToolError("gpg stored the keys outside its temporary home directory", hint=_KEYBOXD_HINT)
+                raise ToolError(
+                    "gpg did not import the signing keys into Lockwarden's temporary keyring", hint=_KEYBOXD_HINT
+                )
             keyring_data = keyring.read_bytes()
             imported = [
                 certificate
@@ -200,7 +207,7 @@ class KeyBlockReader:
                 from lockwarden.core.signatures.selftest import require_working_gpg
 
                 require_working_gpg(gpg_at(Path(name)), Path(name))
-        return "gpg found no usable key in the key block"
+        return "gpg found no usable key in the PGP key block"
 
 
 _KEYBOXD_HINT: Final = "remove `use-keyboxd` from GnuPG's system-wide `common.conf` if it is set there"
@@ -220,24 +227,24 @@ def find_key_rejection(certificate: Certificate, shape: BlockShape, kept: bytes)
     """
     fingerprint = certificate.primary.fingerprint
     if fingerprint not in shape.keys:
-        return "the key packet contains extra data"
+        return "the signing key is malformed: its key packet contains extra data"
     if error := shape.fault(fingerprint):
         return error
     if not certificate.user_ids or not shape.keys[fingerprint].certified_user_ids:
         return _NO_USER_ID
     if shape.keys[fingerprint].certified_user_ids - set(certificate.user_ids):
-        return "a user ID has a bad self-signature"
+        return "the signing key is invalid: a user ID has a bad self-signature"
     if shape.keys[fingerprint].main_revoked and certificate.valid_user_ids:
-        return "the key's user ID has a revocation that gpg does not accept"
+        return "the signing key's user ID is marked as revoked, but gpg does not accept the revocation"
     accepted = {subkey.fingerprint for subkey in certificate.subkeys}
     unbound = next((subkey for subkey in shape.iter_subkeys(fingerprint) if subkey not in accepted), "")
     if unbound:
-        return f"subkey {unbound} has no valid binding signature"
+        return f"subkey {unbound} has no valid binding signature to prove that it belongs to the signing key"
     primary = shape.keys[fingerprint]
     has_bad_signature = (certificate.wrong_signature and not primary.passed_over) or any(
         packet.rest[-_SIGNATURE_SUFFIX_BYTES:] not in kept for packet in primary.certificates
     )
-    return "the key has a bad self-signature" if has_bad_signature else ""
+    return "the signing key has a bad self-signature, so it may be corrupt or modified" if has_bad_signature else ""
 
 
 # Aliases for backward compatibility.

@@ -33,7 +33,10 @@ def read_detached(data: bytes) -> DetachedSignatures:
     """
     kind = armor_kind(data) if data[:1] and not data[0] & 0x80 else ""
     if kind == SIGNED_MESSAGE:
-        return DetachedSignatures(defect="expected a detached signature, found a clear-signed document")
+        return DetachedSignatures(
+            defect="the signature file is clear-signed (`gpg --clear-sign`), but must be a detached signature (`gpg "
+            "--detach-sign`)"
+        )
     if kind:
         signatures = _read(_dearmor(data))
         return DetachedSignatures(
@@ -75,9 +78,11 @@ def _iter_signatures(data: bytes) -> Iterator[SignaturePacket]:
             signature = read_signature(packet)
             yield signature
             if signature.overlong:
-                raise MalformedPacketError("the signature packet contains trailing data")
+                raise MalformedPacketError("the signature is malformed: it has trailing data")
         elif not _is_ignored(packet):
-            raise MalformedPacketError(f"the signature file contains a non-signature OpenPGP packet (tag {packet.tag})")
+            raise MalformedPacketError(
+                f"the signature file contains OpenPGP data that is not a signature (packet type {packet.tag})"
+            )
 
 
 def _is_ignored(packet: Packet) -> bool:

@@ -112,7 +112,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
                 gpgbinary=str(program), gnupghome=str(home), options=list(_OPTIONS), env=_build_environment(home)
             )
         except (OSError, ValueError) as error:
-            raise ToolError(f"cannot run {program} as gpg", hint=INSTALL_HINT) from error
+            raise ToolError(f"cannot run the gpg executable {program}", hint=INSTALL_HINT) from error
         if self.version is None or self.version < OLDEST_VERSION:
             raise ToolError(f"{program} is not GnuPG 2.2 or newer", hint=INSTALL_HINT)
 
@@ -150,7 +150,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
         except OSError as error:
             # If there is an exit code, gpg exited before reading all input, and its status lines explain why.
             if self.log.returncode is None:
-                raise ToolError(f"{self.gpgbinary} cannot be started", hint=INSTALL_HINT) from error
+                raise ToolError(f"the gpg executable {self.gpgbinary} cannot be started", hint=INSTALL_HINT) from error
         finally:
             self._budget.charge_gpg(time.monotonic() - started)
         if self._cancellation.cancelled:
@@ -216,7 +216,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
         if stop is StopReason.TIME:
             result.stopped = f"gpg timed out after {format_seconds(self._limits.seconds)}"
         elif stop is StopReason.SIZE:
-            result.stopped = f"gpg printed more than {max_bytes} bytes"
+            result.stopped = f"gpg was stopped because it printed more than {max_bytes} bytes"
         return data, messages
 
 

@@ -46,27 +46,30 @@ def select_signature(signatures: DetachedSignatures, block: KeyBlock) -> Decidin
     reasons = list(signatures.skipped)
     for signature in signatures.readable:
         if not signature.key_id:
-            return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail="the signature has no issuer key ID")
+            return Undecided(
+                state=SignatureState.UNDECODABLE_SIGNATURE,
+                detail="the signature does not say which key made it (no issuer key ID)",
+            )
         issuer = block.find_key(signature.key_id)
         if issuer is None:
             if signature.version != _CHECKED_VERSION:
-                reasons.append(f"version {signature.version} signatures are not supported")
+                reasons.append(f"OpenPGP version {signature.version} signatures are not supported")
             continue
         certificate, key = issuer
         if signature.version != _CHECKED_VERSION:
-            detail = f"the signature version ({signature.version}) does not match the version of its key"
+            detail = f"the signature uses OpenPGP version {signature.version}, but its signing key uses another version"
             return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail=detail)
         if not block.may_sign(key):
             reasons.append(f"key {key.fingerprint} is not a signing key")
             continue
         if signature.kind not in _DOCUMENT_KINDS:
-            detail = f"signature type 0x{signature.kind:02x} is not a document signature"
+            detail = f"the signature has OpenPGP type 0x{signature.kind:02x}, which is not for signing files"
             return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail=detail)
         return DecidingSignature(signature=signature, certificate=certificate, key=key)
     if signatures.defect:
         return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail=signatures.defect)
     if not signatures.readable and not signatures.skipped:
-        reasons.append("the signature is empty")
+        reasons.append("the signature file is empty")
     return Undecided(state=SignatureState.UNKNOWN_ISSUER, detail="; ".join(reasons))
 
 
@@ -135,7 +138,7 @@ def _determine_state(
     candidate: DecidingSignature, log: StatusLog, valid: _ValidSignature | None, block: KeyBlock, now: datetime
 ) -> tuple[SignatureState, str]:
     if candidate.signature.critical_notation:
-        return SignatureState.BAD, "the signature has an unknown critical notation"
+        return SignatureState.BAD, "the signature requires an unsupported OpenPGP extension (a critical notation)"
     if valid is None:
         return _explain_failure(log, candidate.signature)
     if revoked := _check_revocation(candidate, block):
@@ -155,7 +158,7 @@ def _determine_state(
     if log.has("EXPSIG") or (expires is not None and expires <= now):
         return SignatureState.EXPIRED_SIGNATURE, f"the signature expired on {expires:%Y-%m-%d}" if expires else ""
     if not log.has("GOODSIG"):
-        return SignatureState.BAD, "gpg did not report a good signature"
+        return SignatureState.BAD, "gpg did not confirm that the signature is valid"
     return SignatureState.GOOD, _check_creation_order(candidate, valid)
 
 
@@ -165,11 +168,11 @@ def _explain_failure(log: StatusLog, signature: SignaturePacket) -> tuple[Signat
         if (unknown := find_unsupported_subpacket(signature)) is not None:
             return (
                 SignatureState.UNDECODABLE_SIGNATURE,
-                f"gpg does not support the signature's critical subpacket {unknown}",
+                f"the signature requires an OpenPGP feature that gpg does not support (critical subpacket {unknown})",
             )
         return SignatureState.BAD, DOCUMENT_MISMATCH
     if log.has("NO_PUBKEY"):
-        return SignatureState.BAD, "the signature identifies conflicting issuer keys"
+        return SignatureState.BAD, "the signature names conflicting keys as its signer"
     if log.has("NODATA", "UNEXPECTED"):
         return SignatureState.UNDECODABLE_SIGNATURE, "gpg cannot read the signature"
     code = next((fields[5] for fields in log.values("ERRSIG") if len(fields) > 5), "")
@@ -186,7 +189,7 @@ def _check_revocation(candidate: DecidingSignature, block: KeyBlock) -> str:
     if key.revoked:
         return f"subkey {key.fingerprint}: {block.revocation(key.fingerprint) or 'no reason given'}"
     if candidate.certificate.user_ids and not candidate.certificate.valid_user_ids:
-        return "all of the key's user IDs are revoked"
+        return "all of the signing key's user IDs are revoked"
     return ""
 
 

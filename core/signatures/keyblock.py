@@ -87,7 +87,7 @@ def inspect_key_block(data: bytes) -> BlockShape:
     for packet in read_packets(data):
         parser.feed(packet)
     if not parser.saw_key:
-        raise MalformedPacketError("the key block contains no key")
+        raise MalformedPacketError("the PGP key block contains no key")
     return BlockShape(
         holds_secret_keys=parser.holds_secret_keys,
         keys=MappingProxyType({fingerprint: builder.freeze() for fingerprint, builder in parser.keys.items()}),
@@ -180,7 +180,7 @@ class _KeyBlockParser:
                 except MalformedPacketError as error:
                     self._primary.error = self._primary.error or str(error)
             case tag if tag in _STREAMED_DATA_TAGS | _UNKNOWN_AND_CRITICAL:
-                raise MalformedPacketError("the key block contains a packet that does not belong in a key")
+                raise MalformedPacketError("the PGP key block contains data that does not belong in a key")
             case _:
                 pass
         if packet.tag not in (Tag.SIGNATURE, Tag.TRUST, Tag.MARKER):
@@ -211,7 +211,7 @@ class _KeyBlockParser:
                 primary.revocation = primary.revocation or _get_revocation_reason(signature)
                 primary.certificates.append(signature)
             case Tag.PUBLIC_KEY if signature.kind == _REVOKES_KEY:
-                primary.error = "the key has a revocation issued by another key"
+                primary.error = "the signing key has a revocation issued by another key, which is not supported"
             case Tag.USER_ID:
                 self._on_user_id(signature, primary, is_self_signature=is_self_signature)
             case Tag.PUBLIC_SUBKEY if self._subkey is not None:
@@ -221,7 +221,7 @@ class _KeyBlockParser:
 
     def _on_user_id(self, signature: SignaturePacket, primary: _KeyBuilder, *, is_self_signature: bool) -> None:
         if signature.kind not in _CERTIFICATIONS | {_REVOKES_CERTIFICATION}:
-            primary.error = "a user ID has a signature of the wrong type"
+            primary.error = "the signing key is malformed: a user ID has a signature of the wrong type"
         elif is_self_signature:
             self._on_self_certification(signature, primary)
 
@@ -245,12 +245,16 @@ class _KeyBlockParser:
                     read_embedded_signature(signature),
                 )
                 if _get_key_flags(signature) & _MAY_SIGN and back_signature is None:
-                    primary.error = "a signing subkey is not cross-certified"
+                    primary.error = (
+                        "a signing subkey is not cross-certified, so it may not belong to the primary key's owner"
+                    )
             case _:
-                primary.error = "a subkey has a signature of the wrong type"
+                primary.error = "the signing key is malformed: a subkey has a signature of the wrong type"
                 return
         if not _is_issued_by(signature, primary.primary):
-            primary.error = primary.error or "a subkey has a signature by another key"
+            primary.error = (
+                primary.error or "the signing key is invalid: a subkey is signed by a key other than its primary key"
+            )
         slot = (self._subkey_fingerprint, signature.kind)
         primary.newest[slot] = _select_newer(primary.newest.get(slot), signature)
 

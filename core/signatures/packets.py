@@ -45,11 +45,11 @@ def read_packets(data: bytes) -> Iterator[Packet]:
     while position < len(data):
         count += 1
         if count > MAX_PACKETS:
-            raise MalformedPacketError(f"more than {MAX_PACKETS} OpenPGP packets")
+            raise MalformedPacketError(f"the key or signature is too large (more than {MAX_PACKETS} OpenPGP packets)")
         tag, start, length = _parse_header(data, position)
         end = start + length
         if end > len(data):
-            raise MalformedPacketError("truncated OpenPGP packet")
+            raise MalformedPacketError("the key or signature is truncated")
         yield Packet(tag=tag, body=data[start:end], raw=data[position:end])
         position = end
 
@@ -58,13 +58,13 @@ def _parse_header(data: bytes, position: int) -> tuple[int, int, int]:
     """Return a packet's tag, body offset and body length."""
     first = data[position]
     if not first & 0x80:
-        raise MalformedPacketError("not valid OpenPGP data")
+        raise MalformedPacketError("the content is not valid OpenPGP data")
     if first & 0x40:
         length, start = _parse_new_format_length(data, position + 1)
         return first & 0x3F, start, length
     size = 1 << (first & 3)
     if size == 8:
-        raise MalformedPacketError("OpenPGP packets of indeterminate length are not supported")
+        raise MalformedPacketError("the key or signature uses an unsupported OpenPGP encoding (indeterminate length)")
     start = position + 1 + size
     return (first >> 2) & 0x0F, start, read_uint(data, position + 1, size)
 
@@ -77,14 +77,14 @@ def _parse_new_format_length(data: bytes, position: int) -> tuple[int, int]:
     if first < 224:
         return ((first - 192) << 8) + read_uint(data, position + 1, 1) + 192, position + 2
     if first < 255:
-        raise MalformedPacketError("OpenPGP packets with partial body lengths are not supported")
+        raise MalformedPacketError("the key or signature uses an unsupported OpenPGP encoding (partial body lengths)")
     return read_uint(data, position + 1, 4), position + 5
 
 
 def read_uint(data: bytes, position: int, size: int) -> int:
     """Read a big-endian integer of `size` bytes. Raises MalformedPacketError if the data is too short."""
     if position + size > len(data):
-        raise MalformedPacketError("truncated OpenPGP packet")
+        raise MalformedPacketError("the key or signature is truncated")
     return int.from_bytes(data[position : position + size], "big")
 
 

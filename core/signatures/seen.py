@@ -51,7 +51,9 @@ def _format_user_ids(certificate: Certificate, limits: SignatureLimits) -> tuple
     user_ids: list[str] = []
     for number, user_id in enumerate(certificate.user_ids[: limits.user_ids], start=1):
         if len(user_id) > limits.user_id_bytes:
-            notes.append(f"user ID {number} is truncated to {limits.user_id_bytes} of {len(user_id)} bytes")
+            notes.append(
+                f"user ID {number} is too long to show in full ({limits.user_id_bytes} of {len(user_id)} bytes shown)"
+            )
         user_ids.append(user_id[: limits.user_id_bytes].decode("utf-8", "backslashreplace"))
     if (omitted := len(certificate.user_ids) - limits.user_ids) > 0:
         notes.append(f"only the first {limits.user_ids} user IDs are shown ({omitted} omitted)")
@@ -64,8 +66,10 @@ def _describe_omissions(certificate: Certificate, block: KeyBlock) -> Iterator[s
     if certificate.user_attributes:
         yield f"user attributes (such as photo IDs) not shown: {certificate.user_attributes}"
     if shape and shape.user_ids > len(certificate.user_ids):
-        yield f"user IDs without a valid self-signature: {shape.user_ids - len(certificate.user_ids)}"
-    yield from (f"another key in this key block was skipped: {error}" for error in block.faults)
+        yield (
+            f"user IDs ignored because they have no valid self-signature: {shape.user_ids - len(certificate.user_ids)}"
+        )
+    yield from (f"another key published together with this key was skipped: {error}" for error in block.faults)
 
 
 # Aliases for backward compatibility.

@@ -116,7 +116,7 @@ def _parse_v4(packet: Packet) -> SignaturePacket:
     hashed_end = 6 + read_uint(body, 4, 2)
     unhashed_end = hashed_end + 2 + read_uint(body, hashed_end, 2)
     if unhashed_end + 2 > len(body):
-        raise MalformedPacketError("truncated signature packet")
+        raise MalformedPacketError("a GPG signature is truncated")
     subpackets = (
         *read_subpackets(body[6:hashed_end], hashed=True),
         *read_subpackets(body[hashed_end + 2 : unhashed_end], hashed=False),
@@ -153,14 +153,18 @@ def _parse_v6(packet: Packet) -> SignaturePacket:
     unhashed_end = hashed_end + 4 + read_uint(body, hashed_end, 4)
     salt_end = unhashed_end + 3 + read_uint(body, unhashed_end + 2, 1)
     if salt_end != unhashed_end + 3 + _SALT_LENGTHS[digest]:
-        raise MalformedPacketError("a signature's salt has the wrong length")
+        raise MalformedPacketError("a GPG signature is malformed: its salt has the wrong length")
     hashed = tuple(read_subpackets(body[8:hashed_end], hashed=True))
     require_well_formed(hashed)
     if any(subpacket.kind == SubpacketType.ISSUER for subpacket in hashed):
-        raise MalformedPacketError("a version 6 signature must not have an issuer key ID subpacket")
+        raise MalformedPacketError(
+            "an OpenPGP version 6 signature is malformed: it must name its key by fingerprint, not by key ID"
+        )
     key_id, fingerprint = _parse_issuer(hashed, 6)
     if not key_id:
-        raise MalformedPacketError("a version 6 signature has no issuer fingerprint")
+        raise MalformedPacketError(
+            "an OpenPGP version 6 signature does not say which key made it (no issuer fingerprint)"
+        )
     return SignaturePacket(
         version=6,
         digest=digest,
@@ -184,7 +188,7 @@ def _find_signature_end(body: bytes, start: int) -> int:
     else:
         end = start + _FIXED_SIGNATURE_SIZES.get(algorithm, len(body) - start)
     if end > len(body):
-        raise MalformedPacketError("truncated signature packet")
+        raise MalformedPacketError("a GPG signature is truncated")
     return end
 
 
@@ -213,7 +217,7 @@ def _parse_issuer(subpackets: tuple[Subpacket, ...], version: int) -> tuple[str,
         match subpacket.kind:
             case SubpacketType.ISSUER:
                 if len(subpacket.body) != 8:
-                    raise MalformedPacketError("a signature's issuer key ID has the wrong length")
+                    raise MalformedPacketError("a GPG signature is malformed: the signer's key ID has the wrong length")
                 key_id = subpacket.body.hex().upper()
             case SubpacketType.ISSUER_FINGERPRINT:
                 fingerprint = _parse_fingerprint(subpacket.body, version)
@@ -226,7 +230,9 @@ def _parse_issuer(subpackets: tuple[Subpacket, ...], version: int) -> tuple[str,
 def _parse_fingerprint(body: bytes, version: int) -> str:
     """Parse a fingerprint of the signature's version: 20 bytes up to version 4, and 32 bytes after that."""
     if len(body) != (33 if version > 4 else 21) or body[0] != version:
-        raise MalformedPacketError(f"a signature's issuer is not a valid version {version} fingerprint")
+        raise MalformedPacketError(
+            f"a GPG signature is malformed: the signer's fingerprint is not valid for OpenPGP version {version}"
+        )
     return body[1:].hex().upper()
 
 
@@ -257,16 +263,16 @@ def get_skip_reason(signature: SignaturePacket) -> str:
     if signature.version > 4 and signature.key_id:
         return ""
     if signature.version != 4:
-        return f"version {signature.version} signatures are not supported"
+        return f"OpenPGP version {signature.version} signatures are not supported"
     if signature.digest not in _SUPPORTED_DIGESTS:
         return f"signatures that use {signature.digest} are not supported"
     if signature.public_key_algorithm not in _SUPPORTED_ALGORITHMS:
         return f"signatures that use public key algorithm {signature.public_key_algorithm} are not supported"
     for subpacket in signature.subpackets:
         if subpacket.kind == SubpacketType.EMBEDDED_SIGNATURE and subpacket.body[:1] != b"\x04":
-            return "embedded signatures other than version 4 are not supported"
+            return "a GPG signature contains an embedded signature in an unsupported format (not OpenPGP version 4)"
         if subpacket.critical and subpacket.hashed and subpacket.kind not in _CRITICAL_KNOWN:
-            return f"signatures with an unknown critical subpacket ({subpacket.kind}) are not supported"
+            return f"a GPG signature requires an unsupported OpenPGP feature (critical subpacket {subpacket.kind})"
     return ""
 
 

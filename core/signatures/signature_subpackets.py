@@ -68,7 +68,7 @@ def read_subpackets(area: bytes, *, hashed: bool) -> Iterator[Subpacket]:
         else:
             length, start = read_uint(area, position + 1, 4), position + 5
         if length == 0 or start + length > len(area):
-            raise MalformedPacketError("a signature subpacket is empty or truncated")
+            raise MalformedPacketError("a GPG signature is malformed: one of its fields is empty or truncated")
         yield Subpacket(
             kind=area[start] & 0x7F,
             hashed=hashed,
@@ -82,20 +82,22 @@ def require_well_formed(subpackets: tuple[Subpacket, ...]) -> None:
     """Raise MalformedPacketError for subpackets that gpg tolerates but Terraform or OpenTofu rejects."""
     for subpacket in subpackets:
         if subpacket.hashed and not _has_valid_length(subpacket):
-            raise MalformedPacketError(f"signature subpacket {subpacket.kind} has the wrong length")
+            raise MalformedPacketError(
+                f"a GPG signature is malformed: a field (subpacket {subpacket.kind}) has the wrong length"
+            )
         if _is_disputed(subpacket):
             raise MalformedPacketError(
-                f"Terraform and OpenTofu disagree on whether to accept signature subpacket {subpacket.kind}"
+                f"a GPG signature has a field (subpacket {subpacket.kind}) that either Terraform or OpenTofu rejects"
             )
     if not any(subpacket.hashed and subpacket.kind == SubpacketType.CREATED for subpacket in subpackets):
-        raise MalformedPacketError("a signature has no creation time")
+        raise MalformedPacketError("a GPG signature is malformed: it has no creation time")
     embedded = [subpacket.body for subpacket in subpackets if subpacket.kind == SubpacketType.EMBEDDED_SIGNATURE]
     if len(embedded) > 1:
-        raise MalformedPacketError("a signature has more than one embedded signature")
+        raise MalformedPacketError("a GPG signature is malformed: it has more than one embedded signature")
     for body in embedded:
         # Do not recurse, because embedded signatures can be nested arbitrarily deep.
         if len(body) < 2 or (body[0] == 4 and body[1] != _BACK_SIGNATURE):
-            raise MalformedPacketError("an embedded signature has the wrong type")
+            raise MalformedPacketError("a GPG signature is malformed: its embedded signature has the wrong type")
 
 
 def _is_disputed(subpacket: Subpacket) -> bool:

@@ -98,7 +98,8 @@ def _run(command: list[str], document: bytes, environ: Mapping[str, str], on_ter
         except subprocess.TimeoutExpired as error:
             process.kill()
             raise ToolError(
-                f"ssh-keygen timed out after {_TIMEOUT_SECONDS} seconds", hint="run the command again"
+                f"ssh-keygen timed out after {_TIMEOUT_SECONDS} seconds",
+                hint="sign again, and enter the passphrase or touch your security key when prompted",
             ) from error
         except BaseException:  # including KeyboardInterrupt, so that the child is never orphaned
             process.kill()

@@ -132,9 +132,13 @@ class SignatureVerifier:
 
     def _read(self, document: bytes, signature: bytes) -> DetachedSignatures:
         if len(signature) > self._limits.signature_bytes:
-            return DetachedSignatures(defect=f"the signature is larger than {self._limits.signature_bytes} bytes")
+            return DetachedSignatures(
+                defect=f"the signature is larger than the limit of {self._limits.signature_bytes} bytes"
+            )
         if len(document) > self._limits.document_bytes:
-            return DetachedSignatures(defect=f"the signed document is larger than {self._limits.document_bytes} bytes")
+            return DetachedSignatures(
+                defect=f"the signed file is larger than the limit of {self._limits.document_bytes} bytes"
+            )
         return read_detached(signature)
 
     def _evaluate_blocks(self, job: _Job, offered: tuple[str, ...]) -> Iterator[KeyEvaluation]:
@@ -157,7 +161,7 @@ class SignatureVerifier:
     def _evaluate_block(self, job: _Job, position: int, armor: str) -> KeyEvaluation:
         if position >= self._limits.blocks:
             return _build_undecodable_result(
-                position, f"the release lists more than {self._limits.blocks} signing keys"
+                position, f"this key was skipped because the release lists more than {self._limits.blocks} signing keys"
             )
         block = self._read_block(armor, job)
         if block.defect:
