@@ -53,13 +53,13 @@ def _split_bundles(data: bytes) -> Iterator[bytes]:
     for attestation in attestations:
         bundle = attestation.get("bundle") if isinstance(attestation, dict) else None
         if not isinstance(bundle, dict):
-            raise EvidenceError("lists an attestation without its bundle")
+            raise EvidenceError("lists an attestation without its Sigstore bundle (the `bundle` field)")
         yield json.dumps(bundle).encode()
 
 
 def _parse_bundle(data: bytes, name: str) -> AttestationBundle:
     if len(data) > MAX_BUNDLE_BYTES:
-        raise EvidenceError(f"contains a bundle larger than {MAX_BUNDLE_BYTES} bytes")
+        raise EvidenceError(f"contains a Sigstore bundle larger than the limit of {MAX_BUNDLE_BYTES} bytes")
     bundle = read_object(data)
     return AttestationBundle(name=name, data=data, digests=frozenset(_read_subject_digests(bundle)))
 

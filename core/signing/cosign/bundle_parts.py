@@ -42,12 +42,16 @@ def parse_bundle_parts(bundle: dict[str, Any]) -> BundleParts:
         raise EvidenceError(f"has {count} timestamps (the limit is {MAX_TIMESTAMPS})")
     entries = material.get("tlogEntries")
     if not entries:
-        return BundleParts(certificate=certificate, unproven_reason="the bundle has no transparency log entry")
+        return BundleParts(
+            certificate=certificate,
+            unproven_reason="the Sigstore bundle has no transparency log entry, which a keyless signature requires",
+        )
     if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
         raise EvidenceError("has transparency log entries that are not JSON objects")
     if len(entries) > 1:
         return BundleParts(
-            certificate=certificate, unsupported_reason="the bundle has more than one transparency log entry"
+            certificate=certificate,
+            unsupported_reason="Sigstore bundles with more than one transparency log entry are not supported",
         )
     return _parse_log_entry(certificate, entries[0], count)
 
@@ -70,7 +74,7 @@ def _parse_log_entry(certificate: bytes, entry: dict[str, Any], timestamp_count:
     if kind_version not in _KINDS:
         return BundleParts(
             certificate=certificate,
-            unsupported_reason=f"unknown transparency log entry type {kind_version[0]} {kind_version[1]}",
+            unsupported_reason=f"unsupported type of transparency log entry: {kind_version[0]} {kind_version[1]}",
         )
     log = entry.get("logId")
     log_id = decode_any_base64(log.get("keyId") if isinstance(log, dict) else None, "log ID")
@@ -78,16 +82,19 @@ def _parse_log_entry(certificate: bytes, entry: dict[str, Any], timestamp_count:
     integrated_time = _read_integer(entry, "integratedTime", _MAX_UNIX_TIME)
     proof, promise = entry.get("inclusionProof"), entry.get("inclusionPromise")
     if not isinstance(proof, dict):
-        return BundleParts(certificate=certificate, unproven_reason="the transparency log entry has no inclusion proof")
+        return BundleParts(
+            certificate=certificate,
+            unproven_reason="the Sigstore bundle has no proof of inclusion in the transparency log",
+        )
     for name in ("logIndex", "treeSize"):
         _read_integer(proof, name, _MAX_INDEX)
     hashes = proof.get("hashes")
     if isinstance(hashes, list) and len(hashes) > MAX_PROOF_HASHES:
-        raise EvidenceError(f"has an inclusion proof with {len(hashes)} hashes (the limit is {MAX_PROOF_HASHES})")
+        raise EvidenceError(f"has a transparency log proof with {len(hashes)} hashes (the limit is {MAX_PROOF_HASHES})")
     if not promise and not timestamp_count:
         return BundleParts(
             certificate=certificate,
-            unproven_reason="the bundle has no signed timestamp from a transparency log or timestamp authority",
+            unproven_reason="the Sigstore bundle has no signed timestamp, so the time of signing cannot be verified",
         )
     return BundleParts(
         certificate=certificate,
@@ -103,5 +110,5 @@ def _read_integer(parent: dict[str, Any], name: str, limit: int) -> int:
     if isinstance(value, str) and value.isascii() and value.isdigit() and len(value) < 20:
         value = int(value)
     if type(value) is not int or not 0 <= value < limit:
-        raise EvidenceError(f"has an invalid “{name}”")
+        raise EvidenceError(f"has an invalid “{name}” field in its transparency log entry")
     return value

@@ -36,7 +36,7 @@ def read_certificate_identity(der: bytes) -> Signer:
     except Exception as error:  # malformed DER can raise many exception types
         raise EvidenceError("has a certificate that cannot be read") from error
     if len(names) != 1:
-        raise EvidenceError(f"has a certificate with {len(names)} identities instead of one")
+        raise EvidenceError(f"has a certificate with {len(names)} signer identities instead of one")
     texts = {
         number: _decode_utf8_string(custom.value)
         for number in (_ISSUER, _REPOSITORY, _REF)
@@ -64,7 +64,7 @@ def _read_alternative_names(certificate: Certificate) -> list[str]:
         else:
             identities.append("")
     if not all(0 < len(identity) <= _MAX_STRING_LENGTH for identity in identities):
-        raise EvidenceError("has a certificate with an unsupported subject alternative name")
+        raise EvidenceError("has a certificate with an unsupported signer identity (subject alternative name)")
     return identities
 
 

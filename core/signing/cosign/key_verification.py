@@ -11,7 +11,7 @@ from lockwarden.core.values.public_keys import compute_spki_fingerprint
 from lockwarden.core.values.signature_schemes import EvidenceState
 
 _NOT_PURE_ED25519: Final = (
-    "the signature does not verify as pure Ed25519, and cosign's pre-hashed variant (Ed25519ph) is not supported"
+    "the signature does not match the Ed25519 key. It may use cosign's Ed25519ph variant, which is not supported"
 )
 
 
@@ -37,7 +37,7 @@ def verify_with_keys(signature: SeenSignature, material: SignatureMaterial, keys
             return replace(
                 signature,
                 state=EvidenceState.BAD,
-                detail="the signature does not verify with the key it claims to be from",
+                detail="the signature names a key from the policy, but fails verification with that key",
             )
         case VerificationResult.NOT_AS_PURE_ED25519:
             return replace(signature, state=EvidenceState.UNSUPPORTED, detail=_NOT_PURE_ED25519)
@@ -48,7 +48,11 @@ def verify_with_keys(signature: SeenSignature, material: SignatureMaterial, keys
 def _describe_unknown_signer(results: Iterable[VerificationResult]) -> str:
     attempts = list(results)
     if not attempts:
-        return "the policy has no key to verify this signature with"
-    keys = "the configured key" if len(attempts) == 1 else f"any of the {len(attempts)} configured keys"
+        return "the policy has no cosign public key to verify this signature with"
+    keys = (
+        "the cosign key in the policy"
+        if len(attempts) == 1
+        else f"any of the {len(attempts)} cosign keys in the policy"
+    )
     ed25519_note = f" ({_NOT_PURE_ED25519})" if VerificationResult.NOT_AS_PURE_ED25519 in attempts else ""
     return f"the signature is corrupt or was not made by {keys}{ed25519_note}"

@@ -39,7 +39,7 @@ def attach_claimed_identity(signature: SeenSignature, material: SignatureMateria
         parts = parse_bundle_parts(read_object(material.signed))
         return replace(signature, signer=read_certificate_identity(parts.certificate), material=material)
     except EvidenceError as error:
-        return replace(signature, state=EvidenceState.MALFORMED, detail=f"the bundle {error}")
+        return replace(signature, state=EvidenceState.MALFORMED, detail=f"the Sigstore bundle {error}")
 
 
 def verify_keyless(signature: SeenSignature, material: SignatureMaterial, root: bytes) -> SeenSignature:
@@ -71,15 +71,18 @@ def _verify_bundle(data: bytes, root: bytes, digest: str) -> IdentityOutcome:
     try:
         trusted = read_object(root)
     except EvidenceError as error:
-        return IdentityOutcome(state=EvidenceState.UNSUPPORTED, detail=f"the trusted root {error}")
+        return IdentityOutcome(state=EvidenceState.UNSUPPORTED, detail=f"the Sigstore trusted root file {error}")
     if trusted.get("mediaType") != ROOT_TYPE:
         return IdentityOutcome(
-            state=EvidenceState.UNSUPPORTED, detail="the trusted root has an unsupported format version"
+            state=EvidenceState.UNSUPPORTED, detail="the Sigstore trusted root file has an unsupported format version"
         )
     parts = parse_bundle_parts(read_object(data))
     log = _find_log(trusted, parts.log_id)
     if log is None:
-        detail = "the signature's transparency log is not in the trusted root, which may be out of date"
+        detail = (
+            "the signature uses a transparency log that the Sigstore trusted root file does not list. That file "
+            "may be out of date"
+        )
         return IdentityOutcome(state=EvidenceState.LOG_UNKNOWN, detail=detail)
     return _verify_at_signing_time(data, root, trusted, parts, digest)
 
@@ -94,7 +97,8 @@ def _verify_at_signing_time(
     if outcome.signed_at is None:
         return IdentityOutcome(
             state=EvidenceState.UNSUPPORTED,
-            detail="the bundle has multiple timestamps and no inclusion promise from the transparency log",
+            detail="cannot determine the time of signing: the Sigstore bundle has multiple timestamps, but none "
+            "from the transparency log",
         )
     active_root = _filter_trusted_root(trusted, outcome.signed_at)
     if active_root == trusted:
@@ -104,7 +108,8 @@ def _verify_at_signing_time(
         return active_outcome
     return IdentityOutcome(
         state=EvidenceState.CERTIFICATE_NOT_VALID,
-        detail="the transparency log or certificate authority was not valid at signing time",
+        detail="the signature was made outside the validity period of its Sigstore transparency log or certificate "
+        "authority",
     )
 
 
@@ -122,7 +127,8 @@ def _run_sigstore(data: bytes, root: bytes, digest: str, parts: BundleParts) -> 
         bundle = Bundle.from_json(data)
         if not isinstance(bundle.signing_certificate.public_key(), EllipticCurvePublicKey):
             return IdentityOutcome(
-                state=EvidenceState.UNSUPPORTED, detail="only certificates with ECDSA keys are supported"
+                state=EvidenceState.UNSUPPORTED,
+                detail="keyless signatures are supported only if their certificate has an ECDSA key",
             )
         if bundle._dsse_envelope is not None:
             verifier.verify_dsse(bundle, _AcceptAnyIdentity())

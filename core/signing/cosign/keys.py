@@ -43,7 +43,9 @@ def load_key(spki: bytes) -> PublicKeyTypes:
     try:
         key = load_der_public_key(spki)
     except (ValueError, UnsupportedAlgorithm) as error:
-        raise InputError("no usable public key found", hint=_SUPPORTED_KEYS_HINT) from error
+        raise InputError(
+            "the cosign public key is corrupt or uses an unsupported algorithm", hint=_SUPPORTED_KEYS_HINT
+        ) from error
     match key:
         case EllipticCurvePublicKey():
             if isinstance(key.curve, SECP256R1 | SECP384R1 | SECP521R1):
@@ -57,7 +59,7 @@ def load_key(spki: bytes) -> PublicKeyTypes:
             return key
         case _:
             key_type = "not ECDSA, RSA or Ed25519"
-    raise InputError(f"unsupported key type ({key_type})", hint=_SUPPORTED_KEYS_HINT)
+    raise InputError(f"unsupported cosign key type ({key_type})", hint=_SUPPORTED_KEYS_HINT)
 
 
 @lru_cache(maxsize=4_096)

@@ -48,13 +48,13 @@ def parse_signature_layer(
             scheme=SignatureScheme.SIGSTORE,
             signer=Signer(scheme=SignatureScheme.SIGSTORE),
             state=EvidenceState.UNSUPPORTED,
-            detail="certificates in cosign's legacy signature format are not supported. Sign with cosign 3, which "
-            "writes a bundle",
+            detail="keyless signatures in cosign's legacy format are not supported. Ask the publisher to sign with "
+            "cosign 3",
         )
     try:
         signature = _check_signature_size(decode_standard_base64(annotations.get(SIGNATURE_ANNOTATION), "signature"))
     except EvidenceError as error:
-        return _mark_malformed(record, f"the layer {error}")
+        return _mark_malformed(record, f"the cosign signature layer {error}")
     return _attach_key_material(record, payload, signature, check_simple_signing(payload, document.digest))
 
 
@@ -68,7 +68,7 @@ def parse_sigstore_bundle(
             raise EvidenceError(f"is larger than {MAX_BUNDLE_BYTES} bytes")
         return _parse_bundle(read_object(data), data, record, signed)
     except EvidenceError as error:
-        return _mark_malformed(record, f"the bundle {error}")
+        return _mark_malformed(record, f"the Sigstore bundle {error}")
 
 
 def _parse_bundle(bundle: dict[str, Any], data: bytes, record: SeenSignature, signed: bytes | None) -> SeenSignature:
@@ -78,15 +78,19 @@ def _parse_bundle(bundle: dict[str, Any], data: bytes, record: SeenSignature, si
         raise EvidenceError("must have exactly one of “dsseEnvelope” and “messageSignature”")
     material = bundle.get("verificationMaterial")
     if not isinstance(material, dict):
-        raise EvidenceError("has no verification material")
+        raise EvidenceError("has no key or certificate information (“verificationMaterial”)")
     key = material.get("publicKey")
     certificate_fields = [name for name in ("certificate", "x509CertificateChain") if material.get(name) is not None]
     if (key is None) is not bool(certificate_fields) or len(certificate_fields) > 1:
-        raise EvidenceError("must have exactly one public key hint or certificate")
+        raise EvidenceError("must identify its signer by exactly one public key or certificate")
     if certificate_fields:
         record = replace(record, scheme=SignatureScheme.SIGSTORE, signer=Signer(scheme=SignatureScheme.SIGSTORE))
     if not isinstance(media_type, str) or not is_bundle(media_type):
-        return replace(record, state=EvidenceState.UNSUPPORTED, detail="unknown Sigstore bundle version")
+        return replace(
+            record,
+            state=EvidenceState.UNSUPPORTED,
+            detail="the signature uses an unsupported version of the Sigstore bundle format",
+        )
     record = replace(record, log=LogState.NOT_CHECKED if material.get("tlogEntries") else LogState.NONE)
     signature, signed_bytes, checked = _extract_signature(
         envelope, message_signature, record.document, signed, provenance=bool(certificate_fields)
@@ -95,7 +99,9 @@ def _parse_bundle(bundle: dict[str, Any], data: bytes, record: SeenSignature, si
         return _attach_identity_material(record, data, signature, checked, bundle)
     if signed_bytes is None:
         return replace(
-            record, state=EvidenceState.UNSUPPORTED, detail="the signed content is not available for verification"
+            record,
+            state=EvidenceState.UNSUPPORTED,
+            detail="the signature cannot be verified without the signed file, and only its digest is available",
         )
     if not isinstance(key, dict):
         raise EvidenceError("has a public key that is not a JSON object")
@@ -117,21 +123,22 @@ def _extract_signature(
         digest = decode_any_base64(message_digest["digest"], "message digest").hex()
         if digest != document.digest.removeprefix("sha256:"):
             checked = PayloadResult(
-                state=EvidenceState.SOMETHING_ELSE, detail=f"the signature is for a different digest: {digest}"
+                state=EvidenceState.SOMETHING_ELSE,
+                detail=f"the signature is for a different artifact, with digest {digest}",
             )
     return signature, signed, checked
 
 
 def _parse_envelope(envelope: Any, document: SignedDocument, *, provenance: bool) -> tuple[bytes, bytes, PayloadResult]:
     if not isinstance(envelope, dict):
-        raise EvidenceError("has a DSSE envelope that is not a JSON object")
+        raise EvidenceError("has a “dsseEnvelope” field that is not a JSON object")
     payload = decode_any_base64(envelope.get("payload"), "payload")
     payload_type = envelope.get("payloadType")
     signatures = envelope.get("signatures")
     if not isinstance(payload_type, str):
-        raise EvidenceError("has a payload without a type")
+        raise EvidenceError("has no valid “payloadType” in its “dsseEnvelope” field")
     if not isinstance(signatures, list) or len(signatures) != 1 or not isinstance(signatures[0], dict):
-        raise EvidenceError("must have exactly one signature in its DSSE envelope")
+        raise EvidenceError("must have exactly one signature in its “dsseEnvelope” field")
     signature = _check_signature_size(decode_any_base64(signatures[0].get("sig"), "signature"))
     checked = check_statement(payload, payload_type, document.digest, provenance=provenance)
     return signature, encode_dsse_pae(payload_type, payload), checked

@@ -45,12 +45,14 @@ def _check_simple_signing(payload: dict[str, Any], digest: str) -> PayloadResult
     claims = tuple(_read_simple_claims(payload, critical))
     signed_digest = get_member(image, "docker-manifest-digest")
     if not isinstance(signed_digest, str):
-        raise EvidenceError("has no manifest digest")
+        raise EvidenceError("does not say which artifact was signed (no manifest digest)")
     kind = get_member(critical, "type")
     if signed_digest != digest:
-        return _build_mismatch(f"the signature is for a different digest: {_quote(signed_digest)}", claims)
+        return _build_mismatch(
+            f"the signature is for a different artifact, with digest {_quote(signed_digest)}", claims
+        )
     if kind != _SIMPLE_TYPE:
-        return _build_mismatch(f"the payload type is {_quote(kind)}, expected “{_SIMPLE_TYPE}”", claims)
+        return _build_mismatch(f"the signed payload's type is {_quote(kind)}, expected “{_SIMPLE_TYPE}”", claims)
     return PayloadResult(state=EvidenceState.GOOD, claims=claims)
 
 
@@ -66,7 +68,9 @@ def _read_simple_claims(payload: dict[str, Any], critical: dict[str, Any]) -> li
 def check_statement(payload: bytes, payload_type: str, digest: str, *, provenance: bool = False) -> PayloadResult:
     """Check that an in-toto statement signs `digest`. With `provenance`, also accept SLSA provenance."""
     if payload_type != IN_TOTO:
-        return _build_mismatch(f"the payload type is {_quote(payload_type)}, expected an in-toto statement")
+        return _build_mismatch(
+            f"the signed data is not an in-toto attestation: its payload type is {_quote(payload_type)}"
+        )
     try:
         predicates = PROVENANCE if provenance else frozenset()
         return _check_statement(read_object(_check_size(payload)), digest, predicates | {SIGNATURE_PREDICATE})
@@ -76,13 +80,18 @@ def check_statement(payload: bytes, payload_type: str, digest: str, *, provenanc
 
 def _check_statement(document: dict[str, Any], digest: str, predicates: frozenset[str]) -> PayloadResult:
     if document.get("_type") not in _STATEMENTS:
-        return _build_mismatch(f"the statement type is {_quote(document.get('_type'))}, expected an in-toto statement")
+        return _build_mismatch(
+            "the signed data is not a supported in-toto attestation: its statement type is "
+            f"{_quote(document.get('_type'))}"
+        )
     predicate = document.get("predicateType")
     if not isinstance(predicate, str) or predicate not in predicates:
-        return _build_mismatch(f"the attestation is not a signature: its predicate type is {_quote(predicate)}")
+        return _build_mismatch(
+            f"this kind of attestation is not accepted as a signature (its predicate type is {_quote(predicate)})"
+        )
     subject = find_subject(document, digest.removeprefix("sha256:"))
     if subject is None:
-        return _build_mismatch("none of the statement's subjects has the expected digest")
+        return _build_mismatch("the signature does not cover this artifact: none of the signed digests matches")
     attested = (("attests", predicate),) if predicate != SIGNATURE_PREDICATE else ()
     annotations = subject.get("annotations")
     claims = list(annotations.items()) if isinstance(annotations, dict) else []

@@ -146,7 +146,7 @@ def _matches_at(text: str, offset: int, segment: str) -> bool:
 def _parse_signer(line: str, number: int, zone: tzinfo | None) -> AllowedSigner:
     match = _LINE.fullmatch(line)
     if match is None:
-        raise MalformedError("the entry has no public key")
+        raise MalformedError("the signer's name is not followed by an SSH public key")
     principals = tuple(match["principals"].strip('"').split(","))
     rest = match["rest"]
     key = _KEY.fullmatch(rest)
@@ -155,7 +155,7 @@ def _parse_signer(line: str, number: int, zone: tzinfo | None) -> AllowedSigner:
         options, rest = _parse_options(rest)
         key = _KEY.fullmatch(rest)
     if key is None:
-        raise MalformedError("the entry has no public key")
+        raise MalformedError("the signer's name and options are not followed by an SSH public key")
     after, before = (_parse_time(options.get(name), zone) for name in ("valid-after", "valid-before"))
     if after is not None and before is not None and before <= after:
         raise MalformedError("`valid-before` must be later than `valid-after`")
@@ -184,7 +184,7 @@ def _parse_options(text: str) -> tuple[dict[str, str], str]:
                 "`cert-authority` is not supported, because Lockwarden does not verify SSH certificates"
             )
         if name not in _SUPPORTED_OPTIONS or value is None:
-            raise MalformedError(f"option `{name}` is unknown or has no value")
+            raise MalformedError(f"signer option `{name}` is unknown or has no value")
         if name in options:
             raise MalformedError(f"duplicate option `{name}`")
         options[name] = re.sub(r"\\(.)", r"\1", value)
@@ -199,7 +199,7 @@ def _scan_options(text: str) -> Iterator[re.Match[str]]:
         offset = match.end()
         if match["after"] != ",":
             return
-    raise MalformedError("invalid option syntax")
+    raise MalformedError('invalid signer options: expected comma-separated `name="value"` pairs before the public key')
 
 
 def _parse_time(text: str | None, zone: tzinfo | None) -> datetime | None:

@@ -13,5 +13,5 @@ def decode_canonical_base64(text: str, subject: str) -> bytes:
     except (UnicodeEncodeError, binascii.Error) as error:
         raise MalformedError(f"{subject} is not valid base64") from error
     if base64.b64encode(data).decode("ascii") != text:
-        raise MalformedError(f"{subject} uses a non-canonical base64 encoding")
+        raise MalformedError(f"{subject} is malformed: its base64 encoding is non-canonical")
     return data

@@ -60,10 +60,10 @@ def read_minisign_key(text: str) -> MinisignKey:
     data = decode_canonical_base64(text, "the key")
     if len(data) != len(_PLAIN) + _ID_BYTES + _KEY_BYTES:
         raise MalformedError(
-            "not a minisign or signify public key", hint="copy the base64 line from the public key file"
+            "the key is not a minisign or signify public key", hint="copy the base64 line from the public key file"
         )
     if not data.startswith(_PLAIN):
-        raise UnsupportedError("only Ed25519 keys are supported")
+        raise UnsupportedError("only Ed25519 keys are supported for minisign and signify")
     return MinisignKey(data[len(_PLAIN) : len(_PLAIN) + _ID_BYTES], data[len(_PLAIN) + _ID_BYTES :])
 
 
@@ -84,7 +84,7 @@ def read_minisign_signature(text: str) -> MinisignSignature:
         else decode_canonical_base64(match["over_comment"], f"{_SUBJECT} of the trusted comment")
     )
     if match["comment"] is not None and len(comment_signature) != _SIGNATURE_BYTES:
-        raise MalformedError(f"{_SUBJECT} of the trusted comment has the wrong length")
+        raise MalformedError(f"{_SUBJECT} of the minisign `trusted comment` line has the wrong length")
     return MinisignSignature(
         id=data[len(_PLAIN) : len(_PLAIN) + _ID_BYTES],
         hashed=kind == _HASHED,

@@ -65,7 +65,9 @@ def parse_ssh_key(blob: bytes) -> SshKey:
     reader = WireReader(blob, _SUBJECT)
     kind = reader.read_name()
     if kind.endswith(_CERTIFICATE):
-        raise UnsupportedError("SSH certificates are not supported", hint="sign with a plain SSH key")
+        raise UnsupportedError(
+            "SSH certificates are not supported", hint="sign with a plain SSH key instead of a certificate"
+        )
     if kind == RSA:
         key = SshKey(kind=kind, blob=blob, exponent=reader.read_mpint(), modulus=reader.read_mpint())
     elif kind in {ED25519, SK_ED25519}:
@@ -96,7 +98,7 @@ def parse_ssh_key_fields(kind: str, text: str) -> SshKey:
 def _read_ed25519_point(reader: WireReader) -> bytes:
     point = reader.read_string()
     if len(point) != _ED25519_BYTES:
-        raise MalformedError(f"{_SUBJECT} must be {_ED25519_BYTES} bytes long")
+        raise MalformedError(f"{_SUBJECT} is malformed: an Ed25519 key must be {_ED25519_BYTES} bytes long")
     return point
 
 
@@ -106,7 +108,7 @@ def _read_ecdsa_point(reader: WireReader, kind: str) -> tuple[str, bytes]:
     if curve != expected:
         raise MalformedError(f"{_SUBJECT} uses curve {curve}, which does not match its type {kind}")
     if len(point) != CURVES[curve] or point[0] != _UNCOMPRESSED:
-        raise MalformedError(f"{_SUBJECT} does not contain a valid {curve} point")
+        raise MalformedError(f"{_SUBJECT} is malformed: it is not a valid {curve} ECDSA key")
     return curve, point
 
 

@@ -53,7 +53,7 @@ def read_ssh_signature(text: str) -> SshSignature:
     match = _ARMOR.fullmatch(text.replace("\r\n", "\n"))
     if match is None:
         raise MalformedError(
-            f"{_SUBJECT} has incomplete or invalid ASCII armour",
+            f"{_SUBJECT} is not a complete, valid `BEGIN SSH SIGNATURE` block",
             hint="use the signature file exactly as `ssh-keygen` wrote it",
         )
     return read_ssh_blob(decode_canonical_base64(match[1].replace("\n", ""), _SUBJECT))
@@ -63,7 +63,7 @@ def read_ssh_blob(blob: bytes) -> SshSignature:
     """Parse a binary signature. Raises MalformedError or UnsupportedError."""
     reader = WireReader(blob, _SUBJECT)
     if reader.read_bytes(len(_MAGIC)) != _MAGIC:
-        raise MalformedError(f"{_SUBJECT} does not start with SSHSIG")
+        raise MalformedError(f"{_SUBJECT} is not in the format that `ssh-keygen -Y sign` writes (no SSHSIG header)")
     if (version := reader.read_uint32()) != 1:
         raise UnsupportedError(f"{_SUBJECT} has version {version}, but only version 1 is supported")
     key_blob = reader.read_string()
@@ -71,7 +71,7 @@ def read_ssh_blob(blob: bytes) -> SshSignature:
     signature = reader.read_string()
     reader.expect_end()
     if reserved:
-        raise MalformedError(f"{_SUBJECT} has data in its reserved field")
+        raise MalformedError(f"{_SUBJECT} is malformed: its reserved field must be empty")
     if hash_name not in _HASHES:
         raise MalformedError(f"{_SUBJECT} uses invalid hash algorithm {hash_name}")
     return _read_signature_value(parse_ssh_key(key_blob), namespace, hash_name, WireReader(signature, _SUBJECT))
@@ -95,7 +95,7 @@ def _read_signature_value(key: SshKey, namespace: str, hash_name: str, reader: W
     else:
         raw = inner
     if key.kind in {ED25519, SK_ED25519} and len(raw) != _ED25519_BYTES:
-        raise MalformedError(f"{_SUBJECT} must be {_ED25519_BYTES} bytes long")
+        raise MalformedError(f"{_SUBJECT} is malformed: an Ed25519 signature must be {_ED25519_BYTES} bytes long")
     if key.is_security_key:
         flags, counter = reader.read_bytes(1)[0], reader.read_uint32()
     reader.expect_end()

@@ -30,21 +30,21 @@ class WireReader:
         """Read a string of visible ASCII characters, such as an algorithm name."""
         data = self.read_string()
         if not data or not data.isascii() or not data.decode("ascii").isprintable() or b" " in data:
-            raise MalformedError(f"{self._subject} contains an invalid name field")
+            raise MalformedError(f"{self._subject} is malformed: it contains an invalid name field")
         return data.decode("ascii")
 
     def read_mpint(self) -> int:
         """Read a positive, minimally encoded multiprecision integer."""
         data = self.read_string()
         if not data or data[0] & _HIGH_BIT or not any(data):
-            raise MalformedError(f"{self._subject} contains an integer that is not positive")
+            raise MalformedError(f"{self._subject} is malformed: it contains an integer that is not positive")
         if len(data) > 1 and not data[0] and not data[1] & _HIGH_BIT:
-            raise MalformedError(f"{self._subject} contains an integer with redundant leading zeros")
+            raise MalformedError(f"{self._subject} is malformed: it contains an integer with redundant leading zeros")
         return int.from_bytes(data)
 
     def expect_end(self) -> None:
         if self._offset != len(self._data):
-            raise MalformedError(f"{self._subject} has trailing data")
+            raise MalformedError(f"{self._subject} is malformed: it has trailing data")
 
 
 def encode_ssh_string(value: bytes) -> bytes:
