@@ -244,7 +244,7 @@ def test_a_server_that_does_not_know_the_client_certificates_issuer_is_told(
 @table(
     ("reason", "code", "message"),
     [
-        ("WRONG_VERSION_NUMBER", "tls-failure", "not TLS"),
+        ("WRONG_VERSION_NUMBER", "tls-failure", "did not respond with TLS"),
         ("UNSUPPORTED_PROTOCOL", "tls-failure", "TLS 1.1"),
         ("SSLV3_ALERT_CERTIFICATE_EXPIRED", "tls-client-certificate", "rejected .* expired"),
         ("INTERNAL_ERROR", "tls-failure", "INTERNAL_ERROR"),

@@ -301,7 +301,7 @@ def test_a_configuration_that_cannot_be_read_is_named(asking: Asking, config: by
     shelf = Shelf()
     described = shelf.blob(config, CONFIG)
     shelf.manifest(image(described, []), OCI_MANIFEST, "1.2.3")
-    assert "the configuration of sha256:" in told(served(asking, shelf))
+    assert "the config of container image sha256:" in told(served(asking, shelf))
 
 
 def test_a_configuration_that_is_not_its_digest_is_not_used(asking: Asking) -> None:

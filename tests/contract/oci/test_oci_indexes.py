@@ -66,7 +66,7 @@ def listed(answer: SourceResult) -> list[tuple[str, str]]:
         (lambda shelf: shelf.manifest(image({}, [], OTHER), OCI_MANIFEST, "1.2.3"), f"artifact type “{OTHER}”"),
         (
             lambda shelf: shelf.manifest(index([entry(shelf.target(LINUX_ZIP))], TARGET), OCI_INDEX, "1.2.3"),
-            "for index entries",
+            "for a single platform",
         ),
     ],
     ids=[

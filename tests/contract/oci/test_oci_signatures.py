@@ -155,7 +155,7 @@ def test_where_nobody_could_ask_nothing_is_called_unsigned(asking: Asking, signe
     signed.scripted.special[signed.api] = answered
     answer = asked(asking, signed.scripted.respond)
     (gap,) = answer.signature_gaps
-    assert "cannot list the referrers" in gap
+    assert "cannot list the signatures" in gap
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
     severities = {
         bool(keys): [problem.severity for problem in apply_policy(naming(*keys), audit, NOW).problems]
@@ -231,11 +231,11 @@ def flood(signed: Signed, what: str) -> Respond:
 @pytest.mark.parametrize(
     ("what", "limit"),
     [
-        ("referrers", "901 referrers"),
+        ("referrers", "64 of the 901"),
         ("entries", "1048576 bytes"),
-        ("a vast manifest", "1000000000 bytes; the limit is 1048576"),
-        ("a vast layer", "1000000000 bytes; the limit is 1048576"),
-        ("layers", "71 layers with signatures; the limit is 64"),
+        ("a vast manifest", "1000000000 bytes, limit 1048576"),
+        ("a vast layer", "1000000000 bytes, limit 1048576"),
+        ("layers", "first 64 of 71"),
     ],
 )
 def test_a_flood_ends_at_a_limit_and_what_was_found_stays(
@@ -289,7 +289,7 @@ def test_more_signatures_than_anybody_needs_are_left_out(
     monkeypatch.setattr("lockwarden.core.sources.oci_mirror.signatures.MAX_SIGNATURES", 1)
     sign_old(signed.shelf, signed.index, P256, STRANGER)
     answer = asked(asking, signed.scripted.respond)
-    assert (len(answer.other_signatures), "2 signatures over" in answer.signature_gaps[0]) == (1, True)
+    assert (len(answer.other_signatures), "1 of 2 signatures" in answer.signature_gaps[0]) == (1, True)
 
 
 def test_the_real_registry_keeps_both_layouts_under_tags(asking: Asking, registry: Registry, signed: Signed) -> None:

@@ -189,7 +189,7 @@ class TestTime:
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
         (judgement,) = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor]).judgements
         assert judgement.state is SignatureState.UNDECODABLE_KEY
-        assert judgement.detail == "gpg printed more than 8388608 bytes"
+        assert judgement.detail == "gpg was stopped because it printed more than 8388608 bytes"
 
     def test_a_large_document_is_verified_and_a_gpg_that_does_not_read_it_does_no_harm(
         self, judge: Judge, workshop: Workshop, key: Key, armor: str, signature: bytes
@@ -309,6 +309,6 @@ class TestMissingGpg:
     ) -> None:
         gpg = make_gpg('"$GPG" "$@"; code=$?; case "$*" in *--import*) rm "$GNUPGHOME"/pubring.*;; esac; exit $code')
         verifier = SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
-        with pytest.raises(ToolError, match="outside") as caught:
+        with pytest.raises(ToolError, match="temporary keyring") as caught:
             verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
         assert "keyboxd" in caught.value.hint

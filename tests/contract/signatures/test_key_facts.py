@@ -108,7 +108,7 @@ class TestUserIds:
         block = workshop.export(key) + bytes([0xCD, len(claim)]) + claim
         (seen,) = judge(signature, workshop.wrap(block)).keys
         assert seen.user_ids == ("Widget Releases <releases@widget.example>",)
-        assert seen.notes == ("user IDs without a valid self-signature: 1",)
+        assert seen.notes == ("user IDs ignored because they have no valid self-signature: 1",)
 
     def test_a_picture_is_counted_and_not_shown(self, judge: Judge, workshop: Workshop, tmp_path: Path) -> None:
         key = workshop.make("Photo <photo@widget.example>")
@@ -149,5 +149,5 @@ class TestKeyBombs:
             verifier, document=document, signature=forge.signature(DOCUMENT), offered=[workshop.wrap(block)]
         )
         assert report.judgements[0].state is SignatureState.UNDECODABLE_KEY
-        assert report.judgements[0].detail == "gpg printed more than 4000 bytes"
+        assert report.judgements[0].detail == "gpg was stopped because it printed more than 4000 bytes"
         assert list(homes.iterdir()) == []

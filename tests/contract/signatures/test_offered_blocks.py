@@ -157,11 +157,15 @@ class TestLimits:
     @pytest.mark.parametrize(
         ("limits", "state", "detail"),
         [
-            ({"armor_bytes": 100}, SignatureState.UNDECODABLE_KEY, "larger than 100 bytes"),
+            ({"armor_bytes": 100}, SignatureState.UNDECODABLE_KEY, "larger than the limit of 100 bytes"),
             ({"keys": 0}, SignatureState.UNDECODABLE_KEY, "more than 0 keys"),
             ({"blocks": 0}, SignatureState.UNDECODABLE_KEY, "0 signing keys"),
-            ({"signature_bytes": 10}, SignatureState.UNDECODABLE_SIGNATURE, "larger than 10 bytes"),
-            ({"document_bytes": 10}, SignatureState.UNDECODABLE_SIGNATURE, "document is larger than 10 bytes"),
+            ({"signature_bytes": 10}, SignatureState.UNDECODABLE_SIGNATURE, "larger than the limit of 10 bytes"),
+            (
+                {"document_bytes": 10},
+                SignatureState.UNDECODABLE_SIGNATURE,
+                "signed file is larger than the limit of 10 bytes",
+            ),
         ],
     )
     def test_what_passes_a_limit_is_not_judged_and_names_it(

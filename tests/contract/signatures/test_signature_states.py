@@ -68,7 +68,7 @@ class TestRightAndWrong:
 class TestForms:
     def test_an_empty_signature_has_an_unknown_issuer(self, judge: Judge, armor: str) -> None:
         judgement = judge(b"", armor)
-        assert (judgement.state, judgement.detail) == (SignatureState.UNKNOWN_ISSUER, "the signature is empty")
+        assert (judgement.state, judgement.detail) == (SignatureState.UNKNOWN_ISSUER, "the signature file is empty")
 
     def test_an_armoured_signature_is_undecodable_but_its_maker_is_named(
         self, verifier: SignatureVerifier, workshop: Workshop, key: Key, armor: str, document: bytes

@@ -101,7 +101,7 @@ def test_a_package_over_the_limit_is_not_hashed_and_no_refusal_is_made_up(tmp_pa
     answer = ask(tmp_path, limits=StoreLimits(package=10))
     package = package_of(answer)
     assert (package.outcome, package.hashes, package.client_refusal) == (Outcome.ANSWERED, frozenset(), "")
-    assert "larger than the limit" in package.detail
+    assert "limit of 10 bytes" in package.detail
     assert codes(answer) == ["package-too-large"]
 
 

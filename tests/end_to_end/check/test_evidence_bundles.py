@@ -204,7 +204,7 @@ def test_what_cannot_be_with_evidence_is_told(desk: Desk) -> None:
     assert f"{signature} already exists" in again
     whole = signature.read_text()
     signature.write_text("no signature\n")
-    assert "invalid ASCII" in desk.check(expected=2).err
+    assert "BEGIN SSH SIGNATURE" in desk.check(expected=2).err
     signature.write_text(whole)
     sign = ("ssh-keygen", "-q", "-Y", "sign", "-n", "file", "-f", desk.outside / "id")
     signature.unlink()

@@ -332,7 +332,7 @@ def test_a_module_that_a_registry_may_hide_without_credentials_is_open_and_its_w
     assert "TF_TOKEN_" in found["hidden"][2]
     assert "“not for you”" in found["shut"][1]
     assert found["shut"][2].startswith("add a `credentials` block for")
-    assert found["filtered"][2].startswith("this registry needs no credentials")
+    assert "registry needs no credentials" in found["filtered"][2]
     found = told(**{f"TF_TOKEN_{HOST.replace('.', '_')}": "t0ken"})
     assert found["hidden"][0] == "module-absent"
     assert found["shut"][2] == f"renew the token for {HOST}, or check its permissions"

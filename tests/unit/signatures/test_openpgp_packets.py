@@ -295,7 +295,7 @@ class TestSignatureFiles:
             (signature(digest=3), "ripemd160"),
             (signature(digest=99), "digest 99"),
             (signature(algorithm=16), "algorithm 16"),
-            (signature(CREATED + subpacket(0x80 | 60, b"?")), "critical subpacket (60)"),
+            (signature(CREATED + subpacket(0x80 | 60, b"?")), "critical subpacket 60"),
         ],
     )
     def test_signatures_that_the_clients_skip_are_skipped_with_a_reason(self, data: bytes, reason: str) -> None:
@@ -320,7 +320,7 @@ class TestSignatureFiles:
     def test_a_packet_of_another_kind_is_a_defect(self) -> None:
         found = read_detached(packet(11, b"document") + signature())
         assert found.readable == ()
-        assert "tag 11" in found.defect
+        assert "packet type 11" in found.defect
 
     def test_an_armoured_file_is_a_defect_but_its_makers_are_named(self) -> None:
         text = b"-----BEGIN PGP SIGNATURE-----\n\n" + base64.encodebytes(signature()) + b"-----END PGP SIGNATURE-----\n"

@@ -199,7 +199,7 @@ class TestUnsignedClaims:
             assert open_.unresolved == {self.PLAN9}
             assert not open_.complete
             (rejection,) = self.refusals(open_)
-            assert "could be read" in rejection
+            assert "could read" in rejection
 
     def test_once_it_answered_or_is_absent_the_list_is_complete_and_the_claim_a_contradiction(self) -> None:
         for closed in (

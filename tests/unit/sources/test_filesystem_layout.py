@@ -82,7 +82,7 @@ def test_invalid_archive_name_is_reported(name: str, tmp_path: Path) -> None:
     _archive(tmp_path, f"{FOLDER}/{name}")
     found = find_provider(tmp_path, WIDGET)
     assert found.packages == ()
-    assert found.ignored == (f"{FOLDER}/{name}: invalid version or platform in the name",)
+    assert found.ignored == (f"{FOLDER}/{name}: invalid version or platform in the file or directory name",)
 
 
 @pytest.mark.parametrize(
@@ -110,7 +110,7 @@ def test_invalid_directory_name_is_reported(name: str, tmp_path: Path) -> None:
     _folder(tmp_path, f"{FOLDER}/{name}")
     found = find_provider(tmp_path, WIDGET)
     assert found.packages == ()
-    assert found.ignored == (f"{FOLDER}/{name}: invalid version or platform in the name",)
+    assert found.ignored == (f"{FOLDER}/{name}: invalid version or platform in the file or directory name",)
 
 
 def test_a_name_that_is_not_text_is_ignored_and_told(tmp_path: Path) -> None:
@@ -200,7 +200,7 @@ def test_intermediate_symlink_is_reported_and_skipped(depth: int, tmp_path: Path
     found = find_provider(base, WIDGET)
     assert found.packages == ()
     (ignored,) = found.ignored
-    assert ignored.startswith(f"{link}: symlink")
+    assert ignored.startswith(f"{link}: `init` does not follow symlinks")
 
 
 def test_a_link_that_leads_nowhere_or_in_a_circle_is_nothing(tmp_path: Path) -> None:

@@ -55,11 +55,11 @@ def test_one_match_is_enough_for_a_client(listed: list[Hash], kept: set[Hash]) -
     ("listed", "reason"),
     [
         ([UNKNOWN], "hash schemes"),
-        ([OTHER_ZH], f"does not match the listed hash {OTHER_ZH}"),
-        ([UPPER_ZH], f"does not match the listed hash {UPPER_ZH}"),
-        ([OTHER_ZH, UNKNOWN], f"does not match the listed hash {OTHER_ZH}"),
-        ([OTHER_ZH, OTHER_H1], "matches none of the listed hashes"),
-        ([H1_FOLDER], f"does not match the listed hash {H1_FOLDER}"),
+        ([OTHER_ZH], f"does not match the hash that the mirror lists ({OTHER_ZH})"),
+        ([UPPER_ZH], f"does not match the hash that the mirror lists ({UPPER_ZH})"),
+        ([OTHER_ZH, UNKNOWN], f"does not match the hash that the mirror lists ({OTHER_ZH})"),
+        ([OTHER_ZH, OTHER_H1], "matches none of the hashes"),
+        ([H1_FOLDER], f"does not match the hash that the mirror lists ({H1_FOLDER})"),
     ],
 )
 def test_without_a_match_a_client_refuses(listed: list[Hash], reason: str) -> None:
@@ -76,7 +76,7 @@ def test_bytes_that_are_no_archive_pass_by_their_zh_alone() -> None:
     assert promise(ZH).find_rejection(NO_ARCHIVE) == ""
     assert promise(ZH).find_matches(NO_ARCHIVE) == {ZH}
     assert "it is not a zip archive" in promise(ZH, H1).find_rejection(NO_ARCHIVE)
-    assert f"does not match the listed hash {OTHER_ZH}" in promise(OTHER_ZH).find_rejection(NO_ARCHIVE)
+    assert f"does not match the hash that the mirror lists ({OTHER_ZH})" in promise(OTHER_ZH).find_rejection(NO_ARCHIVE)
 
 
 def test_a_client_looks_at_one_platform_and_at_a_trusted_mirror_at_all() -> None:
@@ -135,7 +135,7 @@ def test_problems_with_many_hashes_are_summed_up() -> None:
     many = [Hash(f"zh:{number:064x}") for number in range(30)]
     problems = list(find_hash_problems(archive(*many), GIVEN, "m"))
     assert len(problems) == 21
-    assert "10 more hashes" in problems[-1].message
+    assert "10 not shown" in problems[-1].message
 
 
 def test_lists_without_hashes_are_told_once() -> None:

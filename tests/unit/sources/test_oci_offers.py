@@ -129,7 +129,7 @@ def test_a_layer_for_the_same_platform_is_the_package(more: dict[str, str]) -> N
         (chosen(), "any other type"),
         (chosen(layer("application/zip")), "other unsupported formats (“application/zip”)"),
         (chosen(layer("")), "other unsupported formats (“none”)"),
-        (chosen(layer(), layer()), "multiple eligible provider packages: 2 layers"),
+        (chosen(layer(), layer()), "multiple eligible provider packages: found 2"),
         (chosen(layer(digest="sha512:" + "ab" * 64)), "unsupported digest algorithm “sha512”"),
         (chosen(layer(digest="crc32:00")), "unsupported digest algorithm “crc32”"),
         (
@@ -155,7 +155,7 @@ def test_several_archives_claim_nothing_together() -> None:
     ("error", "told"),
     [
         (make_index_type_error(MODULE, entries_are_targets=False), "OpenTofu module package, not a provider package"),
-        (make_index_type_error(PROVIDER_TARGET, entries_are_targets=True), "for index entries"),
+        (make_index_type_error(PROVIDER_TARGET, entries_are_targets=True), "for a single platform"),
         (make_index_type_error("other", entries_are_targets=False), "unexpected artifact type “other”"),
         (make_index_type_error("", entries_are_targets=True), "correct type"),
         (
@@ -177,7 +177,7 @@ def test_several_archives_claim_nothing_together() -> None:
         (make_media_type_error(OCI_ARTIFACT), f"unsupported media type “{OCI_ARTIFACT}” for OCI index manifest"),
         (make_media_type_error(""), "unsupported media type “”"),
         (make_missing_label_error(DOCKER_LIST), f"unsupported media type “{DOCKER_LIST}”"),
-        (make_missing_label_error(OCI_INDEX), "unexpected artifact type “” of the index"),
+        (make_missing_label_error(OCI_INDEX), "unexpected artifact type “” (the index has no"),
         (make_missing_label_error(OCI_MANIFEST), "selected an OCI image manifest directly"),
         (find_label_error("modules"), "an OpenTofu module, not a provider"),
         (find_label_error("module"), "an OpenTofu module, not a provider"),

@@ -195,7 +195,7 @@ def test_a_digest_that_the_client_cannot_read_is_refused() -> None:
 def test_file_with_two_hashes_is_installable_but_untrusted() -> None:
     package = received(listed=signed_sums(f"{SUMS}{OTHER_ZH.value}  {LINUX_FILE}\n"))
     assert not package.package_facts.client_refusal
-    assert package.rejection == f"the registry lists several hashes for {LINUX_FILE}"
+    assert package.rejection == f"the registry lists conflicting checksums for {LINUX_FILE}"
     assert not any(seen.vouches for seen in computed(package).values())
     wrong_first = received(listed=signed_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n{SUMS}"))
     assert "SHA256SUMS line 1" in wrong_first.package_facts.client_refusal
@@ -226,8 +226,8 @@ def test_an_empty_line_crashes_the_client_after_all_other_checks() -> None:
         (packages(str(LINUX_ZH)), "", None),
         (packages(str(LINUX_ZH), "h9:x", str(LINUX_H1)), "", None),
         (packages(str(LINUX_ZH), size=101), "101 bytes", "package-size-differs"),
-        (packages(str(LINUX_ZH), size=0), "invalid package size 0", None),
-        (packages(str(LINUX_ZH), size=-5), "invalid package size -5", None),
+        (packages(str(LINUX_ZH), size=0), "invalid package size (0)", None),
+        (packages(str(LINUX_ZH), size=-5), "invalid package size (-5)", None),
         (packages(str(DARWIN_ZH), platform=DARWIN), "no entry for linux_amd64", None),
         (packages(str(LINUX_ZH), str(OTHER_ZH)), str(OTHER_ZH), None),
         (packages(str(LINUX_H1)), "no zh hash for linux_amd64", None),
@@ -253,7 +253,7 @@ def test_the_checks_of_packages_are_made_by_opentofu_alone(
     [
         ({"protocols": ("4.0",)}, "protocol 4.0", "protocol-unsupported"),
         ({"protocols": ("7.0", "4.1")}, "protocol 7.0, 4.1", "protocol-unsupported"),
-        ({"protocols": ("five",)}, "invalid protocol version “five”", "protocol-unsupported"),
+        ({"protocols": ("five",)}, "invalid plugin protocol version “five”", "protocol-unsupported"),
         ({"os": "plan9"}, "a package for plan9_amd64 instead of linux_amd64", "answer-for-other-platform"),
         ({"shasum": "xyz"}, "invalid SHA-256 digest “xyz”", "answer-without-digest"),
     ],

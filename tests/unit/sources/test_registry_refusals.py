@@ -24,7 +24,7 @@ from lockwarden.demo.world import Response, World
 PUBLIC, PRIVATE = "registry.opentofu.org", "registry.example.test"
 DISCOVERY = {"/.well-known/terraform.json": Response.from_json({"providers.v1": "/v1/"})}
 TOKEN = "sesame-8f2e61"
-NO_CREDENTIALS = "this registry needs no credentials"
+NO_CREDENTIALS = "registry needs no credentials"
 GIVE = "TF_TOKEN_registry_example_test"
 
 

@@ -73,8 +73,8 @@ def test_a_file_that_is_no_package_is_signed_without_a_platform_and_no_problem()
 @table(
     ("state", "valid_when_signed", "reason", "code"),
     [
-        (SignatureState.BAD, True, "its signature is bad", "signature-bad"),
-        (SignatureState.REVOKED, True, "signed with a key that was revoked", "signing-key-revoked"),
+        (SignatureState.BAD, True, "signature is bad", "signature-bad"),
+        (SignatureState.REVOKED, True, "key was revoked", "signing-key-revoked"),
         (SignatureState.EXPIRED_KEY, False, "key was not valid", "signed-outside-validity"),
         (SignatureState.EXPIRED_SIGNATURE, False, "not valid when it was made", "signed-outside-validity"),
         (SignatureState.UNKNOWN_ISSUER, False, "not signed by", "signature-unknown-issuer"),
@@ -174,7 +174,7 @@ def test_unknown_issuer_lists_registry_keys() -> None:
     nothing = signed_sums(SUMS, judgement(SignatureState.UNDECODABLE_KEY), issuers=[])
     told = {p.code: p.message for p in find_signature_problems(nothing, source="direct")}
     assert "unidentified key" in told[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
-    assert "no readable key" in told[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
+    assert "no readable signing key" in told[ProblemCode.SIGNATURE_UNKNOWN_ISSUER]
 
 
 def test_a_bad_signature_over_a_list_that_names_its_own_signature_is_explained() -> None:
@@ -287,4 +287,4 @@ def test_many_conflicts_are_summed_up() -> None:
     lines = "".join(f"{digit * 64}  file{number}\n" for number in range(7) for digit in "12")
     problems = [problem for problem in lines_problems(signed_sums(lines)) if problem.code == "sums-conflict"]
     assert len(problems) == 6
-    assert "2 more files" in problems[-1].message
+    assert "2 not shown" in problems[-1].message

@@ -64,7 +64,7 @@ def test_of_packages_of_two_releases_in_one_list_those_of_the_other_one_do_not_c
     listed = signed_sums(f"{SUMS}{OTHER_ZH.value}  {FOREIGN}\n")
     assert not listed.rejection
     seen = {digit: observation for digit, observation in observations(listed) if isinstance(observation, SignedBy)}
-    assert seen["f"].refused == "the line is for a package of other 1.0.0"
+    assert seen["f"].refused == "SHA256SUMS lists this hash for a package of another release, other 1.0.0"
     assert seen["f"].platform is None
     assert {digit for digit, _ in vouching(listed)} == {"1", "2"}
     known = build_zh_list([listed], complete=True)
@@ -131,13 +131,13 @@ class TestUnsignedBesideSigned:
         assert known.documents == (signed.document,)
         (problem,) = find_unsigned_sums_problems([signed, unsigned], source="direct")
         assert (problem.code, problem.severity) == ("sums-unsigned-beside-signed", Severity.ERROR)
-        assert "2 hashes" in problem.message
+        assert "2 extra hashes" in problem.message
 
     def test_it_contradicts_nothing(self) -> None:
         unsigned = unsigned_sums(f"{OTHER_ZH.value}  {LINUX_FILE}\n")
         assert ("1", "signed by") in vouching(signed_sums(), unsigned)
         (problem,) = find_unsigned_sums_problems([signed_sums(), unsigned], source="direct")
-        assert "1 hash missing" in problem.message
+        assert "1 extra hash" in problem.message
 
     def test_the_same_list_without_its_keys_is_no_problem(self) -> None:
         assert not list(find_unsigned_sums_problems([signed_sums(), unsigned_sums()], source="direct"))

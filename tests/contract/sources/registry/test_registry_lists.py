@@ -70,7 +70,7 @@ class TestListsOfChecksums:
         assert not any(observation.vouches for _, observation in answer.observations)
         computed = [observation for _, observation in answer.observations if isinstance(observation, ComputedLocally)]
         assert len(computed) == 2
-        assert all("its signature is bad" in each.refused for each in computed)
+        assert all("signature is bad" in each.refused for each in computed)
 
     def test_a_list_that_names_its_own_signature_is_explained(self, registry: Registry, publisher: Publisher) -> None:
         sums = publisher.release().sums

@@ -55,20 +55,20 @@ NEW: dict[str, tuple[Json, EvidenceState, str]] = {
         "statement type is “https://example.test/x”",
     ),
     "S13 another payload type": (bundle(payload_type="text/plain"), ELSE, "payload type is “text/plain”"),
-    "S14 another subject": (bundle(data=statement("0" * 64)), ELSE, "subjects"),
-    "S14 upper case": (bundle(data=statement(DIGEST[7:].upper())), ELSE, "subjects"),
+    "S14 another subject": (bundle(data=statement("0" * 64)), ELSE, "signed digests"),
+    "S14 upper case": (bundle(data=statement(DIGEST[7:].upper())), ELSE, "signed digests"),
     "S14 called sha512": (
         bundle(data=statement(subject=[{"digest": {"sha512": DIGEST[7:]}}])),
         ELSE,
-        "subjects",
+        "signed digests",
     ),
     "S34 our name, another digest": (
         bundle(data=statement(subject=[{"name": "index", "digest": {"sha256": "0" * 64}}])),
         ELSE,
         "none of",
     ),
-    "no subject": (bundle(data=statement(subject=None)), ELSE, "subjects"),
-    "a subject that is none": (bundle(data=statement(subject=[7, {"digest": 7}])), ELSE, "subjects"),
+    "no subject": (bundle(data=statement(subject=None)), ELSE, "signed digests"),
+    "a subject that is none": (bundle(data=statement(subject=[7, {"digest": 7}])), ELSE, "signed digests"),
     "a payload that is none": (bundle(data=b"[]"), MALFORMED, "JSON object"),
     "a payload with a name twice": (
         bundle(data=statement().replace(b'"predicate"', b'"_type":1,"predicate"')),
@@ -123,9 +123,9 @@ SIG = {"sig": b64(sign(P256, pae(IN_TOTO, statement())))}
 BROKEN: dict[str, tuple[Json | bytes, EvidenceState, str]] = {
     "both kinds of signature": (changed(messageSignature={}), MALFORMED, "exactly one of “dsseEnvelope”"),
     "neither": (changed(dsseEnvelope=None), MALFORMED, "exactly one of “dsseEnvelope”"),
-    "an envelope that is a list": (changed(dsseEnvelope=[]), MALFORMED, "DSSE envelope"),
+    "an envelope that is a list": (changed(dsseEnvelope=[]), MALFORMED, "“dsseEnvelope” field"),
     "a message signature that is a list": (changed(dsseEnvelope=None, messageSignature=[]), MALFORMED, "JSON object"),
-    "no material": (changed(verificationMaterial=None), MALFORMED, "no verification material"),
+    "no material": (changed(verificationMaterial=None), MALFORMED, "verificationMaterial"),
     "an empty material": (with_material(), MALFORMED, "exactly one"),
     "S18 a key and a certificate": (
         with_material(publicKey={}, certificate={}),
@@ -140,7 +140,7 @@ BROKEN: dict[str, tuple[Json | bytes, EvidenceState, str]] = {
     "an empty signature": (with_envelope(signatures=[{"sig": ""}]), MALFORMED, "empty or too long"),
     "a signature that is no base64": (with_envelope(signatures=[{"sig": "?"}]), MALFORMED, "base64"),
     "a payload that is not base64": (with_envelope(payload=7), MALFORMED, "payload"),
-    "a payload without a type": (with_envelope(payloadType=None), MALFORMED, "a payload without a type"),
+    "a payload without a type": (with_envelope(payloadType=None), MALFORMED, "payloadType"),
     "S16 the payload twice": (
         text(bundle()).replace(b'"payload":', b'"payload":"","payload":'),
         MALFORMED,

@@ -192,9 +192,9 @@ def test_only_under_the_key_that_it_names_a_signature_is_bad() -> None:
     assert broken.state is BAD
     unknown = judged(bundled(bundle(STRANGER)), P256)
     assert (unknown.state, unknown.signer.fingerprint) == (UNKNOWN, fingerprint(STRANGER))
-    assert "the configured key" in unknown.detail
-    assert "2 configured keys" in judged(layer(payload(), STRANGER), P256, rsa_key()).detail
-    assert "no key" in judged(layer(payload(), STRANGER)).detail
+    assert "the cosign key" in unknown.detail
+    assert "2 cosign keys" in judged(layer(payload(), STRANGER), P256, rsa_key()).detail
+    assert "no cosign public key" in judged(layer(payload(), STRANGER)).detail
 
 
 def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
@@ -213,10 +213,10 @@ def test_another_way_to_sign_with_the_same_key_is_not_good() -> None:
     [
         (lambda: spki(rsa.generate_private_key(public_exponent=65537, key_size=1024)), "1024-bit RSA"),
         (lambda: spki(ec.derive_private_key(5, ec.SECP256K1())), "secp256k1"),
-        (lambda: b"no key", "no usable public key"),
+        (lambda: b"no key", "public key is corrupt"),
         (
             lambda: base64.b64decode("MCowBQYDK2VuAyEAA6EHv/POEL4dcN0Y50vAmWfk1jCbpQ1fHdyGZBJVMbg="),
-            "unsupported key type",
+            "unsupported cosign key type",
         ),
     ],
     ids=["short RSA", "secp256k1", "garbage", "X25519"],

@@ -60,7 +60,7 @@ def test_a_certificate_without_exactly_one_identity_is_malformed() -> None:
         return builder.sign(key, hashes.SHA256()).public_bytes(Encoding.DER)
 
     two: list[x509.GeneralName] = [x509.RFC822Name("a@example.test"), x509.RFC822Name("b@example.test")]
-    with pytest.raises(EvidenceError, match="2 identities"):
+    with pytest.raises(EvidenceError, match="2 signer identities"):
         read_certificate_identity(made(two))
 
 

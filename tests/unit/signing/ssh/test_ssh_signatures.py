@@ -79,14 +79,14 @@ GOOD = ED.fields(DOCUMENT)
 @table(
     ("text", "why"),
     [
-        ("", "ASCII armour"),
-        (ED.over(DOCUMENT)[1:], "ASCII armour"),
-        (ED.over(DOCUMENT) + "x", "ASCII armour"),
-        (ED.over(DOCUMENT) * 2, "ASCII armour"),
-        (" " + ED.over(DOCUMENT), "ASCII armour"),
-        (ED.over(DOCUMENT).replace("U1NI", "U1N ", 1), "ASCII armour"),
+        ("", "BEGIN SSH SIGNATURE"),
+        (ED.over(DOCUMENT)[1:], "BEGIN SSH SIGNATURE"),
+        (ED.over(DOCUMENT) + "x", "BEGIN SSH SIGNATURE"),
+        (ED.over(DOCUMENT) * 2, "BEGIN SSH SIGNATURE"),
+        (" " + ED.over(DOCUMENT), "BEGIN SSH SIGNATURE"),
+        (ED.over(DOCUMENT).replace("U1NI", "U1N ", 1), "BEGIN SSH SIGNATURE"),
         (ED.over(DOCUMENT).replace("U1NI", "U1N=", 1), "base64"),
-        (armored(b""), "ASCII armour"),
+        (armored(b""), "BEGIN SSH SIGNATURE"),
         (armored(b"SSHSIX" + GOOD[6:]), "SSHSIG"),
         (armored(GOOD[:-1]), "truncated"),
         (armored(GOOD + b"\0"), "trailing data"),
@@ -124,8 +124,8 @@ CURVE = ecdsa("nistp256")
     ("blob", "why"),
     [
         (CURVE.blob.replace(b"nistp256", b"nistp384", 1), "curve nistp256"),
-        (CURVE.blob[:-65] + b"\x02" + CURVE.blob[-64:], "point"),
-        (string(b"ecdsa-sha2-nistp256") + string(b"nistp256") + string(b"\4" * 64), "point"),
+        (CURVE.blob[:-65] + b"\x02" + CURVE.blob[-64:], "not a valid nistp256"),
+        (string(b"ecdsa-sha2-nistp256") + string(b"nistp256") + string(b"\4" * 64), "not a valid nistp256"),
     ],
     ids=by_reason,
 )
