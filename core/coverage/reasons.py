@@ -103,8 +103,10 @@ def explain_mismatch(case: InstallCase) -> CoverageReason:
         f"the package matches none of the {len(usable)} locked hashes that `init` compares it with"
         if len(usable) > 1
         else "the package does not match the only locked hash that `init` compares it with",
-        "compare the package with the origin registry's. The release may have been republished, or this "
-        "source may serve a different package",
+        "check that the hashes belong to the locked version. If they do, ask whether the release was republished"
+        if case.kind is SourceKind.DIRECT
+        else "compare the package with the origin registry's. The release may have been republished, or this "
+        "mirror may serve a different package",
     )
 
 

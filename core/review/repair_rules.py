@@ -87,14 +87,25 @@ def add_fix_hints(provider: ProviderReview) -> ProviderReview:
         return provider
     confirmed = [row for row in provider.rows if row.verdict is Verdict.CONFIRMED]
     if confirmed and not find_replaced_platforms(provider, provider.entry.hash_set):
-        text = suggest_fix("remove the hash")
-    elif provider.counts.get(Verdict.DISOWNED) and not any(row.platforms for row in confirmed):
+        return _add_hint(provider, suggest_fix("remove the hash"), exclusive=False)
+    if (
+        provider.counts.get(Verdict.DISOWNED)
+        and len(find_suspect_hashes(provider)) > 1
+        and not any(row.platforms for row in confirmed)
+    ):
         # Without a history, an edited version looks the same as a republished release.
-        text = _EDITED_VERSION_HINT
-    else:
-        return provider
+        return _add_hint(provider, _EDITED_VERSION_HINT, exclusive=True)
+    return provider
+
+
+def _add_hint(provider: ProviderReview, text: str, *, exclusive: bool) -> ProviderReview:
+    """Add a hint to the blocking hashes. An exclusive one replaces the hints of hashes that no source knows."""
     hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=text)
-    rows = (replace(row, reasons=(*row.reasons, hint)) if row.is_blocking else row for row in provider.rows)
+    rows = []
+    for row in provider.rows:
+        keep_hints = row.observations or not exclusive
+        reasons = [reason for reason in row.reasons if keep_hints or reason.kind is not ReasonKind.HINT]
+        rows.append(replace(row, reasons=(*reasons, hint)) if row.is_blocking else row)
     return replace(provider, rows=tuple(rows))
 
 

@@ -100,7 +100,7 @@ def _report_lost_platforms(message: str, platforms: Iterable[Platform]) -> Chang
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
-        hint=Hint(f"if you still need the removed hashes, {_build_lock_hint(platforms)}", Action.LOCK_PLATFORMS),
+        hint=Hint(f"unless this is intended, {_build_lock_hint(platforms)}", Action.LOCK_PLATFORMS),
     )
 
 

@@ -100,7 +100,7 @@ def test_the_default_that_is_printed_sets_what_counts_without_it() -> None:
         ('theme = "x', 1, "invalid TOML", "lockwarden settings"),
         ("\n\n= 1", 3, "invalid TOML", "lockwarden settings"),
         (b"theme = 1\n\xff", 2, "the settings file is not valid UTF-8", "as UTF-8"),
-        ("#" * 70_000, 0, "the file is larger than the limit of 65536", ""),
+        ("#" * 70_000, 0, "the settings file is larger than the limit of 65536", ""),
         ("[" * 5_000, 1, "invalid TOML", ""),
         ('"\\u001b[2J" = 1', 0, "<U+001B>[2J: unknown", ""),
     ],

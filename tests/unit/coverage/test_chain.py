@@ -131,7 +131,7 @@ def test_sources_that_were_named_one_by_one_are_no_chain() -> None:
         ((lacks(MIRROR, unlisted=Unlisted(platforms=frozenset({LINUX}))), DIRECT), OPEN, "mirror", "not checked"),
         ((lacks(MIRROR), DIRECT), OPEN, "mirror", "not checked"),
         ((lacks(ORIGIN), has(MIRROR)), OPEN, "direct", "not checked"),
-        ((lacks(OCI, stage=Stage.VERSIONS), DIRECT), FAILS, "oci", "has no tag for 1.2.3"),
+        ((lacks(OCI, stage=Stage.VERSIONS), DIRECT), FAILS, "oci", "has no tag for version 1.2.3"),
         ((silent(OCI, Stage.VERSIONS), DIRECT), FAILS, "oci", "version list from oci"),
         ((silent(OCI, Stage.INDEX), DIRECT), FAILS, "oci", "oci (mirror index)"),
         ((DIRECT, silent(OCI, Stage.INDEX)), WORKS, "direct", "would get the package"),

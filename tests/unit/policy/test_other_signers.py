@@ -157,7 +157,7 @@ MISTAKES = {
     ),
     "a key of sigstore": (
         KEY.replace("cosign-key", "sigstore"),
-        "2: sigstore",
+        "2: a `signing_key` block cannot use sigstore",
         "signing_identity",
     ),
     "no time": (

@@ -65,7 +65,7 @@ def test_finding_names_the_owner_and_keeps_its_verdict() -> None:
     was, now = before.get_provider(ADDRESS), after.get_provider(ADDRESS)
     for hash_ in THEIRS:
         assert texts(now, hash_)[0] == TOLD
-        assert texts(now, hash_)[1:-1] == texts(was, hash_)[:-2], "both hints are replaced"
+        assert texts(now, hash_)[1:-1] == texts(was, hash_)[:-1]
         assert "other provider's package" in texts(now, hash_)[-1]
     assert {row.verdict for row in now.rows if row.hash in THEIRS} == {Verdict.DISOWNED, Verdict.UNEXPLAINED}
     assert [(row.hash, row.verdict, row.approval) for row in now.rows] == [

@@ -6,8 +6,9 @@ from builders.conflicts import between, conflict_of, reviews_of
 from builders.reviews import HEADER, entry_text
 
 from lockwarden.core.review.repair_rules import find_replaced_platforms
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.hints import Action
+from lockwarden.core.values.hints import Action, add_fix_arguments
 from lockwarden.core.values.platforms import Platform
 
 
@@ -36,5 +37,5 @@ def test_fix_is_suggested_unless_a_package_may_be_replaced(hashes: tuple[Hash, .
 def test_fix_is_suggested_if_only_the_version_may_have_been_edited(hashes: tuple[Hash, ...], expected: bool) -> None:
     conflict = conflict_of(HEADER + between(entry_text(*hashes), ""))
     (provider,) = reviews_of(conflict, [audit(origin_with(LINUX, DARWIN))])[0].providers
-    parts = [part for row in provider.rows for reason in row.reasons for part in getattr(reason.text, "parts", ())]
-    assert any(getattr(part, "action", None) is Action.FIX for part in parts) is expected
+    hints = [reason.text for row in provider.rows for reason in row.reasons if reason.kind is ReasonKind.HINT]
+    assert {add_fix_arguments(hint, "infra") != hint for hint in hints} == {expected}

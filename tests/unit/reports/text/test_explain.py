@@ -169,8 +169,8 @@ def test_every_hash_has_its_verdict_its_reasons_and_its_evidence() -> None:
     assert any(line.startswith("+ new ") for line in lines)
     assert "      key 0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567" in lines
     assert f"      SHA256SUMS sha256 {'5' * 64}, https://registry.example.test/SHA256SUMS" in lines
-    assert "  · added in this change: it is not locked at origin/main" in lines
-    assert "  · removed in this change: it was locked at origin/main" in lines
+    assert "  · added in this change: the hash is not locked at origin/main" in lines
+    assert "  · removed in this change: the hash was locked at origin/main" in lines
 
 
 def test_problems_stand_with_their_hint_and_changes_only_once() -> None:

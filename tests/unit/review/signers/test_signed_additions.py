@@ -107,8 +107,10 @@ def test_proposal_for_unnamed_key_and_identities() -> None:
     assert 'signing_identity "release" {' in whole
     assert '  source_repository = "https://git.example.test"' in whole
     assert nameless == (
-        "registry.example.test/acme/widget also has a cosign signature that does not identify its key. "
-        "To pin the key, get it from the signer.",
+        (
+            "registry.example.test/acme/widget also has a cosign signature that does not identify its key. "
+            "To pin the key, get it from the signer."
+        ),
     )
 
 
