@@ -71,7 +71,7 @@ def read_hashes(value: Expression, diagnostics: LockFileDiagnostics) -> tuple[Lo
             value.start,
             LockFileSummary.INVALID_PROVIDER_HASH_SET,
             "the `hashes` list is empty",
-            hint="remove the empty `hashes` list, then run `lockwarden lock` to add hashes",
+            hint="remove the empty `hashes` list, or add a hash to it",
         )
     hashes = (_read_hash(item.value, value.start, diagnostics) for item in value.items)
     return tuple(locked for locked in hashes if locked is not None)

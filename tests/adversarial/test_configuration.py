@@ -82,7 +82,7 @@ def test_a_configuration_that_a_change_rewrites_counts_as_it_is_at_the_base(atta
                 path.parent.symlink_to(elsewhere)
         attack.scene.server.journal.clear()
         done = attack.check(1, TF_CLI_CONFIG_FILE="ci/tofurc")
-        assert "ci/tofurc from refs/heads/main" in done.err
+        assert "ci/tofurc as committed in refs/heads/main" in done.err
         digest = f"sha256:{hashlib.sha256(before.encode()).hexdigest()}"
         tip = attack.git("rev-parse", "main")
         path_told = str(attack.scene.folder / "ci/tofurc")
