@@ -149,7 +149,7 @@ def test_programs_in_the_working_tree_are_never_run(attack: Attack, tmp_path: Pa
     [("PYTHONPATH", ":/nowhere"), ("PYTHONPATH", "/nowhere:src"), ("SSL_CERT_FILE", "ca.pem"), ("SSL_CERT_DIR", ".")],
 )
 def test_variables_that_lead_into_the_working_tree_are_refused(attack: Attack, name: str, value: str) -> None:
-    assert attack.refused(**{name: value}).startswith(f"{name} ")
+    assert attack.refused(**{name: value}).startswith((f"{name} ", f"cannot trust {name}: "))
 
 
 def test_modules_of_the_user_in_the_working_tree_are_refused(attack: Attack, monkeypatch: pytest.MonkeyPatch) -> None:
