@@ -218,10 +218,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                     f"size mismatch: the registry reports {claim.size} bytes for the {claim.platform} "
                     f"package, but its actual size is {self.size} bytes"
                 ),
-                (
-                    "ask the registry's administrator to correct the reported size. Until then, OpenTofu "
-                    "rejects the package"
-                ),
+                ("ask the registry's administrator why the package size differs. OpenTofu rejects the package"),
             )
 
 

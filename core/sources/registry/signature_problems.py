@@ -192,9 +192,7 @@ def _report_unknown_issuer(checksums: SignedSums) -> _ProblemFields:
     unique = list(dict.fromkeys(offered))
     more = ", …" if len(unique) > _MAX_EXAMPLES else ""
     offered_keys = (
-        f"offers only these keys: {', '.join(unique[:_MAX_EXAMPLES])}{more}"
-        if unique
-        else "offers no readable signing key"
+        f"offers these keys: {', '.join(unique[:_MAX_EXAMPLES])}{more}" if unique else "offers no readable signing key"
     )
     return (
         ProblemCode.SIGNATURE_UNKNOWN_ISSUER,

@@ -92,7 +92,7 @@ class TestDiscovery:
                 "1048576",
             ),
             (Response.from_json({"providers.v1": "http://registry.example.test/v1/"}), Outcome.NO_ANSWER, "plain HTTP"),
-            (Response.from_json({"providers.v1": "file:///etc/"}), Outcome.NO_ANSWER, "not https"),
+            (Response.from_json({"providers.v1": "file:///etc/"}), Outcome.NO_ANSWER, "must use https"),
             (Response.from_json({"providers.v1": "https://me:secret@example.test/"}), Outcome.NO_ANSWER, "username"),
         ],
     )
