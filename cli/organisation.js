@@ -3,35 +3,35 @@
 (() => {
   const collator = new Intl.Collator("en", { numeric: true, sensitivity: "base" });
 
-  const make = (name, attributes, ...children) => {
+  const createElement = (name, attributes, ...children) => {
     const element = document.createElement(name);
     for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
     element.append(...children);
     return element;
   };
 
-  const controls = new Map();
+  const filterResets = new Map();
 
   const addControls = (table, index) => {
     const body = table.tBodies[0];
-    const heads = [...table.tHead.rows[0].cells];
+    const headers = [...table.tHead.rows[0].cells];
     const rows = [...body.rows].map((row) => ({ row, tags: (row.dataset.tags || "").split(" "), text: "" }));
     const name = table.dataset.name;
 
-    const input = make("input", { type: "search", id: `filter-${index}`, autocomplete: "off" });
-    const tools = make("div", { class: "tools" }, make("label", { for: input.id }, `Filter ${name}`, input));
+    const input = createElement("input", { type: "search", id: `filter-${index}`, autocomplete: "off" });
+    const tools = createElement("div", { class: "tools" }, createElement("label", { for: input.id }, `Filter ${name}`, input));
     let select = null;
     if (table.dataset.choices) {
-      select = make("select", { id: `show-${index}` }, make("option", { value: "" }, "Everything"));
+      select = createElement("select", { id: `show-${index}` }, createElement("option", { value: "" }, "All"));
       for (const choice of table.dataset.choices.split("|")) {
-        const [tag, words] = choice.split("=");
+        const [tag, label] = choice.split("=");
         const count = rows.filter((entry) => entry.tags.includes(tag)).length;
-        if (count) select.append(make("option", { value: tag }, `${words} (${count})`));
+        if (count) select.append(createElement("option", { value: tag }, `${label} (${count})`));
       }
-      tools.append(make("label", { for: select.id }, "Show", select));
+      tools.append(createElement("label", { for: select.id }, "Show", select));
     }
-    const shown = make("output", { for: input.id, role: "status" });
-    tools.append(shown);
+    const rowCount = createElement("output", { for: input.id, role: "status" });
+    tools.append(rowCount);
 
     const filter = () => {
       const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
@@ -43,39 +43,39 @@
         entry.row.hidden = !matches;
         count += matches ? 1 : 0;
       }
-      shown.value = count === rows.length ? `${count} ${count === 1 ? "row" : "rows"}` : `${count} of ${rows.length} rows`;
+      rowCount.value = count === rows.length ? `${count} ${count === 1 ? "row" : "rows"}` : `${count} of ${rows.length} rows`;
     };
     input.addEventListener("input", filter);
     if (select) select.addEventListener("change", filter);
-    controls.set(table, () => {
+    filterResets.set(table, () => {
       input.value = "";
       if (select) select.value = "";
       filter();
     });
 
-    const value = (row, column) => {
+    const getSortKey = (row, column) => {
       const cell = row.cells[column];
       return cell.dataset.sort === undefined ? cell.textContent.trim() : cell.dataset.sort;
     };
-    const sort = (head, column, direction) => {
-      for (const entry of heads) entry.setAttribute("aria-sort", "none");
-      if (direction) head.setAttribute("aria-sort", direction);
+    const sort = (header, column, direction) => {
+      for (const cell of headers) cell.setAttribute("aria-sort", "none");
+      if (direction) header.setAttribute("aria-sort", direction);
       const sign = direction === "descending" ? -1 : 1;
       const sorted = direction
-        ? rows.map((entry) => ({ row: entry.row, key: value(entry.row, column) }))
+        ? rows.map((entry) => ({ row: entry.row, key: getSortKey(entry.row, column) }))
         : rows.map((entry) => ({ row: entry.row, key: "" }));
-      if (direction) sorted.sort((one, other) => sign * collator.compare(one.key, other.key));
+      if (direction) sorted.sort((left, right) => sign * collator.compare(left.key, right.key));
       body.append(...sorted.map((entry) => entry.row));
     };
-    heads.forEach((head, column) => {
-      const first = head.dataset.kind === "number" ? "descending" : "ascending";
+    headers.forEach((header, column) => {
+      const first = header.dataset.kind === "number" ? "descending" : "ascending";
       const second = first === "ascending" ? "descending" : "ascending";
-      const button = make("button", { type: "button" }, head.textContent);
-      head.replaceChildren(button);
-      head.setAttribute("aria-sort", "none");
+      const button = createElement("button", { type: "button" }, header.textContent);
+      header.replaceChildren(button);
+      header.setAttribute("aria-sort", "none");
       button.addEventListener("click", () => {
-        const now = head.getAttribute("aria-sort");
-        sort(head, column, now === first ? second : now === second ? "" : first);
+        const current = header.getAttribute("aria-sort");
+        sort(header, column, current === first ? second : current === second ? "" : first);
       });
     });
     table.parentElement.before(tools);
@@ -89,7 +89,7 @@
     const target = document.getElementById(location.hash.slice(1));
     const table = target && target.closest("table");
     if (!table || !target.hidden) return;
-    controls.get(table)();
+    filterResets.get(table)();
     target.scrollIntoView();
   };
   window.addEventListener("hashchange", reveal);

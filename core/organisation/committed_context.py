@@ -161,7 +161,7 @@ class RepositoryContextLoader:
             code=ProblemCode.BASE_STANDARDS_UNREADABLE,
             severity=Severity.WARNING,
             message=f"cannot read the policy or approvals at {self._trusted.name}, so the check is incomplete: {error}",
-            hint="fix the file and commit it",
+            hint="correct the policy or approvals file and commit it. Uncommitted changes are not audited",
         )
 
 

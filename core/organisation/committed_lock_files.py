@@ -211,7 +211,7 @@ def _find_problems(
                 code=ProblemCode.REPOSITORY_TOO_LARGE,
                 severity=Severity.ERROR,
                 message=f"only the first {MAX_REPOSITORY_FILES} of {len(lock_entries)} lock files were checked",
-                hint="run `lockwarden check --recursive` in a checkout to check the rest",
+                hint="run `lockwarden check --recursive` in a checkout of this repository to check all its lock files",
             )
         )
     if not lock_entries:
@@ -230,7 +230,7 @@ def _find_problems(
                 code=ProblemCode.SUBMODULE_NOT_LOOKED_AT,
                 severity=Severity.NOTE,
                 message=f"skipped submodule {format_git_path(submodules[0].path)}{more}",
-                hint="clone the submodule and pass it as a separate repository",
+                hint="to audit the submodule, clone it and pass it as a separate repository",
             )
         )
     return problems

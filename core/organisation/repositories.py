@@ -64,11 +64,11 @@ def read_repository_list(path: Path, *, name: str) -> tuple[ListedRepository, ..
             hint="correct the path, or make the file readable",
         ) from error
     if len(data) > MAX_BYTES:
-        raise InputError(f"the list {name} is larger than the limit of {MAX_BYTES} bytes", hint=_SYNTAX_HINT)
+        raise InputError(f"the repository list {name} is larger than the limit of {MAX_BYTES} bytes", hint=_SYNTAX_HINT)
     try:
         text = decode_text(data)
     except UnicodeDecodeError as error:
-        raise InputError(f"the list {name} is not UTF-8", hint="save the file as UTF-8") from error
+        raise InputError(f"the repository list {name} is not UTF-8", hint="save the file as UTF-8") from error
     repositories = tuple(_parse_list(name, text))
     if not repositories:
         raise InputError(f"the repository list {name} is empty", hint=_SYNTAX_HINT)
@@ -144,7 +144,8 @@ def _expand_argument(argument: str, directory: Path, clones: Path | None) -> Ite
         hits = sorted(glob.glob(argument, root_dir=directory))  # noqa: PTH207
         if not hits:
             raise InputError(
-                f"“{argument}” did not match any paths", hint="pass a directory of clones or a list of repositories"
+                f"“{argument}” did not match any paths",
+                hint="pass a directory that contains Git clones, or a file that lists repositories",
             )
         for hit in hits:
             yield from _expand_match(hit, argument, directory)
@@ -156,7 +157,8 @@ def _expand_argument(argument: str, directory: Path, clones: Path | None) -> Ite
 def _make_absolute(name: str, directory: Path) -> Path:
     if not name or "\0" in name:
         raise InputError(
-            "empty or invalid repository path", hint="pass a directory of clones or a list of repositories"
+            "empty or invalid repository path",
+            hint="pass a directory that contains Git clones, or a file that lists repositories",
         )
     return directory / name
 
@@ -173,7 +175,7 @@ def _resolve_name(name: str, start: Path, revision: str, *, origin: str) -> Repo
         hint = "clone the repository or correct its name"
         return _attach_problem(ref, ProblemCode.REPOSITORY_MISSING, f"directory {path} does not exist{location}", hint)
     if not is_clone(path):
-        hint = "clone the repository there or correct its name"
+        hint = "clone the repository to that path, or correct its name"
         return _attach_problem(ref, ProblemCode.REPOSITORY_MISSING, f"{path} is not a Git repository{location}", hint)
     return replace(ref, directory=_resolve(path))
 
@@ -191,7 +193,7 @@ def _expand_directory(path: Path, argument: str) -> Iterator[RepositoryRef]:
         yield ref
     if not has_results:
         ref = RepositoryRef(name=os.path.normpath(argument), raw_path=argument, directory=None)
-        hint = "pass a directory of clones or a list of repositories"
+        hint = "pass a directory that contains Git clones, or a file that lists repositories"
         yield _attach_problem(
             ref, ProblemCode.REPOSITORY_MISSING, f"no Git repository found in {path} or its subdirectories", hint
         )
@@ -207,7 +209,7 @@ def _walk_clones(top: Path, argument: str) -> Iterator[RepositoryRef]:
         ref = RepositoryRef(name=name, raw_path=os.path.join(argument, name), directory=None)  # noqa: PTH118
         if seen > _MAX_DIRECTORIES:
             raise InputError(
-                f"{top} has more than {_MAX_DIRECTORIES} directories",
+                f"{top} has more than {_MAX_DIRECTORIES} directories, too many to search for repositories",
                 hint="pass only the directories that contain clones",
             )
         try:

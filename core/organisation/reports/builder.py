@@ -8,7 +8,7 @@ from lockwarden.core.organisation.reports.inventory import InventoryKey, Provide
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow, RepositoryStatus
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding
 from lockwarden.core.reports.model.configuration_lines import format_configuration_line
-from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
+from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import Conclusion, Item, Mark, Report, ReportDiagnostic, Section
 from lockwarden.core.reports.text.overview import EXIT_MARKS
@@ -24,19 +24,23 @@ _QUIET_STATUSES: Final = frozenset({RepositoryStatus.GOOD, RepositoryStatus.EMPT
 def build_organisation_report(tables: OrganisationTables, *, full: bool = False) -> Report:
     """Set `full` to list all providers and the repositories that passed, which are otherwise only counted."""
     result, inventory = tables.result, tables.result.inventory
-    names = abbreviate_providers(result.run)
+    names = tables.provider_names
     flagged = tuple(_describe_repository(row) for row in tables.repositories if row.status not in _QUIET_STATUSES)
     providers = (_describe_provider(use, names) for use in inventory.providers if full or use.has_single_user)
     others = (_describe_repository(row) for row in tables.repositories if full and row.status in _QUIET_STATUSES)
     sections = (
         Section(title, tuple(items), collapsed=True, header=header)
         for title, header, items in (
-            ("Unsigned", (), _describe_unsigned(tables, names)),
+            ("Unsigned providers", (), _describe_unsigned(tables, names)),
             ("Drift", ("Provider", "Version", "Repositories"), _describe_drift(tables, names)),
-            ("Signing keys", ("Key ID", "User ID (unverified)", "State", "Use"), map(_describe_key, inventory.keys)),
             (
-                "Providers" if full else "Used by one repository only",
-                ("Provider", "Versions", "Signed", "Use"),
+                "Signing keys",
+                ("Key ID", "User ID (unverified)", "State", "Used by"),
+                map(_describe_key, inventory.keys),
+            ),
+            (
+                "Providers" if full else "Providers used by one repository only",
+                ("Provider", "Versions", "Signed", "Used by"),
                 providers,
             ),
             ("Other repositories", (), others),
@@ -77,7 +81,9 @@ def _build_diagnostic(shared: SharedFinding, names: ProviderNames) -> ReportDiag
     notes = list(truncate_lines(reasons if finding.all_reasons else finding.lines[1:], _MAX_REASONS))
     if releases := [f"{names[address]} {version}" for address, version in shared.releases]:
         notes.append(f"affects {len(releases)} releases: {summarize_names(releases, _MAX_NAMES)}")
-    notes.append(f"in {format_count(len(labels), 'repository', 'repositories')}: {summarize_names(labels, _MAX_NAMES)}")
+    notes.append(
+        f"found in {format_count(len(labels), 'repository', 'repositories')}: {summarize_names(labels, _MAX_NAMES)}"
+    )
     subject = "" if shared.address is None else f"{names[shared.address]} {shared.version}: "
     return ReportDiagnostic(
         severity=finding.severity,
@@ -111,7 +117,7 @@ def _describe_key(usage: InventoryKey) -> Item:
         format_count(usage.releases, "version"),
         format_count(usage.hashes, "locked hash", "locked hashes"),
     )
-    state = f"{key.fingerprint}, {key.state.label} now; {messages.describe_key_policy(usage)}"
+    state = f"{key.fingerprint}, currently {key.state.label}; {messages.describe_key_policy(usage)}"
     return Item(key.key_id, (", ".join(key.user_ids) or "no user ID",), details=(state, ", ".join(counts)))
 
 

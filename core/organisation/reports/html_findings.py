@@ -31,6 +31,7 @@ from lockwarden.core.reports.html_text import (
     render_untrusted_code,
     render_untrusted_path,
 )
+from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import SEVERITY_MARKS
 from lockwarden.core.values import Severity
@@ -69,21 +70,22 @@ def render_findings_table(tables: OrganisationTables, anchors: Anchors, budget: 
         HtmlColumn("Repositories", number=True),
     )
     caption = "Errors, warnings and incomplete checks. Each is listed once, with the repositories it affects."
-    rows = (_build_finding_row(finding, anchors) for finding in tables.grouped_findings)
+    rows = (_build_finding_row(finding, anchors, tables.provider_names) for finding in tables.grouped_findings)
     return render_html_table(
         "findings", "Findings", caption, columns, rows, budget, choices=_FINDING_CHOICES, empty="No findings."
     )
 
 
-def _build_finding_row(shared: SharedFinding, anchors: Anchors) -> Row:
+def _build_finding_row(shared: SharedFinding, anchors: Anchors, names: ProviderNames) -> Row:
     finding = shared.finding
     severity = finding.severity
-    names = [f"{address} {version}" for address, version in shared.releases]
-    releases = render_collapsed(f"{len(names):,} releases", names)
+    release_names = [f"{names[address]} {version}" for address, version in shared.releases]
+    releases = render_collapsed(f"{len(release_names):,} releases", release_names)
     severity_badge = render_badge(SEVERITY_MARKS[severity], severity.value, _SEVERITY_TONES[severity])
     if shared.subject and finding.reasons:
-        message = build_element(
-            "p", render_untrusted_code(shared.subject), render_untrusted(f": {finding.reasons[0].text}")
+        message = join_html(
+            build_element("p", render_untrusted(finding.reasons[0].text)),
+            build_element("p", render_untrusted_code(shared.subject), class_="digest"),
         )
     else:
         message = build_element("p", render_untrusted(shared.message))
@@ -91,7 +93,7 @@ def _build_finding_row(shared: SharedFinding, anchors: Anchors) -> Row:
         cells=(
             Cell(content=severity_badge, sort=str(list(Severity).index(severity))),
             Cell(content=escape_html(finding.name), head=True),
-            Cell(content=releases if shared.address is None else render_address(shared.address)),
+            Cell(content=releases if shared.address is None else render_address(names[shared.address])),
             Cell(content=EMPTY_HTML if shared.version is None else render_untrusted_code(str(shared.version))),
             Cell(
                 content=join_html(
@@ -114,8 +116,9 @@ def render_repositories_table(tables: OrganisationTables, anchors: Anchors, budg
         ),
     )
     caption = (
-        "Disowned, Unexplained, Unchecked and Approved count hashes. Unsigned and Drifting count provider "
-        "entries. Errors counts all other errors."
+        "The result for each repository. Disowned, Unexplained, Unchecked and Approved are numbers of "
+        "hashes. Unsigned and Drifting are numbers of provider blocks. Errors excludes disowned and "
+        "unexplained hashes."
     )
     choices = {status.name.lower(): status.label for status in RepositoryStatus if status in tables.counts}
     rows = (_build_repository_row(repository, anchors) for repository in tables.repositories)

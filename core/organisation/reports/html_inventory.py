@@ -17,7 +17,6 @@ from lockwarden.core.organisation.reports.html_tables import (
 )
 from lockwarden.core.organisation.reports.inventory import InventoryKey, ProviderUse, ReleaseUse
 from lockwarden.core.organisation.reports.messages import describe_drift_variant, describe_key_policy
-from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import DriftRow, OrganisationTables
 from lockwarden.core.reports.html_text import (
     Html,
@@ -27,6 +26,7 @@ from lockwarden.core.reports.html_text import (
     render_untrusted,
     render_untrusted_code,
 )
+from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values.amounts import format_count
@@ -54,8 +54,10 @@ def render_providers_table(tables: OrganisationTables, anchors: Anchors, budget:
         HtmlColumn("Usage by version"),
     )
     caption = "Every provider that is locked, who signs it, and which repositories use it."
-    names = {key.key.fingerprint: key.key.key_id for key in tables.result.inventory.keys}
-    rows = (_build_provider_row(provider, anchors, names) for provider in tables.result.inventory.providers)
+    key_ids = {key.key.fingerprint: key.key.key_id for key in tables.result.inventory.keys}
+    rows = (
+        _build_provider_row(use, anchors, key_ids, tables.provider_names) for use in tables.result.inventory.providers
+    )
     return render_html_table(
         "providers",
         "Providers",
@@ -64,11 +66,11 @@ def render_providers_table(tables: OrganisationTables, anchors: Anchors, budget:
         rows,
         budget,
         choices=_PROVIDER_CHOICES,
-        empty="No provider is locked.",
+        empty="No providers found in the lock files.",
     )
 
 
-def _build_provider_row(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Row:
+def _build_provider_row(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str], names: ProviderNames) -> Row:
     glyph, tone = _SIGNING[use.signing]
     tags = {
         "lone": use.has_single_user,
@@ -78,7 +80,7 @@ def _build_provider_row(use: ProviderUse, anchors: Anchors, key_ids: dict[str, s
     }
     return Row(
         cells=(
-            Cell(content=render_address(use.address), head=True),
+            Cell(content=render_address(names[use.address]), head=True),
             build_number_cell(len(use.releases)),
             Cell(content=render_badge(glyph, use.signing.label, tone)),
             build_number_cell(len(use.repositories)),
@@ -105,7 +107,7 @@ def _render_release(release: ReleaseUse, anchors: Anchors, key_ids: dict[str, st
     )
 
 
-def render_keys_table(result: OrganisationResult, budget: TableBudget) -> Html:
+def render_keys_table(tables: OrganisationTables, budget: TableBudget) -> Html:
     columns = (
         HtmlColumn("Key ID"),
         HtmlColumn("User ID (unverified)"),
@@ -120,20 +122,22 @@ def render_keys_table(result: OrganisationResult, budget: TableBudget) -> Html:
         "The GPG keys that signed the locked releases. User IDs are chosen by the key's creator and are not verified."
     )
     choices = {"untrusted": "Not pinned by a policy", "stale": "Expired or revoked"}
-    rows = (_build_key_row(key) for key in result.inventory.keys)
+    rows = (_build_key_row(key, tables.provider_names) for key in tables.result.inventory.keys)
     return render_html_table(
         "keys", "Signing keys", caption, columns, rows, budget, choices=choices, empty="No signing keys found."
     )
 
 
-def _build_key_row(usage: InventoryKey) -> Row:
+def _build_key_row(usage: InventoryKey, names: ProviderNames) -> Row:
     key = usage.key
     valid = key.state is KeyState.VALID
-    providers = render_collapsed(format_count(len(usage.providers), "provider"), map(str, usage.providers))
+    providers = render_collapsed(
+        format_count(len(usage.providers), "provider"), (names[address] for address in usage.providers)
+    )
     tags = {"untrusted": not usage.trusted, "stale": not valid}
-    names = [build_element("li", render_untrusted(user_id)) for user_id in key.user_ids[:_MAX_USER_IDS]]
+    user_ids = [build_element("li", render_untrusted(user_id)) for user_id in key.user_ids[:_MAX_USER_IDS]]
     if len(key.user_ids) > _MAX_USER_IDS:
-        names.append(build_element("li", escape_html(f"and {len(key.user_ids) - _MAX_USER_IDS} more")))
+        user_ids.append(build_element("li", escape_html(f"and {len(key.user_ids) - _MAX_USER_IDS} more")))
     return Row(
         cells=(
             Cell(
@@ -144,8 +148,8 @@ def _build_key_row(usage: InventoryKey) -> Row:
                 head=True,
                 sort=key.key_id,
             ),
-            Cell(content=build_element("ul", *names) if names else escape_html("none")),
-            Cell(content=render_badge("✓" if valid else "▲", key.state, "good" if valid else "warn")),
+            Cell(content=build_element("ul", *user_ids) if user_ids else escape_html("none")),
+            Cell(content=render_badge("✓" if valid else "▲", key.state.label, "good" if valid else "warn")),
             Cell(content=render_untrusted(describe_key_policy(usage))),
             build_number_cell(len(usage.repositories)),
             build_number_cell(usage.files),
@@ -161,25 +165,25 @@ def render_drift_table(tables: OrganisationTables, anchors: Anchors, budget: Tab
     columns = (
         HtmlColumn("Provider"),
         HtmlColumn("Version"),
-        HtmlColumn("Differs in"),
+        HtmlColumn("Difference"),
         HtmlColumn("Hashes", number=True),
         HtmlColumn("Missing hashes", number=True),
         HtmlColumn("Repositories", number=True),
     )
-    caption = "Providers whose entries differ between lock files, ignoring h1 hashes. Drift does not fail the audit."
-    rows = (_build_drift_row(row, anchors) for row in tables.drift)
+    caption = "Providers whose version or zh hashes differ between lock files. This drift does not fail the audit."
+    rows = (_build_drift_row(row, anchors, tables.provider_names) for row in tables.drift)
     choices = {"odd": "Outliers"}
     return render_html_table(
         "drift", "Drift", caption, columns, rows, budget, choices=choices, empty="No drift between lock files."
     )
 
 
-def _build_drift_row(row: DriftRow, anchors: Anchors) -> Row:
+def _build_drift_row(row: DriftRow, anchors: Anchors, names: ProviderNames) -> Row:
     variant = row.form
     is_outlier = variant.is_notable
     return Row(
         cells=(
-            Cell(content=render_address(row.drift.address), head=True),
+            Cell(content=render_address(names[row.drift.address]), head=True),
             Cell(content=render_untrusted_code(str(variant.version))),
             Cell(
                 content=render_badge(

@@ -55,7 +55,7 @@ def render_organisation_html(
         render_findings_table(tables, anchors, budget),
         render_repositories_table(tables, anchors, budget),
         render_providers_table(tables, anchors, budget),
-        render_keys_table(result, budget),
+        render_keys_table(tables, budget),
         render_drift_table(tables, anchors, budget),
         _render_about(result, version),
     )
@@ -110,23 +110,30 @@ def _render_tiles(tables: OrganisationTables) -> Iterator[Html]:
     result = tables.result
     classes = Counter(finding.kind for finding in tables.findings)
     unreadable = sum(tables.counts.get(status, 0) for status in (RepositoryStatus.UNREADABLE, RepositoryStatus.PARTLY))
-    with_findings = tables.counts.get(RepositoryStatus.FINDINGS, 0)
+    failed = tables.counts.get(RepositoryStatus.FINDINGS, 0)
+    incomplete = tables.counts.get(RepositoryStatus.INCOMPLETE, 0)
+    single_use = len(result.inventory.single_user_providers)
     drifting = len({row.drift.address for row in tables.drift})
-    yield _render_tile("findings", classes["disowned"], "disowned", tone="bad")
-    yield _render_tile("findings", classes["unexplained"], "unexplained", tone="bad")
-    yield _render_tile("findings", classes["error"], "other errors", tone="bad")
-    yield _render_tile("repositories", with_findings, "repositories with findings", tone="bad")
-    yield _render_tile("repositories", unreadable, "could not be read", tone="bad")
+    yield _render_tile("findings", classes["disowned"], "disowned hash", "disowned hashes", tone="bad")
+    yield _render_tile("findings", classes["unexplained"], "unexplained hash", "unexplained hashes", tone="bad")
+    yield _render_tile("findings", classes["error"], "other error", "other errors", tone="bad")
+    yield _render_tile("repositories", failed, "repository failed", "repositories failed", tone="bad")
     yield _render_tile(
-        "repositories", tables.counts.get(RepositoryStatus.INCOMPLETE, 0), "not fully checked", tone="open"
+        "repositories", unreadable, "repository with read errors", "repositories with read errors", tone="bad"
     )
-    yield _render_tile("providers", len(tables.unsigned), "unsigned providers", tone="warn")
-    yield _render_tile("providers", len(result.inventory.single_user_providers), "used by one repository", tone="")
-    yield _render_tile("keys", len(result.inventory.keys), "signing keys", tone="")
-    yield _render_tile("drift", drifting, "drifting providers", tone="warn")
+    yield _render_tile(
+        "repositories", incomplete, "repository not fully checked", "repositories not fully checked", tone="open"
+    )
+    yield _render_tile("providers", len(tables.unsigned), "unsigned provider", "unsigned providers", tone="warn")
+    yield _render_tile("providers", single_use, "provider in only one repository", "providers in only one repository")
+    yield _render_tile("keys", len(result.inventory.keys), "signing key", "signing keys")
+    yield _render_tile(
+        "drift", drifting, "provider with lock file drift", "providers with lock file drift", tone="warn"
+    )
 
 
-def _render_tile(target: str, count: int, text: str, *, tone: str) -> Html:
+def _render_tile(target: str, count: int, singular: str, plural: str, *, tone: str = "") -> Html:
+    text = singular if count == 1 else plural
     figure = build_element("strong", escape_html(f"{count:,}"))
     link = build_element("a", figure, escape_html(" "), build_element("span", escape_html(text)), href=f"#{target}")
     return build_element("li", link, class_=tone if count and tone else "nothing" if not count else None)

@@ -14,7 +14,6 @@ from lockwarden.core.reports.html_text import (
     join_html,
     render_untrusted_path,
 )
-from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count
 
 MAX_CELL_REPOSITORIES: Final = 2_000
@@ -59,16 +58,12 @@ class TableBudget:
         return self.left >= 0
 
 
-def render_address(address: ProviderAddress) -> Html:
-    """Render a provider address that can wrap after each slash."""
-    host, namespace = f"{address.hostname.display}/", f"{address.namespace}/"
-    parts = (
-        build_element("span", escape_html(host), class_="host"),
-        build_element("wbr"),
-        escape_html(namespace),
-        build_element("wbr"),
-    )
-    return build_element("code", build_element("bdi", *parts, escape_html(address.type)), class_="address")
+def render_address(name: str) -> Html:
+    """Render a full or abbreviated provider address that can wrap after each slash."""
+    *host, namespace, type_ = name.split("/")
+    parts = [build_element("span", escape_html(f"{host[0]}/"), class_="host"), build_element("wbr")] if host else []
+    parts += [escape_html(f"{namespace}/"), build_element("wbr"), escape_html(type_)]
+    return build_element("code", build_element("bdi", *parts), class_="address")
 
 
 def build_number_cell(value: int) -> Cell:

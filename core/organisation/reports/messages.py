@@ -53,8 +53,12 @@ def format_repository_counts(row: RepositoryRow) -> Iterator[str]:
         (row.unexplained, "unexplained hash", "unexplained hashes"),
         (row.errors, "other error", "other errors"),
         (row.unchecked, "unchecked hash", "unchecked hashes"),
-        (row.unsigned, "unsigned entry", "unsigned entries"),
-        (row.drifting, "drifting entry", "drifting entries"),
+        (row.unsigned, "unsigned provider block", "unsigned provider blocks"),
+        (
+            row.drifting,
+            "provider block that differs from other lock files",
+            "provider blocks that differ from other lock files",
+        ),
         (row.approved, "approved hash", "approved hashes"),
     ):
         if number:
@@ -68,10 +72,10 @@ def describe_drift_variant(variant: DriftVariant) -> str:
 
 def describe_key_policy(usage: InventoryKey) -> str:
     if usage.trusted is False:
-        return "the policies pin different keys for the providers that this key signs"
+        return "not trusted: the policies pin other keys for the providers that this key signs"
     return describe_key_trust(usage.trusted) or "not pinned by any policy"
 
 
 def describe_policies(result: OrganisationResult) -> str:
     policy = describe_policy_files("organisation policy", result.policy_files) or "no organisation policy"
-    return f"{policy}; repository policies and approvals from {result.standards_at}"
+    return f"{policy}; each repository's own policy and approvals are read from {result.standards_at}"

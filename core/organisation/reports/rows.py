@@ -10,6 +10,7 @@ from msgspec import Struct
 from lockwarden.core.organisation.reports.inventory import ProviderUse
 from lockwarden.core.organisation.reports.result import OrganisationResult, RepositoryResult
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding, group_by_cause, merge_findings
+from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.review.checks.drift import Drift, DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
@@ -97,6 +98,11 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
     """Lazily computed tables of the report."""
 
     result: OrganisationResult
+
+    @cached_property
+    def provider_names(self) -> ProviderNames:
+        """Display names, which omit a default registry's host where that is unambiguous."""
+        return abbreviate_providers(self.result.run)
 
     @cached_property
     def repositories(self) -> tuple[RepositoryRow, ...]:

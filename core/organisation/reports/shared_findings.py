@@ -19,6 +19,7 @@ from lockwarden.core.reports.model.findings import (
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.amounts import format_count
 
 
 class RepositoryLocation(Struct, frozen=True):
@@ -179,7 +180,7 @@ class _FindingGroup:
         if self._reasons:
             count = len(self._reasons)
             (reason, _), *others = Counter(self._reasons.values()).most_common()
-            more = f" (and {len(others)} more)" if others else ""
+            more = f" (and {format_count(len(others), 'other reason')})" if others else ""
             message = f"{count} {'hashes were' if count > 1 else 'hash was'} not checked: {reason}{more}"
         return SharedFinding(
             finding=self._first.finding,
