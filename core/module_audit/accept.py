@@ -43,7 +43,8 @@ def accept_calls(
     if result.skipped:
         listed, reason = result.skipped[0]
         raise InputError(
-            f"cannot lock the module at {listed.call.path}:{listed.call.line}: {reason}", hint="deselect this module"
+            f"cannot lock the module at {listed.call.path}:{listed.call.line}: {reason}",
+            hint="deselect this module to accept the others",
         )
     return Acceptance(
         current_lock=current_lock,

@@ -31,8 +31,8 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 _OFFLINE: Final = Unresolved(
-    reason="the source was not queried because of `--offline`",
-    hint=Hint("run without `--offline` to query the source", Action.QUERY_ONLINE),
+    reason="the module source was not queried because of `--offline`",
+    hint=Hint("run without `--offline` to query the module source", Action.QUERY_ONLINE),
 )
 
 

@@ -48,7 +48,7 @@ async def compare_copies(
 async def _compare_copy(listed: ListedCall, listing: ModuleListing, trees: PackageTrees) -> CopyComparison:
     resolution = listed.resolution
     if not isinstance(resolution, Resolved):
-        reason = "the source has not been resolved" if resolution is None else resolution.reason
+        reason = "the module's current revision has not been looked up" if resolution is None else resolution.reason
         return skip_comparison(reason)
     installed = await asyncio.to_thread(hash_installed_files, listed)
     if not isinstance(installed, Mapping):

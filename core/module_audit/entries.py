@@ -76,7 +76,7 @@ async def _select_files(
         files, commit = await asyncio.to_thread(_find_first_copy, listed, listing, installed)
         if revision in {"", commit} or listed.classification.pinning is Pinning.IMMUTABLE:
             return files
-        return f"cannot confirm that the installed files belong to {revision}: {package.reason}"
+        return f"cannot confirm that the installed module files come from revision {revision}: {package.reason}"
     if differences := describe_file_differences(package.digests, installed):
         return (
             f"the installed files differ from the source's current revision ({'; '.join(differences)}). "

@@ -96,7 +96,8 @@ def _load_with_baseline(baseline: Baseline, *, trust_changes: bool) -> LoadedMod
 def _read_from_disk(path: Path) -> bytes | None:
     if path.parent.is_symlink():
         problem = Diagnostic(
-            message="the parent directory is a symlink", hint="replace the symlink with a real directory"
+            message="refusing to read the module lock because its directory is a symlink",
+            hint="replace the .lockwarden symlink with a real directory",
         )
         raise ModuleLockError(path=MODULE_LOCK, diagnostics=(problem,))
     return read_project_file(path, name=MODULE_LOCK, limit=MAX_BYTES, error=ModuleLockError)
@@ -148,7 +149,7 @@ def hash_installed_files(listed: ListedCall) -> Mapping[str, str] | str | None:
     try:
         return {name.decode(): digest.hex() for name, digest in digests}
     except UnicodeDecodeError:
-        return "a file name is not valid UTF-8"
+        return "a file name in the module is not valid UTF-8"
 
 
 def save_module_lock(loaded_lock: LoadedModuleLock, data: bytes) -> None:
@@ -159,6 +160,6 @@ def save_module_lock(loaded_lock: LoadedModuleLock, data: bytes) -> None:
     except OSError as error:
         raise SaveError(
             f"cannot create directory {directory}: {error.strerror}",
-            hint="make the parent directory writable, and rename any file that has this name",
+            hint=f"check that {directory.parent} is writable and has no file named {directory.name}",
         ) from error
     save_project_file(loaded_lock.path, data, expected=None if loaded_lock.lock is None else loaded_lock.lock.data)

@@ -121,7 +121,10 @@ def _expand_calls(
         elif isinstance(content, Unresolved):
             parents.append(replace(listed, download_failure=content.reason))
         elif len(children) + len(content.calls) > capacity:
-            reason = f"the configuration exceeds the limit of {MAX_CALLS} module calls or {_MAX_DEPTH} nested packages"
+            reason = (
+                f"the configuration exceeds the limit of {MAX_CALLS} module calls or {_MAX_DEPTH} levels of "
+                "nested remote modules"
+            )
             parents.append(replace(listed, download_failure=reason))
         else:
             reason = next((f"{problem.path}: {problem.message}" for problem in content.problems), "")

@@ -60,7 +60,7 @@ async def resolve_modules(
     results = await _run_requests(unique_requests[:MAX_RESOLVED_SOURCES], options, runtime, on_progress)
     for skipped in unique_requests[MAX_RESOLVED_SOURCES:]:
         results[skipped] = Unresolved(
-            reason=f"the run exceeds the limit of {MAX_RESOLVED_SOURCES} module sources",
+            reason=f"Lockwarden queries at most {MAX_RESOLVED_SOURCES} module sources per run",
             hint="check fewer directories at a time",
         )
     return tuple(
@@ -90,7 +90,7 @@ def _get_pinned_commit(source: RemoteSource, listed: ListedCall) -> Resolved | N
     ):
         return None
     return Resolved(
-        revision=source.url.first("ref").lower(), description="commit pinned in the source, not checked upstream"
+        revision=source.url.first("ref").lower(), description="the commit pinned in `source`, not checked upstream"
     )
 
 

@@ -73,7 +73,7 @@ class PackageTrees:
             return package
         if self._offline:
             return Unresolved(
-                reason="the package was not downloaded because of `--offline`",
+                reason="the module package was not downloaded because of `--offline`",
                 hint=Hint("run without `--offline`", Action.GO_ONLINE),
             )
         key = (package, revision)
@@ -90,10 +90,14 @@ class PackageTrees:
     ) -> _Result | Unresolved:
         """Download a package to a temporary directory, and call `reader` with that directory in a thread."""
         if not _is_valid_revision(package.source, revision):
-            return Unresolved(reason=f"{revision} is not a valid revision for this type of source", hint=_RELOCK_HINT)
+            return Unresolved(
+                reason=f"{revision} is not a valid revision for this module: Git sources need a commit ID, and other "
+                "sources a digest",
+                hint=_RELOCK_HINT,
+            )
         if self._count >= MAX_PACKAGE_DOWNLOADS:
             return Unresolved(
-                reason=f"the run exceeds the limit of {MAX_PACKAGE_DOWNLOADS} package downloads", hint=_LIMIT_HINT
+                reason=f"Lockwarden downloads at most {MAX_PACKAGE_DOWNLOADS} module packages per run", hint=_LIMIT_HINT
             )
         self._count += 1
         async with self._slots:
@@ -127,16 +131,20 @@ class PackageTrees:
         digest = await fetch_archive_digest(self._network.http_with_netrc, self._store, package, expected=expected)
         if digest != revision:
             return Unresolved(
-                reason=f"the server now serves archive {digest} instead of {revision}", hint=_OLD_ARCHIVE_HINT
+                reason=f"the module archive has changed on the server: expected {revision}, got {digest}",
+                hint=_OLD_ARCHIVE_HINT,
             )
         if await self._store.unpack(expected, directory, kind=package.kind) is None:
-            return Unresolved(reason="the archive was removed before it could be unpacked", hint="try again")
+            return Unresolved(
+                reason="the module archive was removed from the cache before it could be unpacked",
+                hint="run the command again to download the module archive",
+            )
         return None
 
 
 _OLD_ARCHIVE_HINT: Final = "ask the publisher for a copy of the archive that you locked, then compare the files"
 _RELOCK_HINT: Final = Hint(
-    "remove the entry from .lockwarden/modules.hcl, then run `lockwarden modules --lock`", Action.RELOCK_MODULE
+    "remove the module's entry from .lockwarden/modules.hcl, then run `lockwarden modules --lock`", Action.RELOCK_MODULE
 )
 
 
@@ -146,7 +154,7 @@ def enter_subdirectories(directory: Path, subdirectories: Sequence[str]) -> Path
     for subdirectory in subdirectories:
         top /= resolve_subdirectory(top, subdirectory)
         if not Path(os.path.realpath(top)).is_relative_to(os.path.realpath(directory)):
-            raise ArchiveError("a symlink points outside the package", code=ArchiveFault.LEAVING_LINK)
+            raise ArchiveError("a symlink points outside the module package", code=ArchiveFault.LEAVING_LINK)
     return Path(os.path.realpath(top))
 
 
@@ -175,9 +183,9 @@ def locate_package(listed: ListedCall, listing: ModuleListing) -> PackageLocatio
                 return PackageLocation(source=request.repository_source)
             case GitRepository() | ArchiveUrl():
                 return PackageLocation(source=request)
-    reason = resolution.reason if isinstance(resolution, Unresolved) else "the source has not been resolved"
+    reason = resolution.reason if isinstance(resolution, Unresolved) else "the module source has not been queried"
     return Unresolved(
-        reason=f"cannot locate the package: {reason}",
+        reason=f"cannot find the module's download location: {reason}",
         hint="check that the module's `source` is reachable, then try again",
     )
 

@@ -23,7 +23,7 @@ from lockwarden.core.values.errors import GitError, ToolError
 _LIMITS: Final = build_process_limits(seconds=120.0, output_bytes=32 * 1024 * 1024)
 _MAX_FILES: Final = 50_000
 _MAX_TREE_BYTES: Final = 1024 * 1024 * 1024
-_HINT: Final = "inspect the repository with `git clone`"
+_HINT: Final = "clone the module's repository with `git clone` and review it manually"
 _CONFIG_OVERRIDES: Final = ("core.hooksPath=/dev/null", "core.fsmonitor=false", "core.symlinks=true", "gc.auto=0")
 _ALL_REFSPECS: Final = ("+refs/heads/*:refs/fetched/heads/*", "+refs/tags/*:refs/fetched/tags/*")
 _LFS_HEADER: Final = b"version https://git-lfs.github.com/spec/"
@@ -64,7 +64,9 @@ class GitPackages:
         if checkout.exit_code != 0:
             return _describe_failure(checkout, operation)
         if any(_is_lfs_pointer(directory, path) for _, _, path in _parse_entries(listing.stdout)):
-            return Unresolved(reason="the repository uses Git LFS, which is not supported", hint=_HINT)
+            return Unresolved(
+                reason="the module's repository uses Git LFS, which Lockwarden does not support", hint=_HINT
+            )
         return None
 
     def _fetch(self, repository: GitRepository, commit: str, directory: Path, operation: str) -> Unresolved | None:
@@ -80,7 +82,9 @@ class GitPackages:
             if lookup.exit_code == 0:
                 return None
         if result is not None and result.exit_code == 0:
-            return Unresolved(reason=f"commit {commit} is no longer in the repository", hint=_HINT, absent=True)
+            return Unresolved(
+                reason=f"commit {commit} is no longer in the module's repository", hint=_HINT, absent=True
+            )
         return None if result is None else _describe_failure(result, operation)
 
     def _run_isolated(self, directory: Path, *arguments: str, operation: str) -> GitOutput:
@@ -124,13 +128,13 @@ def _explain_unsupported_tree(listing: bytes) -> str:
     files = size = 0
     for mode, length, path in _parse_entries(listing):
         if mode == b"160000":
-            return "the repository has submodules, which are not supported"
+            return "the module's repository has submodules, which Lockwarden does not support"
         if path.count(b"/") > MAX_DIRECTORY_DEPTH:
-            return f"the repository nests directories more than {MAX_DIRECTORY_DEPTH} levels deep"
+            return f"the module's repository exceeds the limit of {MAX_DIRECTORY_DEPTH} directory levels"
         files += 1
         size += length
     if files > _MAX_FILES or size > _MAX_TREE_BYTES:
-        return f"the repository exceeds the limit of {_MAX_FILES} files or {_MAX_TREE_BYTES} bytes"
+        return f"the module's repository exceeds the limit of {_MAX_FILES} files or {_MAX_TREE_BYTES} bytes"
     return ""
 
 

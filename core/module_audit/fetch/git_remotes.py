@@ -39,7 +39,7 @@ _INHERITED_VARIABLES: Final = (
 _SSH: Final = "ssh -o BatchMode=yes -o StrictHostKeyChecking=yes"
 _SETTINGS: Final = ("core.askPass=", "core.pager=cat", "http.followRedirects=initial")
 _LIMITS: Final = build_process_limits(seconds=30.0, output_bytes=1024 * 1024)
-_HINT: Final = "run `git ls-remote` with the same URL to check your access and credentials"
+_HINT: Final = "run `git ls-remote` with the module's repository URL to test your access and credentials"
 
 
 class GitRemotes:

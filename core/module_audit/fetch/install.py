@@ -16,7 +16,7 @@ from lockwarden.core.values.errors import ArchiveError, InputError, SaveError
 _PREFIX: Final = ".lockwarden-"
 _DIRECTORY_MODE: Final = 0o755
 _GLOB_CHARACTER: Final = re.compile(r"[*\[\\]")
-_DESTINATION_HINT: Final = "choose a new or empty directory"
+_DESTINATION_HINT: Final = "choose a new or empty destination directory"
 
 
 class StagingDirectory:
@@ -49,7 +49,7 @@ async def stage_directory(destination: str) -> AsyncIterator[StagingDirectory]:
     except OSError as error:
         raise InputError(
             f"cannot write to {target.parent}: {error.strerror}",
-            hint="check that this directory exists and is writable",
+            hint=f"check that {target.parent} exists and is writable",
         ) from error
     try:
         yield StagingDirectory(directory, target)
@@ -70,7 +70,7 @@ def _validate_destination(destination: str) -> Path:
     if not os.path.lexists(target):
         return target
     if target == Path.cwd() or target.is_symlink() or not target.is_dir() or any(target.iterdir()):
-        raise InputError(f"{target} already exists", hint=_DESTINATION_HINT)
+        raise InputError(f"destination {target} already exists", hint=_DESTINATION_HINT)
     return target
 
 
@@ -106,7 +106,11 @@ def _match_names(directory: Path, part: str) -> list[str]:
         return [part] if part in names else []
     if "[" in part or "\\" in part:
         message = f"subdir “{part}” uses an unsupported glob pattern"
-        raise ArchiveError(message, code=ArchiveFault.NO_SUBDIRECTORY, hint="use the exact directory name")
+        raise ArchiveError(
+            message,
+            code=ArchiveFault.NO_SUBDIRECTORY,
+            hint="write the exact directory name after `//` in the module source",
+        )
     # No need to handle "?", which starts the query in a source address.
     pattern = re.compile(".*".join(map(re.escape, part.split("*"))), re.DOTALL)
     return [name for name in names if pattern.fullmatch(name)]
@@ -115,7 +119,7 @@ def _match_names(directory: Path, part: str) -> list[str]:
 def _suggest_directories(tree: Path) -> str:
     directories = sorted(path.name for path in tree.iterdir() if path.is_dir())[:10]
     return (
-        f"use one of the package's directories: {', '.join(directories)}"
+        f"after `//` in the module source, use one of the package's directories: {', '.join(directories)}"
         if directories
-        else "the package has no subdirectories"
+        else "remove the `//` path from the module source, because the package has no subdirectories"
     )

@@ -81,18 +81,21 @@ class OciPackages:
             raise _build_package_error(
                 source,
                 "selected object is not an OCI image manifest",
-                hint=f"reference a module's image manifest instead of “{resolved_tag.media_type[:_MAX_QUOTED_LENGTH]}”",
+                hint="use the tag or digest of a module package. This one points to "
+                f"“{resolved_tag.media_type[:_MAX_QUOTED_LENGTH]}”",
             )
         manifest = await manifests.get(resolved_tag.descriptor, stage=Stage.INDEX)
         try:
             image = read_image(manifest.body)
         except BodyError as error:
-            raise _build_package_error(source, f"invalid manifest content: it {error}", hint=_PUSH_HINT) from error
+            raise _build_package_error(source, f"the module's OCI manifest {error}", hint=_PUSH_HINT) from error
         layer = _select_layer(source, image)
         try:
             digest = Digest.parse(layer.digest)
         except ValueError as error:
-            raise _build_package_error(source, f"invalid manifest content: {error}", hint=_PUSH_HINT) from error
+            raise _build_package_error(
+                source, f"the module's OCI manifest has an invalid package digest: {error}", hint=_PUSH_HINT
+            ) from error
         return ResolvedPackage(
             source=source, manifest=manifest.digest, layer=layer, digest=digest, credentials=access.credentials_origin
         )
@@ -106,11 +109,13 @@ class OciPackages:
             raise NotThereError(
                 f"{operation}: {source.repository}{separator}{source.reference}: not found",
                 stage=Stage.INDEX,
-                hint="check the repository name and its tags",
+                hint="check the repository name and the tag or digest in the module source for typos",
             ) from error
         if resolved_tag.client_refusal:
             raise _build_package_error(
-                source, f"{operation}: {resolved_tag.client_refusal}", hint="contact the registry operator"
+                source,
+                f"{operation}: {resolved_tag.client_refusal}",
+                hint="report this error to the operator of the OCI registry",
             )
         if source.digest is not None and resolved_tag.digest != source.digest:
             raise _build_package_error(
@@ -146,7 +151,7 @@ class OciPackages:
             raise ArchiveError(
                 "the package was removed from the cache before it could be unpacked",
                 code=ArchiveFault.GONE,
-                hint="try again",
+                hint="run the command again to download the module package",
             )
         archive_info = download.facts
         return UnpackedPackage(

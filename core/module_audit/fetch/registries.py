@@ -38,7 +38,7 @@ _OK: Final = 200
 _NO_CONTENT: Final = 204
 _NOT_FOUND: Final = 404
 _NO_ACCESS: Final = frozenset({401, 403})
-_CONTACT_HINT: Final = "contact the registry operator"
+_CONTACT_HINT: Final = "report this error to the operator of the module registry"
 
 
 class ModuleRegistries:
@@ -81,7 +81,7 @@ class ModuleRegistries:
         try:
             location = parse_download_location(document.body, document.headers.get(TERRAFORM_GET_HEADER, ""))
         except BodyError as error:
-            raise _build_malformed_error(f"the location of {name} {version}", error) from error
+            raise _build_malformed_error(f"the download response for {name} {version}", error) from error
         return str(version), _make_absolute(location, document, f"{name} {version}")
 
     async def _get_base_url(self, host: Hostname) -> str:
@@ -98,7 +98,8 @@ class ModuleRegistries:
             value = overrides.get(MODULES)
             if not value:
                 raise _build_discovery_error(
-                    f"the host block for {host.display} in the CLI configuration has no URL for {MODULES}"
+                    f"the `host` block for {host.display} in the CLI configuration has no module registry "
+                    f"URL ({MODULES})"
                 )
             return resolve_url(discovery, value, stage=Stage.DISCOVERY, by_operator=True)
         document = await self._http.get_document(
@@ -110,12 +111,14 @@ class ModuleRegistries:
         try:
             services = read_json(document.body, dict[str, Any])
         except BodyError as error:
-            raise _build_malformed_error(f"the discovery document of {host.display}", error) from error
+            raise _build_malformed_error(f"the service discovery response from {host.display}", error) from error
         value = services.get(MODULES)
         if value is None:
             raise _build_absent_error(f"{host.display} does not offer a module registry")
         if not isinstance(value, str) or not value:
-            raise _build_discovery_error(f"the module registry URL of {host.display} is empty or not a string")
+            raise _build_discovery_error(
+                f"service discovery for {host.display} returned a module registry URL that is empty or not a string"
+            )
         return resolve_url(document.url, value, stage=Stage.DISCOVERY)
 
     async def _request(self, host: Hostname, url: str) -> HttpDocument:

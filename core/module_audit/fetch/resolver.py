@@ -38,7 +38,9 @@ _PAGE_LIMIT: Final = 1024 * 1024
 """Maximum size in bytes of a `terraform-get` page."""
 _SUCCESS: Final = range(200, 300)
 _GONE: Final = frozenset({404, 410})
-_CONTACT_HINT: Final = "contact the server operator, or set `source` to the package's actual location"
+_CONTACT_HINT: Final = (
+    "set `source` to the module's direct Git or archive URL, or report this error to the server's operator"
+)
 
 
 class ResolvedSource(Struct, frozen=True, kw_only=True):
@@ -98,7 +100,7 @@ class ModuleResolver:
     async def _resolve_git(self, repository: GitRepository) -> SourceResolution:
         if self._remotes is None:
             return Unresolved(
-                reason="the source was not queried because of `--offline`",
+                reason="the module source was not queried because of `--offline`",
                 hint=Hint("run without `--offline`", Action.GO_ONLINE),
             )
         result = await self._remotes.resolve_ref(repository)
@@ -108,7 +110,7 @@ class ModuleResolver:
 
     async def _resolve_oci(self, source: OciModuleSource) -> SourceResolution:
         package = await self._packages.resolve(source)
-        description = f"tag {source.tag}" if source.digest is None else "the pinned manifest"
+        description = f"tag {source.tag}" if source.digest is None else "the digest pinned in `source`"
         return ResolvedSource(
             revision=str(package.manifest),
             package=str(package.digest),
@@ -141,7 +143,11 @@ class ModuleResolver:
             return Unresolved(reason=reason, hint=_CONTACT_HINT, absent=document.status in _GONE)
         address = document.headers.get(TERRAFORM_GET_HEADER, "") or extract_meta_address(document.body)
         if not address:
-            return Unresolved(reason=f"{display_url} did not return a module location", hint=_CONTACT_HINT)
+            return Unresolved(
+                reason=f"{display_url} did not return a module location (no `X-Terraform-Get` header or `terraform-get` "
+                "meta tag)",
+                hint=_CONTACT_HINT,
+            )
         result, subdirectory = await self._follow(address, "the server", hops)
         if isinstance(result, Unresolved) or not subdirectory:
             return result
@@ -152,7 +158,7 @@ class ModuleResolver:
     async def _follow(self, address: str, referrer: str, hops: int) -> tuple[SourceResolution, str]:
         """Resolve an address returned by a registry or server, and also return its subdirectory."""
         if hops < 1:
-            return Unresolved(reason=f"the source redirected more than {MAX_HOPS} times", hint=_CONTACT_HINT), ""
+            return Unresolved(reason=f"the module source redirected more than {MAX_HOPS} times", hint=_CONTACT_HINT), ""
         try:
             source = parse_indirect_source(address, "")
             request = build_module_request(source, address)

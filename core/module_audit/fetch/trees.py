@@ -27,16 +27,16 @@ def read_package_tree(directory: Path, *, name: str, contents: bool = True) -> P
         full_path = os.path.join(root, path)  # noqa: PTH118 - the path is bytes
         real_path = os.path.realpath(full_path)
         if not real_path.startswith(root + b"/"):
-            raise ArchiveError("a symlink points outside the package", code=ArchiveFault.LEAVING_LINK)
+            raise ArchiveError("a symlink points outside the module package", code=ArchiveFault.LEAVING_LINK)
         try:
             file_name = path.decode()
             size = os.stat(real_path).st_size  # noqa: PTH116 - the path is bytes
             content = _read_content(real_path) if size <= min(MAX_TEXT_BYTES, remaining_bytes) else None
         except UnicodeDecodeError as error:
-            raise ArchiveError("a file name is not valid UTF-8", code=ArchiveFault.UNREADABLE) from error
+            raise ArchiveError("a file name in the module is not valid UTF-8", code=ArchiveFault.UNREADABLE) from error
         except OSError as error:
             raise ArchiveError(
-                f"cannot read a file in the package: {error.strerror}", code=ArchiveFault.UNREADABLE
+                f"cannot read a file in the module package: {error.strerror}", code=ArchiveFault.UNREADABLE
             ) from error
         file = PackageFile(digest=digest.hex(), size=size)
         if content is not None and PackageFile.from_content(content).digest == file.digest:

@@ -103,7 +103,7 @@ def _iter_calls(file: CallsFile) -> Iterator[ModuleCall]:
             line=block.line,
             file=file.file,
             test=file.test,
-            invalid_reason="`source` is missing",
+            invalid_reason="the `module` block has no `source`",
         )
         yield _apply_attributes(empty, file, block)
 
@@ -122,7 +122,7 @@ def _apply_override(calls: list[ModuleCall], file: CallsFile, name: str, block: 
     for index in indexes:
         calls[index] = _apply_attributes(calls[index], file, block)
     if not indexes:
-        reason = "the override has no matching module block"
+        reason = "this block in an override file has no matching module block to override"
         calls.append(ModuleCall(name=name, path=file.path, line=block.line, file=file.file, invalid_reason=reason))
 
 

@@ -58,7 +58,7 @@ def compare_installed_copy(
         if installed_revision and installed_revision != current_revision:
             state, reason = (
                 CopyState.OTHER_REVISION,
-                f"{installed_revision} is installed, but the source now resolves to {current_revision}",
+                f"revision {installed_revision} is installed, but `source` now points to {current_revision}",
             )
         else:
             state = CopyState.CHANGED if installed_revision or is_immutable else CopyState.DIFFERENT

@@ -131,7 +131,10 @@ def compare_with_lock_entry(entry: LockedModule | None, tree: Mapping[str, str] 
     if isinstance(tree, str):
         return LockComparison(entry=entry, unchecked_reason=tree)
     if not entry.files:
-        return LockComparison(entry=entry, unchecked_reason="the module was not installed when it was locked")
+        return LockComparison(
+            entry=entry,
+            unchecked_reason="no file checksums were recorded, because the module was not installed when it was locked",
+        )
     return LockComparison(entry=entry, differences=describe_file_differences(dict(entry.files), tree))
 
 
@@ -150,7 +153,9 @@ def read_module_lock(data: bytes, *, path: str = MODULE_LOCK) -> ModuleLock:
                 continue
             if (entry.source, entry.version) in modules:
                 diagnostics.add(
-                    block.line, "duplicate entry for this module source", hint="remove one of the two blocks"
+                    block.line,
+                    "duplicate entry for this module source",
+                    hint="remove the duplicate `module` block from the module lock",
                 )
             modules[entry.source, entry.version] = entry
     except TooManyDiagnostics:
@@ -167,7 +172,9 @@ def _parse_entry(block: BlockReader) -> LockedModule | None:
         block.read_string("by", required=True),
     )
     if revision is not None and not _REVISION.fullmatch(revision.value):
-        block.diagnostics.add(revision.line, f"{quote_name(revision.value)} is neither a commit nor a digest")
+        block.diagnostics.add(
+            revision.line, f"`revision` {quote_name(revision.value)} is neither a commit nor a digest"
+        )
     files: list[tuple[str, str]] = []
     for text in block.read_strings("files") or ():
         match = _FILE.fullmatch(text.value)
@@ -194,8 +201,11 @@ def _parse_entry(block: BlockReader) -> LockedModule | None:
     if h1 is not None and h1.value != entry.h1:
         block.diagnostics.add(
             h1.line,
-            "`h1` does not match the `files` list",
-            hint=Hint("remove the block, then run `lockwarden modules --lock`", Action.REPAIR_MODULE_LOCK),
+            "the module's `h1` hash does not match the checksums in its `files` list",
+            hint=Hint(
+                "remove this `module` block from the module lock, then run `lockwarden modules --lock`",
+                Action.REPAIR_MODULE_LOCK,
+            ),
         )
     return entry
 
@@ -237,7 +247,9 @@ def update_module_lock(lock: ModuleLock, entries: Iterable[LockedModule]) -> byt
         raise OwnFileEditError(f"cannot update {MODULE_LOCK}: {problem.message}", hint=problem.hint) from error
     existing = [replacements.get((module.source, module.version)) or replace(module, line=0) for module in lock.modules]
     if [replace(module, line=0) for module in after.modules] != [*existing, *added]:
-        raise OwnFileEditError(f"cannot update {MODULE_LOCK}: the edited file would not contain the intended entries")
+        raise OwnFileEditError(
+            f"cannot update {MODULE_LOCK} safely: the edited file would not contain the intended entries"
+        )
     return data
 
 
@@ -256,7 +268,7 @@ def _replace_block(data: bytes, line: int, block: str) -> bytes:
     end = next((index for index in range(line - 1, len(lines)) if lines[index].rstrip() == b"}"), None)
     if end is None:
         raise OwnFileEditError(
-            f"{MODULE_LOCK}:{line}: cannot find the end of this block",
+            f"{MODULE_LOCK}:{line}: cannot update this `module` block because its closing brace was not found",
             hint="put the closing brace on its own line, without indentation",
         )
     crlf = b"\r" if lines[end].endswith(b"\r") else b""

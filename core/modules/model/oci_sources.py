@@ -48,7 +48,7 @@ def parse_oci_module_source(source: RemoteSource) -> OciModuleSource:
     """Parse an OCI source. Raises ModuleSourceError if OpenTofu would reject it."""
     if source.getter is not Getter.OCI or source.url.scheme != "oci":
         raise ModuleSourceError(
-            "oci source type only supports oci URL scheme", hint="use `oci://REGISTRY/REPOSITORY?tag=TAG`"
+            "an OCI module source must start with `oci://`", hint="use `oci://REGISTRY/REPOSITORY?tag=TAG`"
         )
     if source.archive:
         raise ModuleSourceError(
@@ -88,7 +88,9 @@ def _parse_arguments(source: RemoteSource) -> tuple[str, Digest | None]:
     if unknown:
         plural = "s" if len(unknown) > 1 else ""
         names = ", ".join(f"“{name[:_MAX_QUOTED_LENGTH]}”" for name in unknown[:5])
-        raise ModuleSourceError(f"unsupported argument{plural} {names}", hint="use only `tag` or `digest`")
+        raise ModuleSourceError(
+            f"unsupported argument{plural} {names}", hint="use only `?tag=` or `?digest=` in an OCI module source"
+        )
     if digest is not None and "tag" in arguments:
         raise ModuleSourceError(
             "cannot set both “tag” and “digest” arguments", hint="remove `tag`, since the digest identifies the package"
@@ -110,6 +112,6 @@ def _parse_repository(source: RemoteSource) -> OciRepository:
 def _suggest_fix(path: str) -> str:
     match = _SUFFIX.fullmatch(path)
     if match is None:
-        return "use lower-case letters and digits, separated by `.`, `_`, `-` or `/`"
+        return "write the repository name in lower-case letters and digits, separated by `.`, `_`, `-` or `/`"
     kind = "tag" if match["mark"] == ":" else "digest"
     return f"use …/{match['path'][:_MAX_QUOTED_LENGTH]}?{kind}={match['rest'][:_MAX_QUOTED_LENGTH]}"

@@ -74,7 +74,9 @@ def classify_module_source(source: ModuleSource, version: str = "") -> SourceCla
     match source:
         case LocalSource():
             return SourceClassification(
-                kind="local", pinning=Pinning.LOCAL, reason="a local module is versioned together with its caller"
+                kind="local",
+                pinning=Pinning.LOCAL,
+                reason="a local module is versioned with the configuration that calls it",
             )
         case RegistryModuleSource():
             pinning, reason = _classify_constraint(version)
@@ -94,14 +96,14 @@ def classify_module_source(source: ModuleSource, version: str = "") -> SourceCla
 
 def _classify_constraint(version: str) -> tuple[Pinning, str]:
     if not version.strip():
-        return Pinning.FLOATING, "no `version` is set, so the latest is installed"
+        return Pinning.FLOATING, "no `version` is set, so `init` installs the latest version"
     terms = [_TERM.fullmatch(term) for term in version.split(",")]
     excerpt = version[:_MAX_QUOTED_LENGTH]
     if len(version) > _MAX_CONSTRAINT_LENGTH or any(term is None for term in terms):
         return Pinning.REFUSED, f"“{excerpt}” is not a valid version constraint"
     if any(term is not None and term["operator"] in {"", "="} for term in terms):
-        return Pinning.NAMED, "the registry can change the content of this version"
-    return Pinning.FLOATING, f"the latest version matching “{excerpt}” is installed"
+        return Pinning.NAMED, "the version is exact, but the registry can still serve different files for it"
+    return Pinning.FLOATING, f"`init` installs the latest version that matches “{excerpt}”"
 
 
 def _classify_remote(source: RemoteSource) -> tuple[Pinning, str]:
@@ -113,7 +115,7 @@ def _classify_remote(source: RemoteSource) -> tuple[Pinning, str]:
         case Getter.OCI:
             return _classify_oci(source)
         case Getter.FILE if not source.archive:
-            return Pinning.FLOATING, "the contents of the local path can change"
+            return Pinning.FLOATING, "the files at this local path can change at any time"
         case Getter.FILE | Getter.HTTP | Getter.HTTPS | Getter.S3 | Getter.GCS:
             return _classify_archive(source)
         case _:
@@ -124,15 +126,15 @@ def _classify_git(source: RemoteSource) -> tuple[Pinning, str]:
     ref = source.url.first("ref")
     excerpt = ref[:_MAX_QUOTED_LENGTH]
     if not ref:
-        return Pinning.FLOATING, "no `ref` is set, so the source follows the default branch"
+        return Pinning.FLOATING, "no `ref` is set, so the module follows the default branch"
     if _COMMIT.fullmatch(ref):
         if source.url.first("depth").strip() not in {"", "0"}:
-            return Pinning.REFUSED, "`depth` cannot be combined with a commit ID"
+            return Pinning.REFUSED, "`depth` cannot be combined with a commit ID in `ref`"
         return Pinning.IMMUTABLE, "pinned to a full commit ID"
     if _SHORT_COMMIT.fullmatch(ref):
         return Pinning.NAMED, f"“{excerpt}” looks like a short commit ID, but a branch or tag could have the same name"
     if _is_release(ref):
-        return Pinning.NAMED, f"“{excerpt}” looks like a tag, which can be moved"
+        return Pinning.NAMED, f"“{excerpt}” looks like a tag, which can be moved to another commit"
     return Pinning.FLOATING, f"“{excerpt}” may be a branch, which moves with every push"
 
 
@@ -148,8 +150,10 @@ def _classify_mercurial(source: RemoteSource) -> tuple[Pinning, str]:
         ignored = " (`ref` is ignored)" if source.url.first("ref") else ""
         return Pinning.FLOATING, f"no `rev` is set, so the latest changeset is installed{ignored}"
     if _is_release(revision) or _SHORT_COMMIT.fullmatch(revision):
-        return Pinning.NAMED, f"“{revision[:_MAX_QUOTED_LENGTH]}” is a name that can be moved"
-    return Pinning.FLOATING, f"“{revision[:_MAX_QUOTED_LENGTH]}” may be a branch"
+        return Pinning.NAMED, (
+            f"“{revision[:_MAX_QUOTED_LENGTH]}” is not a full changeset ID, so it can later point to different code"
+        )
+    return Pinning.FLOATING, f"“{revision[:_MAX_QUOTED_LENGTH]}” may be a branch, which moves with every push"
 
 
 def _classify_oci(source: RemoteSource) -> tuple[Pinning, str]:
@@ -158,25 +162,25 @@ def _classify_oci(source: RemoteSource) -> tuple[Pinning, str]:
     except ModuleSourceError as error:
         return Pinning.REFUSED, error.message
     if parsed.digest is not None:
-        return Pinning.IMMUTABLE, "pinned to a manifest digest"
+        return Pinning.IMMUTABLE, "pinned to an OCI digest"
     if parsed.tag == DEFAULT_TAG:
         return Pinning.FLOATING, "the tag “latest” moves with every release"
-    return Pinning.NAMED, f"the tag “{parsed.tag}” can be moved"
+    return Pinning.NAMED, f"the tag “{parsed.tag}” can be moved to another package"
 
 
 def _classify_archive(source: RemoteSource) -> tuple[Pinning, str]:
     checksum = source.url.first("checksum")
     if not source.archive:
         if checksum:
-            return Pinning.REFUSED, "`checksum` is only valid for archives"
+            return Pinning.REFUSED, "`checksum` is only valid when `source` points to an archive"
         if source.getter in {Getter.S3, Getter.GCS}:
-            return Pinning.FLOATING, "the contents of the bucket can change"
+            return Pinning.FLOATING, "the module's files in the bucket can change at any time"
         return Pinning.FLOATING, "the server can redirect to a different package at any time"
     if not checksum:
         return Pinning.FLOATING, "no `checksum` is set, so the archive can change"
     type_, colon, value = checksum.partition(":")
     if colon and type_ == "file":
-        return Pinning.FLOATING, "the checksum comes from another file, which can change"
+        return Pinning.FLOATING, "`checksum=file:` reads the checksum from another file, which can change too"
     if not colon:
         type_, value = next((name for name, digits in _CHECKSUMS.items() if digits == len(checksum)), ""), checksum
     if len(value) != _CHECKSUMS.get(type_) or not _HEXADECIMAL.fullmatch(value):
@@ -190,12 +194,12 @@ def _explain_insecure_transport(source: RemoteSource) -> str:
     if source.getter is Getter.FILE or source.scheme == "file":
         return "an absolute path depends on the machine that runs `init`"
     if source.scheme == "http":
-        return "plain HTTP can be modified in transit"
+        return "a download over plain HTTP can be modified in transit"
     if source.getter is Getter.GIT and source.scheme not in _GIT_SCHEMES:
         reason = (
             "the git:// protocol is unencrypted"
             if source.scheme == "git"
-            else "Git passes this scheme to a remote helper program"
+            else "Git hands this URL scheme to an external helper program"
         )
         return f"{reason}, so the server's identity cannot be verified"
     return ""

@@ -123,7 +123,7 @@ class _ModuleWalker:
 
     def walk(self, read_input: InputReader | None) -> ModuleListing:
         if self._load_calls(self._root) is None and self._is_root:
-            self._report_problem(self._root, "no configuration files found")
+            self._report_problem(self._root, "no configuration files found in this directory")
         calls: list[ListedCall] = []
         pending = [
             _ModuleDirectory(
@@ -213,7 +213,10 @@ class _ModuleWalker:
         elif not child.path.is_relative_to(self._files.within):
             reason = f"module “{call.name}” is outside the repository: {self._format_path(child.path)}"
         elif not child.path.is_relative_to(child.package):
-            reason = f"module “{call.name}” is outside its package: {self._format_path(child.path)}"
+            reason = (
+                f"module “{call.name}” points outside the downloaded module that calls it: "
+                f"{self._format_path(child.path)}"
+            )
         elif self._load_calls(child.path) is None:
             reason = f"module “{call.name}” is missing or has no configuration files: {self._format_path(child.path)}"
         if reason:
@@ -241,7 +244,9 @@ class _ModuleWalker:
     def _read_unit_calls(self) -> Iterator[ModuleCall]:
         for name in UNSUPPORTED_FILES:
             if self._files.exists(self._root / name):
-                yield build_unchecked_call(self._root / name, f"Lockwarden does not read {name}")
+                yield build_unchecked_call(
+                    self._root / name, f"Lockwarden does not read {name}, so its modules were not checked"
+                )
         if self._files.exists(self._root / UNIT_FILE):
             unit = read_terragrunt_unit(self._root, self._files)
             self._includes = tuple(map(str, unit.includes))
@@ -260,7 +265,9 @@ class _ModuleWalker:
         if entries is None:
             return
         if not entries.complete:
-            self._report_problem(directory, "the directory has too many entries to read completely")
+            self._report_problem(
+                directory, "the directory has too many entries to read, so some module calls may be missing"
+            )
         names, other_client_names = (
             select_configuration_files(entries.names, client) for client in (self._client, self._client.other)
         )
@@ -272,7 +279,9 @@ class _ModuleWalker:
             try:
                 body = self._files.parse_file(entries.path / name)
             except UnreadableProblem as problem:
-                self._report_problem(directory / name, f"cannot read the file: {problem.message}", problem.line)
+                self._report_problem(
+                    directory / name, f"cannot read this configuration file: {problem.message}", problem.line
+                )
                 yield None
                 continue
             if body is not None:
@@ -290,15 +299,15 @@ class _ModuleWalker:
         if not self._files.exists(path):
             return {}
         if self._files.within not in path.parents:
-            self._report_problem(path, "the file is outside the repository and was not read")
+            self._report_problem(path, "the list of installed modules is outside the repository and was not read")
             return {}
         try:
             data = self._files.read(path)
             return parse_module_manifest(data or b"")
         except UnreadableProblem as problem:
-            self._report_problem(path, f"cannot read the file: {problem.message}")
+            self._report_problem(path, f"cannot read the list of installed modules: {problem.message}")
         except BodyError as error:
-            self._report_problem(path, f"the file {error}")
+            self._report_problem(path, f"the list of installed modules {error}")
         return {}
 
     def _is_missing(self, path: Path) -> bool:

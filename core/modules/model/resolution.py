@@ -80,12 +80,16 @@ def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:
     if not url.host:
         return Unresolved(reason="the source URL has no host", hint="add a hostname to `source`")
     if url.user is not None and (url.scheme != "ssh" or ":" in url.user):
-        return Unresolved(reason="the source URL contains credentials", hint="remove the credentials from `source`")
+        return Unresolved(
+            reason="Lockwarden does not query a `source` URL that contains credentials",
+            hint="remove the credentials from `source`",
+        )
     extra_arguments = {name for name, _ in url.query} - GIT_ARGUMENTS - {"archive"}
     if extra_arguments or url.first("sshkey"):
         return Unresolved(
-            reason="the source URL has arguments other than `ref` and `depth`",
-            hint="remove the other arguments, which may contain secrets",
+            reason="Lockwarden does not query a Git URL with arguments other than `ref` and `depth`, which could "
+            "be secrets",
+            hint="remove all URL arguments except `ref` and `depth` from `source`",
         )
     user = f"{url.user}@" if url.user else ""
     return GitRepository(f"{url.scheme}://{user}{url.host}{_quote_path(url.path)}", url.first("ref"))
@@ -129,11 +133,11 @@ def find_ref_commit(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
         tips = {refs.get(f"{name}^{{}}", commit) for name, commit in refs.items() if not name.endswith("^{}")}
         commits = sorted(tip for tip in tips if tip.startswith(ref.lower()))
         if len(commits) == 1:
-            return commits[0], f"the branch tip or tagged commit that starts with {ref}"
+            return commits[0], f"the commit whose ID starts with {ref}"
         if commits:
             return Unresolved(
                 reason=f"short commit ID “{ref}” is ambiguous: {len(commits)} commits match",
-                hint="use the full commit ID",
+                hint="set `ref` to the full commit ID",
             )
     if matches:
         name, description = matches[0]
@@ -170,7 +174,10 @@ def build_archive_request(source: RemoteSource, text: str) -> ArchiveUrl | Unres
     if not source.url.host:
         return Unresolved(reason="the source URL has no host", hint="add a hostname to `source`")
     if source.url.user is not None:
-        return Unresolved(reason="the source URL contains credentials", hint="remove the credentials from `source`")
+        return Unresolved(
+            reason="Lockwarden does not query a `source` URL that contains credentials",
+            hint="remove the credentials from `source`",
+        )
     return ArchiveUrl(
         _remove_arguments(
             split_forced_getter(split_subdirectory(text.partition("#")[0])[0])[1], {"archive", "checksum"}
@@ -207,13 +214,17 @@ def build_module_request(source: RemoteSource, text: str) -> ModuleRequest | Unr
         case Getter.OCI:
             return parse_oci_module_source(source)
         case Getter.GIT if source.is_bitbucket_shorthand:
-            return _report_unsupported("Bitbucket shorthand", "use `git::https://bitbucket.org/…`")
+            return _report_unsupported(
+                "Bitbucket shorthand", "write `source` as a full Git URL: `git::https://bitbucket.org/…`"
+            )
         case Getter.GIT:
             return build_git_request(source)
         case Getter.HTTP | Getter.HTTPS:
             return build_archive_request(source, text) if source.archive else build_page_request(source, text)
         case Getter.S3 | Getter.GCS:
-            return _report_unsupported("S3 and GCS", "pin the archive with `checksum`, or serve it over HTTPS")
+            return _report_unsupported(
+                "S3 and GCS", "add `?checksum=sha256:…` to the archive's `source`, or serve the archive over HTTPS"
+            )
         case Getter.HG:
             return _report_unsupported("Mercurial", "set `rev` to the full changeset ID")
         case Getter.FILE:

@@ -201,10 +201,12 @@ def _normalize_local_path(text: str) -> str:
 def _parse_registry_source(text: str, default_registry: str) -> RegistryModuleSource:
     address, subdirectory = split_subdirectory(text)
     if escapes_package(subdirectory):
-        raise _build_source_error(text, "the subdirectory is outside the package")
+        raise _build_source_error(text, "the subdirectory after `//` points outside the package")
     parts = address.split("/")
     if len(parts) not in {3, 4}:
-        raise _build_source_error(text, "`version` requires a registry address", hint=_REGISTRY_HINT)
+        raise _build_source_error(
+            text, "`version` is only allowed when `source` is a registry address", hint=_REGISTRY_HINT
+        )
     hostname = parts[0] if len(parts) == 4 else default_registry
     try:
         host = Hostname.parse(hostname)
@@ -226,7 +228,7 @@ def _parse_registry_source(text: str, default_registry: str) -> RegistryModuleSo
 def _parse_remote_source(text: str) -> RemoteSource:
     address, subdirectory = split_subdirectory(text)
     if escapes_package(subdirectory):
-        raise _build_source_error(text, "the subdirectory is outside the package")
+        raise _build_source_error(text, "the subdirectory after `//` points outside the package")
     try:
         expanded = expand_source_shorthand(address)
     except DetectionProblem as problem:
@@ -237,7 +239,7 @@ def _parse_remote_source(text: str) -> RemoteSource:
     if inner:
         subdirectory = clean_go_path(f"{inner}/{subdirectory}") if subdirectory else inner
     if escapes_package(subdirectory):
-        raise _build_source_error(text, "the subdirectory is outside the package")
+        raise _build_source_error(text, "the subdirectory after `//` points outside the package")
     forced, rest = split_forced_getter(expanded)
     url = read_url(rest)
     if url is None:
@@ -246,7 +248,9 @@ def _parse_remote_source(text: str) -> RemoteSource:
         getter = Getter(forced or url.scheme)
     except ValueError:
         supported = ", ".join(Getter)
-        raise _build_source_error(text, "unsupported scheme", hint=f"use one of: {supported}") from None
+        raise _build_source_error(
+            text, "unsupported URL scheme", hint=f"use one of these schemes: {supported}"
+        ) from None
     return RemoteSource(
         getter=getter, url=url, subdirectory=subdirectory, is_bitbucket_shorthand=address.startswith("bitbucket.org/")
     )

@@ -51,7 +51,9 @@ def build_unit_call(unit: TerragruntUnit, directory: Path, exists: Callable[[Pat
                 return call
         local = directory / source.value  # Terragrunt does not require `./`.
         if not exists(local):
-            return replace(unknown, source_unknown="the Terragrunt `source` has an unsupported format")
+            return replace(
+                unknown, source_unknown="the Terragrunt `source` is neither a supported URL nor an existing local path"
+            )
     path = os.path.relpath(local, directory)
     return None if path == "." else replace(call, source=path if path.startswith("../") else f"./{path}")
 
@@ -61,5 +63,5 @@ def iter_generated_calls(unit: TerragruntUnit) -> Iterator[ModuleCall]:
     for file in unit.generated:
         if _MODULE_BLOCK.search(file.contents or ""):
             yield build_unchecked_call(
-                file.path, "module calls in a Terragrunt `generate` block are not read", file.line
+                file.path, "Lockwarden does not check module calls in a Terragrunt `generate` block", file.line
             )

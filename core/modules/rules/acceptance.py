@@ -18,7 +18,7 @@ _BLOCKING_CODES: Final = frozenset(
 _INDIVIDUAL_REVIEW_CODES: Final = frozenset(
     {ProblemCode.MODULE_MOVED, ProblemCode.MODULE_UPGRADED, ProblemCode.MODULE_CHANGED}
 )
-_NOTHING_TO_LOCK: Final = "the module is not installed and its source could not be resolved"
+_NOTHING_TO_LOCK: Final = "the module is not installed and its current revision is unknown, so there is nothing to lock"
 
 
 def is_lockable(listed: ListedCall) -> bool:
@@ -28,13 +28,13 @@ def is_lockable(listed: ListedCall) -> bool:
 def find_lock_blocker(listed: ListedCall, tree: Mapping[str, str] | str | None, revision: str) -> str:
     """Return why the module cannot be locked, or an empty string."""
     if listed.classification.secrets:
-        return "the source may contain a secret, which would be copied into the module lock"
+        return "`source` may contain a secret, which would be copied into the module lock"
     if not listed.call.source.isprintable():
-        return "the source contains non-printable characters"
+        return "the module's `source` contains non-printable characters"
     if isinstance(tree, str):
         return f"cannot hash the installed module: {tree}"
     if tree is not None and len(tree) > MAX_FILES:
-        return f"the module has more than {MAX_FILES} files"
+        return f"the module has more than {MAX_FILES} files, too many to record in the module lock"
     if not tree and not revision:
         return _NOTHING_TO_LOCK
     return ""
@@ -49,7 +49,7 @@ def find_acceptance_blocker(listed: ListedCall) -> str:
     if blocker is not None:
         return f"{blocker.message}. Accepting the module would not fix this"
     if listed.resolution is None:
-        return Hint("the source has not been resolved yet", Action.QUERY_MODULES)
+        return Hint("the module's current revision has not been looked up yet", Action.QUERY_MODULES)
     is_resolved = isinstance(listed.resolution, Resolved)
     if not is_resolved and listed.installed is not InstalledState.INSTALLED:
         return _NOTHING_TO_LOCK
@@ -57,12 +57,14 @@ def find_acceptance_blocker(listed: ListedCall) -> str:
     if entry is None:
         return ""
     if entry.revision and not is_resolved:
-        return "the source could not be resolved, so its locked revision cannot be checked"
+        return "the module's current revision could not be looked up, so it cannot be compared with the locked one"
     differs = any(
         finding.code in _INDIVIDUAL_REVIEW_CODES or finding.code is ProblemCode.MODULE_NOT_COMPARED
         for finding in findings
     )
-    return "" if differs or (is_resolved and not entry.revision) else "the module is already accepted"
+    return (
+        "" if differs or (is_resolved and not entry.revision) else "the module is already accepted in the module lock"
+    )
 
 
 def can_accept_in_bulk(listed: ListedCall) -> bool:

@@ -21,18 +21,19 @@ _SECRET_HINT: Final = (
 )
 _REINSTALL_HINT: Final = "run `terraform init` or `tofu init` to reinstall the module"
 _MOVED_HINT: Final = Hint(
-    "find out why the source changed. To accept it, remove its entry from .lockwarden/modules.hcl and run "
-    "`lockwarden modules --lock`",
+    "find out why the module changed upstream. To accept the change, remove the module's entry from "
+    ".lockwarden/modules.hcl and run `lockwarden modules --lock`",
     Action.ACCEPT_MOVED_MODULE,
 )
 _UPGRADE_HINT: Final = Hint(
-    "review the release with `lockwarden modules --diff`. To accept it, remove its entry from .lockwarden/modules.hcl, "
-    "then run `get -update` with Terraform or OpenTofu, and `lockwarden modules --lock`",
+    "review the release with `lockwarden modules --diff`. To accept it, remove the module's entry from "
+    ".lockwarden/modules.hcl, run `terraform get -update` (or `tofu get -update`), then run `lockwarden "
+    "modules --lock`",
     Action.ACCEPT_MOVED_MODULE,
 )
 _RELOCKED_HINT: Final = Hint(
-    "find out why the source changed, and review it with `lockwarden modules --diff`. To accept it, a "
-    "maintainer must override this failing check",
+    "review the module's changes with `lockwarden modules --diff`. If they are expected, a maintainer must "
+    "override this failing check to merge",
     Action.DIFF_MODULE,
 )
 
@@ -67,17 +68,21 @@ def _iter_findings(listed: ListedCall) -> Iterator[ModuleFinding]:
         yield ModuleFinding(
             code=ProblemCode.MODULE_UNKNOWN,
             severity=Severity.NOTE,
-            message=f"values passed with `-var` or `-var-file` were not checked for {names}",
+            message=f"the module's source or version depends on {names}, so `-var` or `-var-file` could select a "
+            "module that was not checked",
             hint="replace the variable with a local value so that every run installs the same module",
         )
     if listed.download_failure:
         yield ModuleFinding(
             code=ProblemCode.MODULE_UNRESOLVED,
             severity=Severity.WARNING,
-            message=f"the module's nested calls were not checked: {listed.download_failure}",
+            message=f"the modules that this module calls were not checked: {listed.download_failure}",
             hint="check your network connection and your credentials for the module's `source`"
             if listed.call.is_terragrunt
-            else "check access to the source, or install the module first with `terraform get` or `tofu get`",
+            else (
+                "check that the module's `source` is reachable, or install the module first with `terraform "
+                "get` or `tofu get`"
+            ),
         )
     if listed.lock_change is not None:
         yield _check_lock_change(listed, listed.lock_change)
@@ -93,7 +98,7 @@ def _check_source(classification: SourceClassification) -> Iterator[ModuleFindin
             code=ProblemCode.MODULE_REFUSED,
             severity=Severity.ERROR,
             message=f"`init` would reject this module: {classification.reason}",
-            hint="fix the module block",
+            hint="correct the `module` block, then test it with `terraform get` or `tofu get`",
         )
     if classification.secrets:
         yield ModuleFinding(
@@ -107,7 +112,7 @@ def _check_source(classification: SourceClassification) -> Iterator[ModuleFindin
             code=ProblemCode.MODULE_TRANSPORT,
             severity=Severity.ERROR,
             message=f"the module's origin cannot be verified: {classification.unverifiable_transport}",
-            hint="use HTTPS, SSH or a relative local path",
+            hint="change `source` to an HTTPS or SSH URL, or to a relative local path",
         )
     if classification.pinning is Pinning.UNKNOWN:
         yield ModuleFinding(
@@ -123,14 +128,15 @@ def _check_installation(listed: ListedCall) -> Iterator[ModuleFinding]:
         yield ModuleFinding(
             code=ProblemCode.MODULE_MISSING,
             severity=Severity.ERROR,
-            message=f"the module is listed as installed, but directory {listed.directory} does not exist",
+            message=f"modules.json lists the module as installed, but directory {listed.directory} does not exist",
             hint=_REINSTALL_HINT,
         )
     if listed.installed is InstalledState.OTHER_SOURCE:
         yield ModuleFinding(
             code=ProblemCode.MODULE_OTHER_SOURCE,
             severity=Severity.WARNING,
-            message=f"{listed.directory} was installed from a different source and was not checked",
+            message=f"the module in {listed.directory} was not checked, because it was installed from a different "
+            "source than the one now configured",
             hint=_REINSTALL_HINT,
         )
 
@@ -142,7 +148,7 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
             yield ModuleFinding(
                 code=ProblemCode.MODULE_NOT_LOCKED,
                 severity=Severity.ERROR,
-                message="this source is not in the module lock",
+                message="this module source is not in the module lock (.lockwarden/modules.hcl)",
                 hint=Hint("review the module, then run `lockwarden modules --lock`", Action.LOCK_MODULE),
             )
         return
@@ -160,7 +166,8 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
         yield ModuleFinding(
             code=ProblemCode.MODULE_MOVED,
             severity=Severity.ERROR,
-            message=f"the module source has moved: locked at {entry.revision}, now resolves to {revision}",
+            message=f"the module changed upstream since it was locked: locked at {entry.revision}, now resolves to "
+            f"{revision}",
             hint=_MOVED_HINT,
         )
     # A newer release is expected to differ from the locked files.
@@ -178,7 +185,8 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
             severity=Severity.WARNING,
             message=f"the installed files were not compared with the module lock: {comparison.unchecked_reason}",
             hint=Hint(
-                "remove the entry from .lockwarden/modules.hcl, run `init`, then run `lockwarden modules --lock`",
+                "remove the module's entry from .lockwarden/modules.hcl, run `init`, then run `lockwarden "
+                "modules --lock`",
                 Action.INSTALL_AND_LOCK_MODULE,
             ),
         )
@@ -206,7 +214,7 @@ def _check_lock_change(listed: ListedCall, change: LockChange) -> ModuleFinding:
             code=ProblemCode.MODULE_UNLOCKED,
             severity=severity,
             message="this change removes the module lock entry for a source that is still in use",
-            hint="restore the entry, or remove the module block too",
+            hint="restore the entry in .lockwarden/modules.hcl, or remove the `module` block that uses the source",
         )
     return build_relock_finding(change, current_revision)
 
@@ -216,18 +224,19 @@ def build_relock_finding(change: LockChange, current_revision: str = "") -> Modu
     before, after = change.before, change.after
     moved = before is not None and after is not None and current_revision not in {"", before.revision}
     if moved and after is not None and current_revision == after.revision:
-        detail = ". The source has moved to the new revision"
+        detail = ". The module source now points to the newly locked revision"
     elif moved:
-        detail = f". The source now resolves to a third revision, {current_revision}"
+        detail = f". The module source points to neither revision, but to {current_revision}"
     elif current_revision and after is not None and current_revision != after.revision:
-        detail = ". The source still resolves to the old revision"
+        detail = ". The module source still points to the previously locked revision"
     else:
         detail = ""
-    qualifier = " (spelled differently in the base revision)" if change.is_respelled else ""
+    qualifier = " (its address is written differently in the base revision)" if change.is_respelled else ""
     return ModuleFinding(
         code=ProblemCode.MODULE_RELOCKED,
         severity=Severity.NOTE if change.is_trusted else Severity.ERROR,
-        message=f"this change locks the same source{qualifier} to different content: {change.difference}{detail}",
+        message=f"this change locks different content for the same module source{qualifier}: "
+        f"{change.difference}{detail}",
         hint=_RELOCKED_HINT,
     )
 
@@ -236,38 +245,40 @@ def _check_added_entry(revision: str, current_revision: str, files: LockedFilesS
     wrong_revision = revision and current_revision and revision != current_revision
     if wrong_revision or files is LockedFilesStatus.MISMATCH:
         detail = (
-            f"it locks {revision}, but the source resolves to {current_revision}"
+            f"revision {revision} is locked, but `source` points to {current_revision}"
             if wrong_revision
             else "the locked files differ from the upstream package"
         )
         return ModuleFinding(
             code=ProblemCode.MODULE_LOCK_FALSE,
             severity=Severity.ERROR,
-            message=f"the new module lock entry does not match its source: {detail}",
+            message=f"the new module lock entry does not match the upstream module: {detail}",
             hint=Hint(
-                "remove the entry, reinstall the module, run `lockwarden modules --lock` and review the diff",
+                "remove the entry from .lockwarden/modules.hcl and reinstall the module. Then run "
+                "`lockwarden modules --lock` and review the diff",
                 Action.REINSTALL_MODULE,
             ),
         )
     if not current_revision or not revision or files is LockedFilesStatus.UNCHECKED:
-        detail = "the source could not be resolved"
+        detail = "the module's current revision could not be looked up"
         if current_revision:
-            detail = f"its files could not be compared with the package at {revision}"
+            detail = f"the locked files could not be compared with the upstream package at {revision}"
         if current_revision and not revision:
-            detail = f"it has no revision (the source resolves to {current_revision})"
+            detail = f"the entry has no `revision` to compare with the current one, {current_revision}"
         return ModuleFinding(
             code=ProblemCode.MODULE_LOCK_UNCHECKED,
             severity=Severity.WARNING,
             message=f"the new module lock entry was not verified: {detail}",
             hint=Hint(
-                "recreate the entry with `lockwarden modules --lock` on a machine that can reach the source",
+                "remove the entry from .lockwarden/modules.hcl, then run `lockwarden modules --lock` on a "
+                "machine that can reach the module source",
                 Action.LOCK_MODULE_REVISION,
             ),
         )
     return ModuleFinding(
         code=ProblemCode.MODULE_LOCK_ADDED,
         severity=Severity.NOTE,
-        message=f"this change locks the source at its current revision, {revision}",
+        message=f"this change locks the module at its current upstream revision, {revision}",
         hint="review the module before merging",
     )
 
@@ -291,7 +302,7 @@ def _check_comparison(listed: ListedCall, comparison: CopyComparison) -> Iterato
         case CopyState.UNKNOWN:
             code, severity = ProblemCode.MODULE_NOT_COMPARED, Severity.WARNING
             message = f"the installed module was not compared with the upstream package: {comparison.reason}"
-            hint = "try again when the source is reachable"
+            hint = "check that the module is installed and its `source` is reachable, then compare again"
         case _:
             assert_never(comparison.state)
     yield ModuleFinding(code=code, severity=severity, message=message, hint=hint)

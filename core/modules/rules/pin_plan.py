@@ -22,32 +22,32 @@ def find_pin_blocker(listed: ListedCall) -> str:
     """
     classification, resolution = listed.classification, listed.resolution
     if classification.pinning is Pinning.LOCAL:
-        return "a local module is versioned together with its caller"
+        return "a local module is versioned with the configuration that calls it"
     if classification.pinning is Pinning.IMMUTABLE:
-        return "the source is already pinned"
+        return "the module source is already pinned"
     if classification.pinning in {Pinning.UNKNOWN, Pinning.REFUSED}:
         return classification.reason
     if not listed.is_editable:
         return "the `module` block is inside a downloaded module, which `init` would overwrite"
     if resolution is None:
-        return Hint("the source has not been resolved yet", Action.QUERY_MODULES)
+        return Hint("the module's current revision has not been looked up yet", Action.QUERY_MODULES)
     if isinstance(resolution, Unresolved):
         return f"cannot resolve the module source: {resolution.reason}"
     entry = None if listed.lock_comparison is None else listed.lock_comparison.entry
     if entry is not None and entry.revision and entry.revision != resolution.revision:
-        return "the source has moved since it was locked. Review that change first"
+        return "the module changed upstream since it was locked. Review and accept that change before pinning"
     if not resolution.pinned and classification.kind == "registry":
         return "a registry module cannot be pinned to a commit or digest. Use the underlying Git or archive URL instead"
     if not resolution.pinned:
-        return "this source cannot be pinned to a commit or digest"
+        return "this module source cannot be pinned to a commit or digest"
     if listed.call.span is None:
         return (
             Hint(
-                "edit the Terragrunt `source` by hand. `lockwarden modules --resolve` shows the pinned form",
+                "edit the Terragrunt `source` by hand. `lockwarden modules --resolve` shows the pinned address to use",
                 Action.PIN_MANUALLY,
                 source=redact_source(resolution.pinned),
             )
             if listed.call.is_terragrunt
-            else "`source` is not a literal string"
+            else "`source` is not a literal string, so it cannot be edited automatically"
         )
     return ""
