@@ -116,7 +116,8 @@ class MetadataAudit:
                     severity=Severity.ERROR,
                     message=f"{label}: the downloaded package does not match the metadata ({line.state}): "
                     f"{line.reason}",
-                    hint="recompute all values written by the same backfill run",
+                    hint="check whether the publisher replaced the package. If not, recompute the h1 hashes and "
+                    "sizes that were added together with this one",
                 )
                 self._add_problems(target.path, "sampled", [_to_problem(finding, None)])
             else:
@@ -131,8 +132,8 @@ class MetadataAudit:
         counts = self._counts
         summary = (
             f"{format_count(counts.files, 'metadata file')}, {format_count(counts.versions, 'version')} "
-            f"({counts.filled_versions:,} complete, {counts.partial_versions:,} partial), "
-            f"{format_count(counts.targets, 'target')}"
+            f"({counts.filled_versions:,} with all h1 hashes and sizes, {counts.partial_versions:,} with some), "
+            f"{format_count(counts.targets, 'package')}"
         )
         files = [FileResult(path=self._display_path or ".", problems=tuple(self._registry_problems), checked=summary)]
         files += (
@@ -173,8 +174,9 @@ def _report_sample(
         yield FileProblem(
             code=ProblemCode.METADATA_SAMPLE_OPEN,
             severity=Severity.WARNING,
-            message="nothing to sample: no package in the readable metadata has a checksum, an h1 hash and a size",
-            hint="run `lockwarden registry backfill` to add the missing values",
+            message="no packages were sampled, because none in the readable metadata files has `shasum`, `h1` and "
+            "`size` to compare",
+            hint="run `lockwarden registry backfill` to add the missing h1 hashes and sizes",
         )
     if unchecked:
         more = f"; and {len(unchecked) - 1:,} more" if len(unchecked) > 1 else ""
@@ -182,7 +184,7 @@ def _report_sample(
             code=ProblemCode.METADATA_SAMPLE_OPEN,
             severity=Severity.WARNING,
             message=f"{format_count(len(unchecked), 'sampled package')} could not be checked: {unchecked[0]}{more}",
-            hint=f"retry with `--seed {seed}` when the servers are available",
+            hint=f"when the download servers are reachable, rerun with `--seed {seed}` to check the same sample",
         )
 
 

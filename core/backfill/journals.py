@@ -54,7 +54,7 @@ def reject_tracked_journal(path: Path, environ: Mapping[str, str]) -> None:
     """
     if not path.is_file():
         return
-    hint = "delete the journal, or review it and pass it with `--journal` to trust it"
+    hint = "delete the journal file. If you trust its hashes, pass it explicitly with `--journal`"
     try:
         repository = find_repository(path, environ)
         relative_path = None if repository is None else to_git_path(resolve_parent(path), repository.root)
@@ -63,8 +63,15 @@ def reject_tracked_journal(path: Path, environ: Mapping[str, str]) -> None:
         if all(entry.path != relative_path for entry in list_tracked_files(repository.git, relative_path.__eq__)):
             return
     except (GitError, ToolError) as error:
-        raise InputError(f"cannot determine whether Git tracks journal {path}: {error.message}", hint=hint) from error
-    raise InputError(f"journal {path} is tracked by Git, so it is not trusted by default", hint=hint)
+        raise InputError(
+            f"refusing to use backfill journal {path} without knowing whether it is tracked by Git: {error.message}",
+            hint=hint,
+        ) from error
+    raise InputError(
+        f"refusing to use backfill journal {path}: it is tracked by Git, so any committer could have changed its "
+        "hashes",
+        hint=hint,
+    )
 
 
 def read_journal_history(paths: Sequence[Path]) -> tuple[JournalLine, ...]:
@@ -75,7 +82,8 @@ def read_journal_history(paths: Sequence[Path]) -> tuple[JournalLine, ...]:
     for path in paths:
         if not path.is_file():
             raise InputError(
-                f"journal {path} not found", hint="set `--journal` to a file written by `lockwarden registry backfill`"
+                f"backfill journal {path} not found",
+                hint="set `--journal` to a file written by `lockwarden registry backfill`",
             )
     lines = {str(path): read_journal(_read_bytes(path), str(path)) for path in paths}
     merge_journals(lines)
@@ -90,9 +98,9 @@ def _read_bytes(path: Path) -> bytes:
     except FileNotFoundError:
         return b""
     except OSError as error:
-        raise InputError(f"cannot read journal {path}: {describe_os_error(error)}") from error
+        raise InputError(f"cannot read backfill journal {path}: {describe_os_error(error)}") from error
     raise InputError(
-        f"journal {path} is not a regular file",
+        f"backfill journal {path} is not a regular file",
         hint="set `--journal` to a file written by `lockwarden registry backfill`",
     )
 
@@ -120,13 +128,13 @@ class JournalWriter:
         except BlockingIOError as error:
             self._close()
             raise InputError(
-                f"journal {self.path} is in use by another run",
-                hint="wait for that run, or use a different `--journal`. Several journals can be applied together",
+                f"backfill journal {self.path} is in use by another run",
+                hint="wait for the other backfill to finish, or pass a different file to `--journal`",
             ) from error
         except OSError as error:
             self._close()
             raise InputError(
-                f"cannot open journal {self.path}: {describe_os_error(error)}",
+                f"cannot open backfill journal {self.path}: {describe_os_error(error)}",
                 hint="set `--journal` to a file in an existing, writable directory",
             ) from error
         return self
@@ -151,7 +159,7 @@ class JournalWriter:
                 self._unsynced = 0
         except OSError as error:
             raise SaveError(
-                f"cannot write journal {self.path}: {describe_os_error(error)}",
+                f"cannot save progress to journal {self.path}: {describe_os_error(error)}",
                 hint="free some disk space, then run the same command to resume",
             ) from error
 
@@ -169,7 +177,7 @@ class JournalWriter:
         except OSError as error:
             raise InputError(
                 f"cannot create download directory {directory}: {describe_os_error(error)}",
-                hint="remove that path, or set `--journal` to a file in a writable directory",
+                hint=f"remove {directory}, or set `--journal` to a file in a writable directory",
             ) from error
         try:
             yield directory.absolute()

@@ -84,11 +84,12 @@ def read_metadata_bytes(path: Path) -> bytes:
         if error.errno == errno.ELOOP:
             raise MetadataError(
                 f"{path} is a symlink and was not followed",
-                hint="replace it with a regular file, because the registry's tools may follow the symlink",
+                hint="replace the symlink with a regular file. Otherwise the registry may publish content that "
+                "was not checked",
             ) from error
         raise MetadataError(f"cannot read {path}: {describe_os_error(error)}") from error
     if len(data) > MAX_SIZE:
-        raise MetadataError(f"{path} is larger than {MAX_SIZE} bytes")
+        raise MetadataError(f"metadata file {path} is larger than the limit of {MAX_SIZE} bytes")
     return data
 
 

@@ -128,7 +128,9 @@ def _classify_error(error: SourceError, response: ResponseSummary | None) -> Wor
         and response is not None
         and response.status == 200
     ):
-        return WorkOutcome(state=State.CHANGED, reason=f"{error.message}; content type “{response.content_type}”")
+        return WorkOutcome(
+            state=State.CHANGED, reason=f"{error.message} (the server sent content type “{response.content_type}”)"
+        )
     return WorkOutcome(state=state, reason=error.message)
 
 
@@ -137,13 +139,18 @@ def _classify_download(
 ) -> WorkOutcome:
     zh, size, facts = download.zh.value, download.size, download.facts
     if download.zh != expected_zh:
-        reason = f"SHA-256 mismatch after a retry; content type “{response.content_type}”"
+        reason = (
+            "the download does not match `shasum`, even after a retry (the server sent content type "
+            f"“{response.content_type}”)"
+        )
         return WorkOutcome(state=State.CHANGED, reason=reason, zh=zh, size=size)
     if facts is None or facts.h1_archive is None:
         state, reason = _explain_missing_h1(download)
         return WorkOutcome(state=state, reason=reason, zh=zh, size=size, facts=facts)
     if facts.h1_archive.text == EMPTY_H1:
-        return WorkOutcome(state=State.CORRUPT, reason="the archive contains no files", zh=zh, size=size, facts=facts)
+        return WorkOutcome(
+            state=State.CORRUPT, reason="the package archive contains no files", zh=zh, size=size, facts=facts
+        )
     conflicts = "; ".join(_describe_conflicts(package, facts.h1_archive.text, size))
     state = State.CONFLICT if conflicts else State.DONE
     return WorkOutcome(state=state, reason=conflicts, zh=zh, size=size, facts=facts)
@@ -155,7 +162,7 @@ def _explain_missing_h1(download: InspectedPackage) -> tuple[State, str]:
         return (State.FAILED if error.code in _TRANSIENT_ERRORS else State.CORRUPT), error.message
     fatal = [anomaly for anomaly in download.facts.oddities if anomaly.fatal] if download.facts is not None else []
     state = State.TOO_LARGE if fatal and fatal[0].code in _LIMIT_ANOMALIES else State.CORRUPT
-    return state, fatal[0].message if fatal else "the archive contents cannot be hashed"
+    return state, fatal[0].message if fatal else "cannot compute an h1 hash from the package archive"
 
 
 def _describe_conflicts(package: PlannedPackage, h1: str, size: int) -> Iterator[str]:

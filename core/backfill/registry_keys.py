@@ -31,13 +31,19 @@ def check_registry_keys(
     for path, skip_reason in _list_key_files(directory):
         parts = path.relative_to(directory).parts
         if skip_reason:
-            yield path, _create_finding(Severity.ERROR, f"{skip_reason}, so its keys were not checked")
+            yield path, _create_finding(Severity.ERROR, f"{skip_reason}, so the signing keys in it were not checked")
         if skip_reason or len(parts) not in {3, 4}:
             continue
         owner = "/".join(parts[1:-1]).lower()
         key_owners.add(owner)
         if not any(owner in {provider, provider.partition("/")[0]} for provider in map(_get_key_owner, providers)):
-            yield path, _create_finding(Severity.WARNING, "unused key: its directory does not match any provider")
+            yield (
+                path,
+                _create_finding(
+                    Severity.WARNING,
+                    "unused key: the key file's directory does not match any namespace or provider in the registry",
+                ),
+            )
         if verifier is not None:
             yield from ((path, finding) for finding in _check_key_file(path, verifier))
     without_keys = [
@@ -90,13 +96,13 @@ def _check_key_file(path: Path, verifier: SignatureVerifier) -> Iterator[Metadat
             armor = file.read(_MAX_KEY_BYTES).decode("utf-8", "replace")
         defect, keys = verifier.inspect_keys(armor)
     except (OSError, ToolError, NoAnswerError) as error:
-        yield _create_finding(Severity.WARNING, f"cannot inspect the key file: {error}")
+        yield _create_finding(Severity.WARNING, f"cannot check the signing key file: {error}")
         return
     if defect:
         yield _create_finding(Severity.ERROR, f"Terraform and OpenTofu cannot use this key file: {defect}")
     for key in keys:
         if key.state is not KeyState.VALID:
-            yield _create_finding(Severity.WARNING, f"the key {key.fingerprint} is {key.state.label}")
+            yield _create_finding(Severity.WARNING, f"signing key {key.fingerprint} is {key.state.label}")
 
 
 def _create_finding(severity: Severity, message: str) -> MetadataFinding:

@@ -30,11 +30,11 @@ def find_key_anomalies(data: bytes) -> tuple[str, ...]:
 
 
 def _check_document_keys(document: Any) -> Iterator[str]:
-    yield from _check_keys(document, FILE_KEYS, "the file")
+    yield from _check_keys(document, FILE_KEYS, "the metadata file")
     for version in _as_list(document.get("versions")):
-        yield from _check_keys(version, VERSION_KEYS, "a version")
+        yield from _check_keys(version, VERSION_KEYS, "a `versions` entry")
         for target in _as_list(version.get("targets")):
-            yield from _check_keys(target, TARGET_KEYS, "a target")
+            yield from _check_keys(target, TARGET_KEYS, "a `targets` entry")
     for error in _as_list(document.get("versions_errors")):
         yield from _check_keys(error, ERROR_KEYS, "a `versions_errors` entry")
 
@@ -48,7 +48,7 @@ def _check_keys(value: Mapping[str, Any], expected: Sequence[str], subject: str)
     for name in names:
         if name not in expected:
             kind = "a wrongly capitalised" if name.casefold() in expected else "an unknown"
-            yield f"{subject} has {kind} key “{name[:80]}”"
+            yield f"{subject} has {kind} JSON key “{name[:80]}”"
     ordered = [name for name in names if name in expected]
     if ordered != sorted(ordered, key=expected.index):
-        yield f"{subject} has keys in a non-standard order"
+        yield f"{subject} has JSON keys in a non-standard order"

@@ -20,7 +20,9 @@ ARCHITECTURES: Final = ("386", "amd64", "arm", "arm64")
 PROTOCOLS: Final = frozenset({"1.0", "1.0.0", "4.0", "5.0", "6.0"})
 _SHASUM_DIGITS: Final = 64
 _DISCOVERED: Final = re.compile(r"(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(\.\d{1,9})?Z\Z")
-_REINDEX_HINT: Final = "re-index this version in the registry, or fix the file by hand"
+_REINDEX_HINT: Final = (
+    "regenerate this version's metadata with the registry's tools, or correct the metadata file by hand"
+)
 
 
 class MetadataChecker:
@@ -40,7 +42,7 @@ class MetadataChecker:
             yield MetadataFinding(
                 code=ProblemCode.METADATA_RULE,
                 severity=Severity.ERROR,
-                message="the file lists no versions",
+                message="the metadata file lists no provider versions",
                 hint=_REINDEX_HINT,
             )
         yield from self._check_order()
@@ -84,12 +86,15 @@ class MetadataChecker:
         )
         detail = ""
         if 1 < trailing_unfilled < len(coverage):
-            detail = f". A backfill may have stopped at {versions[-trailing_unfilled].version}"
+            detail = (
+                f". An earlier backfill may have been interrupted at version {versions[-trailing_unfilled].version}"
+            )
         yield MetadataFinding(
             code=ProblemCode.METADATA_UNFILLED,
             severity=Severity.WARNING,
             message=f"h1 hashes and sizes are missing for {counts['unfilled']} of "
-            f"{format_count(len(versions), 'version')} and incomplete for {counts['partial']}{detail}",
+            f"{format_count(len(versions), 'version')} and partly missing for another "
+            f"{counts['partial']}{detail}",
             hint="run `lockwarden registry backfill` so that OpenTofu 1.12 and later can install these versions",
         )
 
@@ -102,11 +107,16 @@ class MetadataChecker:
                 yield (
                     ProblemCode.METADATA_RULE,
                     Severity.ERROR,
-                    f"{name} has the unknown protocol “{protocol}”",
+                    f"version {name} lists the unknown plugin protocol “{protocol}”",
                     _REINDEX_HINT,
                 )
         if not version.packages:
-            yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"{name} has no target", _REINDEX_HINT)
+            yield (
+                ProblemCode.METADATA_RULE,
+                Severity.ERROR,
+                f"version {name} lists no platforms in `targets`, so it cannot be installed",
+                _REINDEX_HINT,
+            )
         yield from self._check_platforms(version)
         yield from _check_duplicate_hashes(version)
         yield from _check_release_urls(version)
@@ -120,7 +130,7 @@ class MetadataChecker:
         ranks = [_rank_platform(package) for package in version.packages]
         supported = [rank for rank in ranks if rank is not None]
         if supported != sorted(supported):
-            message = f"the platforms in `targets` of {version.version} are not sorted as the registry sorts them"
+            message = f"the `targets` of version {version.version} are not in the registry's standard platform order"
             yield (ProblemCode.METADATA_ORDER, Severity.WARNING, message, "")
 
     def _check_discovered(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
@@ -144,7 +154,7 @@ class MetadataChecker:
             message = "the registry does not support this platform"
             yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _REINDEX_HINT)
         if not target.filename or not target.download_url.endswith(f"/{target.filename}"):
-            message = "`download_url` does not end with `filename`"
+            message = "`download_url` does not end with the value of `filename`"
             yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _REINDEX_HINT)
         yield from self._check_names(version, target)
         yield from _check_hash_fields(target)
@@ -168,7 +178,7 @@ class MetadataChecker:
                 ProblemCode.METADATA_PATH,
                 Severity.WARNING,
                 message,
-                "confirm that the provider has moved to that repository",
+                "confirm that the repository in `download_url` belongs to the provider's publisher",
             )
 
 
@@ -183,15 +193,16 @@ def check_version_lists(metadata: ProviderMetadata, blacklisted: Iterable[str]) 
         yield MetadataFinding(
             code=ProblemCode.METADATA_LISTED,
             severity=Severity.NOTE,
-            message=f"{version} is published but is still listed in `versions_errors`",
+            message=f"version {version} is published, but `versions_errors` still lists it as failed",
             version=indexes[version],
         )
     for version in sorted(set(blacklisted) & set(indexes)):
         yield MetadataFinding(
             code=ProblemCode.METADATA_LISTED,
             severity=Severity.WARNING,
-            message=f"{version} is blacklisted but is still published",
-            hint="remove the version by hand if it should not be installed. The blacklist only blocks new entries",
+            message=f"version {version} is on the registry's blacklist but is still published",
+            hint="to stop publishing this version, remove it from the metadata file. The blacklist only prevents "
+            "versions from being added",
             version=indexes[version],
         )
 
@@ -201,9 +212,8 @@ def check_metadata_format(key_anomalies: Sequence[str], *, canonical: bool) -> I
         yield MetadataFinding(
             code=ProblemCode.METADATA_FORM,
             severity=Severity.WARNING,
-            message="the file is not in the registry's canonical JSON format",
-            hint="reformat it in a separate commit to keep later diffs small. A backfill preserves the current "
-            "formatting",
+            message="the metadata file is not in the registry's canonical JSON format",
+            hint="reformat the file in a separate commit to keep later diffs small. A backfill does not reformat it",
         )
     for message in key_anomalies:
         yield MetadataFinding(code=ProblemCode.METADATA_FORM, severity=Severity.WARNING, message=message)
@@ -212,17 +222,19 @@ def check_metadata_format(key_anomalies: Sequence[str], *, canonical: bool) -> I
 def _check_hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     hint = "download the package and recompute its `shasum`, `h1` and `size`"
     if not Hash(f"{ZH}:{target.shasum}").usable:
-        expected = "64 characters" if len(target.shasum) != _SHASUM_DIGITS else "lower-case hexadecimal digits"
+        expected = "64 characters long" if len(target.shasum) != _SHASUM_DIGITS else "lower-case hexadecimal digits"
         message = f"`shasum` is not {expected}, so `init` rejects the package"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, _REINDEX_HINT)
     if target.shasum == EMPTY_DIGEST or target.h1 == EMPTY_H1:
-        message = "this is the hash of empty content, which suggests that a missing file was hashed"
+        message = (
+            "`shasum` or `h1` is the hash of empty content, so the package was probably missing when it was hashed"
+        )
         yield (ProblemCode.METADATA_EMPTY, Severity.ERROR, message, hint)
     if target.h1 and not (target.h1.startswith(f"{H1}:") and Hash(target.h1).usable):
-        message = f"“{target.h1[:80]}” is not a valid h1 hash and can never match"
+        message = f"“{target.h1[:80]}” is not a valid h1 hash, so no package can match it"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, hint)
     if (target.size or 0) < 0:
-        yield (ProblemCode.METADATA_HASH, Severity.ERROR, f"invalid size {target.size}", hint)
+        yield (ProblemCode.METADATA_HASH, Severity.ERROR, f"the package `size` is negative: {target.size}", hint)
     if target.is_half_filled:
         present, missing = ("h1", "size") if target.h1 else ("size", "h1")
         message = f"`{present}` is set but `{missing}` is missing"
@@ -235,7 +247,7 @@ def _check_duplicate_hashes(version: MetadataVersion) -> Iterator[tuple[ProblemC
         ("h1", [package.h1 for package in version.packages]),
     ):
         for value in _find_duplicates([digest for digest in values if digest]):
-            message = f"two targets of {version.version} have the same {field_name}, {value[:80]}"
+            message = f"two `targets` of version {version.version} have the same {field_name}, {value[:80]}"
             hint = (
                 "correct the `targets` entry that points to the wrong package. Duplicates can "
                 "crash Terraform and OpenTofu"
@@ -248,8 +260,8 @@ def _check_release_urls(version: MetadataVersion) -> Iterator[tuple[ProblemCode,
     directories = list(dict.fromkeys(url.rpartition("/")[0] for url in urls if url))
     if len(directories) > 1:
         message = (
-            f"the URLs of {version.version} point to {len(directories)} different directories, including "
-            f"{directories[1][:200]}"
+            f"the download URLs of version {version.version} may mix releases: they point to "
+            f"{len(directories)} different directories, including {directories[1][:200]}"
         )
         yield (
             ProblemCode.METADATA_RELEASE,
@@ -258,7 +270,10 @@ def _check_release_urls(version: MetadataVersion) -> Iterator[tuple[ProblemCode,
             "correct any URL that points to another release",
         )
     elif directories and version.version not in directories[0]:
-        message = f"the URLs of {version.version} do not contain the version number: {directories[0][:200]}"
+        message = (
+            f"the download URLs of version {version.version} do not contain the version number, so they may "
+            f"belong to another release: {directories[0][:200]}"
+        )
         yield (
             ProblemCode.METADATA_RELEASE,
             Severity.WARNING,

@@ -36,8 +36,9 @@ class CrossFileChecker:
             yield MetadataFinding(
                 code=ProblemCode.METADATA_TWIN,
                 severity=Severity.ERROR,
-                message=f"this path differs from {other} only in case, so only one of them is published",
-                hint="remove the file that is not being published",
+                message=f"this file's path differs from {other} only in letter case, so the registry publishes only "
+                "one of the two",
+                hint="check which of the two metadata files the registry serves, and remove the other",
             )
         for version_index, version in enumerate(metadata.listed_versions):
             for target_index, target in enumerate(version.packages):
@@ -55,11 +56,25 @@ class CrossFileChecker:
 
     def _find_conflicts(self, target: Target, position: tuple[int, int, int]) -> Iterator[tuple[str, int]]:
         url, zh = _hash_text(target.download_url), _hash_text(target.shasum)
-        checks = [("the same URL has a different shasum", self._zh_by_url, url, zh)]
+        checks = [("the same download URL is listed with a different shasum", self._zh_by_url, url, zh)]
         if target.h1:
-            checks.append(("the same shasum has a different h1", self._h1_by_zh, zh, _hash_text(target.h1)))
+            checks.append(
+                (
+                    "a package with the same shasum is listed with a different h1",
+                    self._h1_by_zh,
+                    zh,
+                    _hash_text(target.h1),
+                )
+            )
         if target.size:
-            checks.append(("the same shasum has a different size", self._size_by_zh, zh, _hash_text(str(target.size))))
+            checks.append(
+                (
+                    "a package with the same shasum is listed with a different size",
+                    self._size_by_zh,
+                    zh,
+                    _hash_text(str(target.size)),
+                )
+            )
         for description, index, key, value in checks:
             seen = index.setdefault(key, (value, *position))
             if seen[0] != value:

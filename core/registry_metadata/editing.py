@@ -55,7 +55,9 @@ def fill_metadata(data: bytes, fills: Sequence[Fill], *, path: str, every_target
             if fill is not None or every_target:
                 edits += _plan_edits(data, target, fill, path)
     if pending:
-        raise MetadataEditError(f"{path} has no matching `targets` entry for {len(pending)} of the new values")
+        raise MetadataEditError(
+            f"cannot edit {path}: it has no matching `targets` entry for {len(pending)} of the computed h1 hashes"
+        )
     updated = _apply_edits(data, edits)
     _verify_edits(data, updated, fills, path, canonical=canonical)
     return updated
@@ -69,7 +71,9 @@ def _plan_edits(data: bytes, target: TargetSpans, fill: Fill | None, path: str) 
     size = b"0" if fill is None else b"%d" % fill.size
     shasum = members.get("shasum")
     if shasum is None:
-        raise MetadataEditError(f"{path}:{target.line}: this `targets` entry has no `shasum`")
+        raise MetadataEditError(
+            f"{path}:{target.line}: cannot add an h1 hash because this `targets` entry has no `shasum`"
+        )
     after = shasum
     missing: list[tuple[bytes, bytes]] = []
     if (member := members.get("h1")) is not None:
@@ -121,9 +125,11 @@ def _verify_edits(old: bytes, new: bytes, fills: Sequence[Fill], path: str, *, c
     for position, target in _iter_targets(after):
         fill = expected.get(position)
         if fill is not None and (target.get("h1"), target.get("size")) != (fill.h1, fill.size):
-            raise MetadataEditError(f"cannot edit {path}: the result would not contain the new values")
+            raise MetadataEditError(
+                f"cannot edit {path} safely: the edited file would not contain the new h1 hashes and sizes"
+            )
     if _strip_fills(before, expected) != _strip_fills(after, expected) or (canonical and not is_canonical(new)):
-        raise MetadataEditError(f"cannot edit {path}: the result would contain unintended changes")
+        raise MetadataEditError(f"cannot edit {path} safely: the edit would change more than the h1 hashes and sizes")
 
 
 def _iter_targets(document: Any) -> Iterator[tuple[tuple[int, int], dict[str, Any]]]:

@@ -110,14 +110,14 @@ class JournalLine(Struct, frozen=True, kw_only=True):
     def validation_error(self) -> str:
         """Why the line is invalid, or an empty string."""
         if self.key != compute_package_key(self.url, self.zh_expected):
-            return "the key does not match the URL and checksum"
+            return "the `key` field does not match the package's URL and checksum"
         if not self.has_evidence:
             return ""
         if self.zh != self.zh_expected or not Hash(f"{ZH}:{self.zh}").usable or self.zh == EMPTY_DIGEST:
-            return "the recorded checksum is invalid or differs from the expected one"
+            return "the recorded package checksum is invalid or differs from the registry's `shasum`"
         if self.size <= 0 or not (self.h1_archive.startswith(f"{H1}:") and Hash(self.h1_archive).usable):
-            return "the size or h1 hash is missing or invalid"
-        return "the package is empty" if self.h1_archive == EMPTY_H1 else ""
+            return "the package's size or h1 hash is missing or invalid"
+        return "the recorded h1 hash is that of an empty package" if self.h1_archive == EMPTY_H1 else ""
 
 
 def encode_journal_line(line: JournalLine) -> bytes:
@@ -150,7 +150,8 @@ def read_journal(data: bytes, name: str) -> tuple[JournalLine, ...]:
 def _build_corruption_error(name: str, number: int, reason: str) -> MetadataError:
     return MetadataError(
         f"{name}:{number}: corrupt journal entry: {reason}",
-        hint="delete this line once you know what corrupted it, or start a new journal. Nothing was written",
+        hint="find out what corrupted the journal, then delete this line or pass a new file to `--journal`. "
+        "Nothing was written",
     )
 
 
@@ -180,11 +181,11 @@ def _build_conflict_error(name_before: str, before: JournalLine, name: str, line
     return MetadataError(
         f"{name_before} and {name} have conflicting results for {subject}: "
         f"{_describe_result(before)}; {_describe_result(line)}",
-        hint="hash the package on a third machine, then redo all work from the machine that was wrong. Nothing "
-        "was written",
+        hint="hash the package on a third machine to see which journal is wrong, then delete that journal and "
+        "rerun its backfill. Nothing was written",
     )
 
 
 def _describe_result(line: JournalLine) -> str:
-    worker = f" by {line.worker}" if line.worker else ""
+    worker = f" from worker {line.worker}" if line.worker else ""
     return f"{line.h1_archive} and {line.size} bytes{worker}, {line.finished or 'time unknown'}"

@@ -115,7 +115,8 @@ def read_metadata(data: bytes, path: str) -> ProviderMetadata:
         return _DECODER.decode(data)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
         raise MetadataError(
-            f"{path} is not a metadata file: {error}", hint="compare it with the file in the registry's repository"
+            f"{path} is not a valid registry metadata file: {error}",
+            hint="correct the JSON, or restore the file from the registry's Git repository",
         ) from error
 
 

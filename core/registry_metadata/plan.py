@@ -35,7 +35,9 @@ def parse_shard(text: str) -> Shard:
         if 1 <= shard.number <= shard.total:
             return shard
     raise InputError(
-        f"invalid `--shard` value “{text}”: expected NUMBER/TOTAL", hint="for four machines, use 1/4, 2/4, 3/4 and 4/4"
+        f"invalid `--shard` value “{text}”: expected NUMBER/TOTAL",
+        hint="to split the work across four machines, pass `--shard 1/4` on the first, `--shard 2/4` on the "
+        "second, and so on",
     )
 
 
@@ -185,12 +187,12 @@ class Planner:
 
     def _find_skip_reason(self, target: Target) -> str:
         if target.zh is None:
-            return "the shasum is invalid"
+            return "`shasum` is not a valid SHA-256 checksum"
         parts = urlsplit_or_none(target.download_url)
         if parts is None or parts.scheme != "https" or not parts.hostname:
-            return "the URL is not a valid HTTPS URL"
+            return "`download_url` is not a valid HTTPS URL"
         if self._hosts and extract_url_host(target.download_url) not in self._hosts:
-            return "the host is not allowed"
+            return "the download host is not allowed by `--host`"
         return ""
 
     def plan(self) -> Plan:

@@ -106,8 +106,8 @@ class _Scanner:
                 ambiguity = f"is read as “{folded}” by the registry's case-insensitive tools"
             if ambiguity:
                 raise MetadataError(
-                    f"{self._path}:{self._get_line(start)}: ambiguous key: “{name[:80]}” {ambiguity}",
-                    hint="rename or remove the key. The file was not modified",
+                    f"{self._path}:{self._get_line(start)}: ambiguous JSON key: “{name[:80]}” {ambiguity}",
+                    hint="rename or remove the ambiguous JSON key. The file was not modified",
                 )
             names.add(folded)
             self._next()

@@ -122,23 +122,23 @@ def decode_worker_response(data: bytes, request: RemotePackageRequest) -> Inspec
     except (msgspec.MsgspecError, RecursionError, TypeError, ValueError, OverflowError) as error:
         raise _build_response_error(f"malformed data: {error}") from error
     if response.asked != request:
-        raise _build_response_error("it describes a different package")
+        raise _build_response_error("the result is for a different package than the one requested")
     failure = response.failure
     if failure is not None and response.package is None:
         raise failure.to_error().with_response(
             status=response.status, host=response.host, server_message=response.server_message
         )
     if package is None or failure is not None:
-        raise _build_response_error("expected either a package or an error")
+        raise _build_response_error("the result must contain either package hashes or an error")
     claimed = () if package.facts is None else (package.facts.h1_archive, package.facts.h1_directory)
     if package.size < 0 or not all(hash_ is None or Hash(hash_.text).usable for hash_ in (package.zh, *claimed)):
-        raise _build_response_error("invalid hash or size")
+        raise _build_response_error("the package's hash or size is invalid")
     return replace(package, computed_on=None, givers={})
 
 
 def _build_response_error(reason: str) -> ToolError:
     return ToolError(
-        f"invalid response from a worker: {reason}",
+        f"invalid response from a Dask worker: {reason}",
         hint="check that all workers run the same Lockwarden version and that only trusted hosts can reach the "
         "scheduler",
     )

@@ -149,9 +149,9 @@ async def _connect(distributed: Any, target: Any) -> AsyncIterator[Any]:
         client = await distributed.Client(target, asynchronous=True, set_as_default=False, timeout="5s")
     except Exception as error:  # distributed propagates transport errors
         raise ToolError(
-            f"cannot connect to the scheduler at {target}: {str(error) or type(error).__name__}",
-            hint="use the address printed by `dask scheduler`, such as tcp://10.0.0.5:8786. The scheduler must "
-            f"run distributed {distributed.__version__}",
+            f"cannot connect to the Dask scheduler at {target}: {str(error) or type(error).__name__}",
+            hint="use the address printed by `dask scheduler`, such as tcp://10.0.0.5:8786. The scheduler needs "
+            f"version {distributed.__version__} of the `distributed` package",
         ) from error
     try:
         yield client
@@ -165,7 +165,8 @@ async def _check_versions(client: Any, tasks: ClusterTasks, local_version: str) 
     while not await list_workers(client):
         if asyncio.get_running_loop().time() > deadline:
             raise ToolError(
-                "the scheduler has no workers", hint=f"start a worker with `dask worker {client.scheduler.address}`"
+                "no workers are connected to the Dask scheduler",
+                hint=f"start a worker with `dask worker {client.scheduler.address}`",
             )
         await asyncio.sleep(0.1)
     versions: Any = await client.get_versions()
@@ -173,8 +174,8 @@ async def _check_versions(client: Any, tasks: ClusterTasks, local_version: str) 
         version = node_info["packages"]["distributed"] if node_info else local_version
         if version != local_version:
             raise ToolError(
-                f"version mismatch: {name} has distributed {version}, but this machine has {local_version}",
-                hint=f"install distributed {local_version} on the scheduler and every worker",
+                f"Dask version mismatch: {name} has `distributed` {version}, but this machine has {local_version}",
+                hint=f"run `pip install distributed=={local_version}` on the scheduler and every worker",
             )
     try:
         installed: Any = await client.run(tasks.versions)

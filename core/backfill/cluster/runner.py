@@ -177,12 +177,12 @@ def _validate_response(batch: _Batch, response: bytes) -> tuple[JournalLine, ...
     try:
         lines = decode_batch_response(response)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, TypeError) as error:
-        raise ToolError(f"a worker returned malformed journal entries: {error}") from error
+        raise ToolError(f"cannot parse the results from a Dask worker: {error}") from error
     pending = {planned_package.key: planned_package for planned_package in batch.packages}
     for line in lines:
         package = pending.pop(line.key, None)
         reason = (
-            "the package was not requested"
+            "the worker was not asked to hash this package"
             if package is None or package.shasum != line.zh_expected
             else line.validation_error
         )
@@ -194,6 +194,7 @@ def _validate_response(batch: _Batch, response: bytes) -> tuple[JournalLine, ...
             )
     if pending:
         raise ToolError(
-            f"a worker returned {format_count(len(lines), 'result')} for {format_count(len(batch.packages), 'package')}"
+            f"a Dask worker returned only {format_count(len(lines), 'result')} for a batch of "
+            f"{format_count(len(batch.packages), 'package')}"
         )
     return lines

@@ -8,7 +8,7 @@ from lockwarden.core.values.errors import ToolError
 
 WORKER_POLL_SECONDS: Final = 1.0
 _NO_WORKER_TIMEOUT_SECONDS: Final = 60.0
-RESUME_HINT: Final = "progress was saved. Run the same command again when the cluster is healthy"
+RESUME_HINT: Final = "check that the Dask scheduler and workers are running, then run the same command to resume"
 
 
 class WorkerSlots:
@@ -34,7 +34,10 @@ class WorkerSlots:
         if self._alive:
             self._last_seen = now
         elif now - self._last_seen >= _NO_WORKER_TIMEOUT_SECONDS:
-            raise ToolError(f"the cluster has had no workers for {now - self._last_seen:.0f} seconds", hint=RESUME_HINT)
+            raise ToolError(
+                f"stopped because the Dask cluster has had no workers for {now - self._last_seen:.0f} seconds",
+                hint=RESUME_HINT,
+            )
         remaining = [worker for worker in self.assigned_workers if worker in self._alive]
         spare = sorted(self._alive - set(remaining))[: self.count - len(remaining)]
         self.assigned_workers = tuple(sorted((*remaining, *spare)))
@@ -47,7 +50,7 @@ async def list_workers(client: Any) -> frozenset[str]:
         identity: Any = await client.scheduler.identity()
     except Exception as error:  # distributed propagates transport errors
         raise ToolError(
-            f"lost the connection to the scheduler: {str(error) or type(error).__name__}", hint=RESUME_HINT
+            f"lost the connection to the Dask scheduler: {str(error) or type(error).__name__}", hint=RESUME_HINT
         ) from error
     return frozenset(identity["workers"])
 
@@ -58,7 +61,7 @@ def is_worker_crash(error: BaseException) -> bool:
 
 def build_task_error(error: BaseException) -> ToolError:
     """Build the error for a failure caused by the cluster or a bug, not by a package."""
-    return ToolError(f"a cluster task failed: {type(error).__name__}: {error}", hint=RESUME_HINT)
+    return ToolError(f"a task failed on the Dask cluster: {type(error).__name__}: {error}", hint=RESUME_HINT)
 
 
 def build_crash_error(url: str) -> ToolError:
