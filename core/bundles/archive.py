@@ -42,8 +42,8 @@ def encode_bundle(record: BundleRecord, documents: Mapping[str, bytes]) -> bytes
     size = len(_END) + sum(_TAR_BLOCK_SIZE + len(content) + -len(content) % _TAR_BLOCK_SIZE for _, content in members)
     if len(body) > MAX_RECORD_BYTES or len(documents) > MAX_DOCUMENTS or size > MAX_SIZE:
         raise BundleTooLargeError(
-            f"evidence bundle is too large: {size} bytes in {len(documents)} documents (limits: {MAX_SIZE} "
-            f"bytes, {MAX_DOCUMENTS} documents)",
+            f"evidence bundle is too large: {size} bytes in {len(documents)} saved responses (limits: "
+            f"{MAX_SIZE} bytes, {MAX_DOCUMENTS} responses)",
             hint="split the lock files across several bundles",
         )
     return b"".join(_encode_member(name, content) for name, content in members) + _END
@@ -65,18 +65,20 @@ def read_bundle(data: bytes, name: str) -> Bundle:
         members = _read_members(data)
         body = members.pop(_RECORD_NAME, None)
         if body is None:
-            raise _InvalidBundleError(f"{_RECORD_NAME} is missing")
+            raise _InvalidBundleError(f"the bundle's index, {_RECORD_NAME}, is missing")
         record = _DECODER.decode(body)
         documents = {member_name.removeprefix(_DOCUMENT_PREFIX): content for member_name, content in members.items()}
         _check_documents(record, documents)
         if encode_bundle(record, documents) != data:
-            raise _InvalidBundleError("the file was modified after it was created")
+            raise _InvalidBundleError("the bundle was modified after it was created")
     except ArchiveError as error:
         raise _build_error(name, error.message) from error
     except _InvalidBundleError as error:
         raise _build_error(name, str(error)) from error
     except (msgspec.DecodeError, RecursionError, UnicodeError) as error:  # msgspec raises the last for invalid UTF-8
-        raise _build_error(name, f"{_RECORD_NAME} is truncated or was written by an incompatible version") from error
+        raise _build_error(
+            name, f"{_RECORD_NAME} is truncated or was written by an incompatible version of Lockwarden"
+        ) from error
     return Bundle(record=record, documents=documents, digest=hashlib.sha256(data).hexdigest())
 
 
@@ -90,14 +92,14 @@ def _build_error(name: str, reason: str) -> InputError:
 
 def _read_members(data: bytes) -> dict[str, bytes]:
     if len(data) > MAX_SIZE:
-        raise _InvalidBundleError(f"the file exceeds the limit of {MAX_SIZE} bytes")
+        raise _InvalidBundleError(f"the bundle exceeds the limit of {MAX_SIZE} bytes")
     members: dict[str, bytes] = {}
     for entry, content in read_tar_entries(io.BytesIO(data)):
         name = entry.name.decode("ascii", "replace")
         if entry.kind is not MemberKind.FILE or (name != _RECORD_NAME and not _DOCUMENT.match(name)) or name in members:
-            raise _InvalidBundleError("the archive has an unexpected or duplicate entry")
+            raise _InvalidBundleError("the bundle contains an unexpected or duplicate file")
         if len(members) > MAX_DOCUMENTS:
-            raise _InvalidBundleError(f"the archive exceeds the limit of {MAX_DOCUMENTS} documents")
+            raise _InvalidBundleError(f"the bundle exceeds the limit of {MAX_DOCUMENTS} saved responses")
         members[name] = b"".join(content)
         if name == _RECORD_NAME and len(members[name]) > MAX_RECORD_BYTES:
             raise _InvalidBundleError(f"{_RECORD_NAME} exceeds the limit of {MAX_RECORD_BYTES} bytes")
@@ -108,10 +110,12 @@ def _check_documents(record: BundleRecord, documents: Mapping[str, bytes]) -> No
     """Check that each document matches its digest, and that none is missing or unreferenced."""
     for digest, content in documents.items():
         if hashlib.sha256(content).hexdigest() != digest:
-            raise _InvalidBundleError(f"digest mismatch for document {digest[:12]}…")
+            raise _InvalidBundleError(
+                f"a saved response is corrupt or was modified (digest mismatch for {digest[:12]}…)"
+            )
     referenced = set(iter_body_digests(record))
     if referenced != set(documents):
-        raise _InvalidBundleError("the bundled documents do not match the bundle's index")
+        raise _InvalidBundleError("the files in the bundle do not match the bundle's index")
 
 
 def iter_body_digests(record: BundleRecord) -> Iterable[str]:

@@ -45,28 +45,32 @@ def authenticate_bundle(
     parsed = read_ssh_signature(signature.decode("ascii", "replace"))
     if parsed.namespace != NAMESPACE:
         raise InputError(
-            f"signature {name}{SUFFIX} uses namespace “{parsed.namespace[:80]}”, expected {NAMESPACE}",
+            f"{name}{SUFFIX} is not a bundle signature: it was made for SSH namespace "
+            f"“{parsed.namespace[:80]}”, expected {NAMESPACE}",
             hint=f"sign the bundle with `ssh-keygen -Y sign -n {NAMESPACE} -f KEY {name}`",
         )
     if not is_good_ssh(parsed, data):
         raise InputError(
             f"signature {name}{SUFFIX} does not match {name}: one file was modified, or they do not belong together",
-            hint="copy both files again from the machine that created them",
+            hint="copy the bundle and its .sig file again from the machine that created them",
         )
     key = parsed.key.fingerprint
     if not has_user_presence(parsed):
         return BundleAuthentication(
-            untrusted_reason=f"the bundle was signed by security key {key} without a touch to confirm user presence"
+            untrusted_reason=f"the bundle was signed without the required touch on hardware security key {key}"
         )
     if signers is None:
         return BundleAuthentication(
-            fingerprint=key, untrusted_reason=f"the bundle is signed by {key}, but no allowed signers are configured"
+            fingerprint=key,
+            untrusted_reason=f"the bundle is signed by {key}, but no allowed signers are configured, so that key is not "
+            "trusted",
         )
     entries = [signer for signer in signers.find_by_key(parsed.key) if signer.allows_namespace(NAMESPACE)]
     if not entries:
         return BundleAuthentication(
             fingerprint=key,
-            untrusted_reason=f"the bundle is signed by {key}, which {signers.path} does not allow for {NAMESPACE}",
+            untrusted_reason=f"the bundle is signed by {key}, but {signers.path} does not allow that key to sign bundles "
+            f"(namespace {NAMESPACE})",
         )
     valid_entries = [entry for entry in entries if not entry.is_not_yet_valid(now) and not entry.has_expired(now)]
     if not valid_entries:

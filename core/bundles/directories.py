@@ -123,7 +123,7 @@ class ReplayedDirectory:
     def search(self, address: ProviderAddress, *, packed: bool) -> LocalProvider:
         outcome = self._searches.get((address, packed))
         if outcome is None:
-            raise _build_missing_error(f"the search for {address} in {self.base}")
+            raise _build_missing_error(f"the list of {address} packages in {self.base}")
         return _unwrap(outcome)
 
     async def inspect_archive(self, package: LocalPackage) -> InspectedPackage:
@@ -153,7 +153,7 @@ def decode_package_record(record: PackageRecord) -> InspectedPackage | SourceErr
         return record.error.to_error()
     package = None if record.package is None or record.error is not None else record.package.to_package()
     if package is None or not package.zh.usable or package.size < 0:
-        raise ValueError("inconsistent package record")
+        raise ValueError("the bundle has invalid data for a package archive")
     return package
 
 
@@ -161,7 +161,7 @@ def _decode_unpacked(record: UnpackedRecord) -> DirectoryMetadata | ArchiveError
     if record.error is not None and record.content is None:
         return record.error.to_error()
     if record.content is None or record.error is not None:
-        raise ValueError("inconsistent directory record")
+        raise ValueError("the bundle has invalid data for an unpacked package")
     return record.content.to_info()
 
 

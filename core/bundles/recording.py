@@ -183,7 +183,7 @@ class Recorder:
         if secrets.matches(data):  # for example in a source name, which cannot be omitted
             raise InputError(
                 "the evidence bundle was not written because it would contain a secret",
-                hint="remove secrets from source names and URLs",
+                hint="remove tokens and passwords from the names and URLs of your registries and mirrors",
             )
         return data
 

@@ -51,11 +51,11 @@ class ReplayedPlan(Struct, frozen=True, kw_only=True):
         source_ids = [source.id for source in record.sources]
         planned = [release for plan in record.plans for release in plan.releases]
         if len(set(source_ids)) != len(source_ids) or not all(source_ids):
-            raise ValueError("duplicate or empty source ID")
+            raise ValueError("a registry or mirror in the bundle has a duplicate or empty name")
         if not all(
             set(release_record.chain) <= set(release_record.sources) <= set(source_ids) for release_record in planned
         ):
-            raise ValueError("a release refers to an unknown source")
+            raise ValueError("a provider release refers to a registry or mirror that is not in the bundle")
         return cls(
             platforms=frozenset(map(Platform.parse, record.platforms.wanted)),
             explain=record.platforms.explain,
@@ -112,7 +112,7 @@ class Replayer:
             }
         except (InputError, ValueError, OverflowError, OSError) as error:
             raise InputError(
-                f"invalid evidence bundle {name}: its records are inconsistent",
+                f"invalid evidence bundle {name}: its index contains invalid or inconsistent data",
                 hint="recreate the bundle with `lockwarden bundle` and copy the complete file",
             ) from error
         self._documents = bundle.documents
@@ -186,7 +186,7 @@ def _decode_outcomes(records: list[OutcomeRecord]) -> tuple[ResponseRecord | Sou
         elif record.error is not None and record.answer is None:
             outcomes.append(record.error.to_error())
     if not outcomes or len(outcomes) != len(records):
-        raise ValueError("a request has a missing or invalid response")
+        raise ValueError("a request saved in the bundle has no valid response")
     return tuple(outcomes)
 
 

@@ -39,7 +39,7 @@ def open_clone(directory: Path, environ: Mapping[str, str], *, limits: GitLimits
         raise GitError(
             f"{display_path} is not a Git repository",
             code="not-a-repository",
-            hint="check the path, or clone the repository there",
+            hint="correct the path, or clone the repository to that path",
         )
     git = Git.create(directory, environ, limits, bare=True)
     operation = "open the repository"
@@ -51,6 +51,7 @@ def open_clone(directory: Path, environ: Mapping[str, str], *, limits: GitLimits
         raise GitError(
             f"{display_path} looks like a bare repository, but Git does not recognize it as one",
             code="not-a-repository",
-            hint="set `core.bare = true` and remove `core.worktree` in its Git configuration, or clone it again",
+            hint="clone the repository again, or set `core.bare = true` and remove `core.worktree` in its Git "
+            "configuration",
         )
     return git

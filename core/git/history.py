@@ -72,7 +72,9 @@ def suggest_base_branches(git: Git) -> tuple[Suggestion, ...]:
     """Return the default branch and the upstream branch, without duplicate commits. Raises GitError."""
     branch = get_current_branch(git)
     names = [(name, "the default branch") for name in _find_default_branches(git) if name != branch][:1]
-    upstream = git.run("rev-parse", "--abbrev-ref", "--verify", "--quiet", "@{upstream}", operation="find the upstream")
+    upstream = git.run(
+        "rev-parse", "--abbrev-ref", "--verify", "--quiet", "@{upstream}", operation="find the upstream branch"
+    )
     if upstream.exit_code == 0:
         names.append((os.fsdecode(upstream.stdout).removesuffix("\n"), "the upstream of the current branch"))
     by_commit: dict[str, Suggestion] = {}

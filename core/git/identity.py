@@ -15,7 +15,7 @@ from lockwarden.core.values.printable import escape_controls
 _AUTHOR_VARIABLES: Final = ("GIT_AUTHOR_NAME", "GIT_AUTHOR_EMAIL")
 _IDENTITY: Final = re.compile(r"(.+ <[^<>]+>) \d+ [+-]\d+\n?")
 _MAX_LENGTH: Final = 300
-_IDENTITY_OPERATION: Final = "read the author identity"
+_IDENTITY_OPERATION: Final = "read the author's name and email"
 
 
 _KEY_OPERATION: Final = "read the signing key configuration"

@@ -85,6 +85,8 @@ def read_unmerged_stages(git: Git, paths: Collection[bytes]) -> Mapping[int, byt
             stages_by_path.setdefault(match[4], {})[int(match[3])] = match[2].decode()
     stages = next((stages_by_path[path] for path in paths if path in stages_by_path), {})
     return {
-        number: read_object(git, id_, "blob", limit=git.limits.file_bytes, operation="read a side of the merge")
+        number: read_object(
+            git, id_, "blob", limit=git.limits.file_bytes, operation="read a version of the conflicted file"
+        )
         for number, id_ in stages.items()
     }

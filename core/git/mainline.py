@@ -89,7 +89,7 @@ def iter_earlier_files(git: Git, start: str, name: str) -> Iterator[bytes]:
 
     Skips unreadable objects, and merges, whose contents were committed earlier. Raises GitError.
     """
-    operation = f"list the commits that changed a {name}"
+    operation = f"list the commits that changed any {name} file"
     oldest = resolve_commit_id(git, f"{start}~{MAX_COMMITS}", operation=operation)
     commits = ("--no-merges", f"--max-count={MAX_CHANGES}", start, *([f"^{oldest}"] if oldest else []))
     format_options = ("--raw", "-z", "--root", "--format=", *_RAW_LOG_OPTIONS)
@@ -99,7 +99,11 @@ def iter_earlier_files(git: Git, start: str, name: str) -> Iterator[bytes]:
     for id_ in tuple(_parse_blob_ids(changes))[:MAX_FILES]:
         try:
             data = read_object(
-                git, id_, "blob", limit=min(remaining_bytes, git.limits.file_bytes), operation=f"read a {name}"
+                git,
+                id_,
+                "blob",
+                limit=min(remaining_bytes, git.limits.file_bytes),
+                operation=f"read an earlier version of {name}",
             )
         except GitError:
             continue

@@ -87,7 +87,7 @@ def build_size_error(operation: str, limit: int) -> GitError:
     return GitError(
         f"git could not {operation}: the object is larger than the limit of {limit} bytes",
         code="too-large",
-        hint="inspect the committed file. Lock files rarely exceed a few hundred kilobytes",
+        hint="check why the committed file is so large. Lock files rarely exceed a few hundred kilobytes",
     )
 
 
@@ -141,4 +141,6 @@ def classify_mode(mode: int) -> ObjectKind | None:
 
 
 def _build_corruption_error(operation: str) -> GitError:
-    return GitError(f"git could not {operation}: an object is corrupt", code="damaged", hint=_CORRUPTION_HINT)
+    return GitError(
+        f"git could not {operation}: an object in the repository is corrupt", code="damaged", hint=_CORRUPTION_HINT
+    )

@@ -196,13 +196,14 @@ def _build_ambiguity_error(name: str, candidates: Sequence[NamedCommit]) -> Unkn
     return UnknownRevisionError(
         f"the revision “{escape_controls(name)}” is ambiguous. It matches {_format_candidates(candidates)}",
         code="ambiguous-revision",
-        hint=f"use the full name, such as {_suggest_ref(candidates)}",
+        hint=f"use the full ref name or commit ID, such as {_suggest_ref(candidates)}",
     )
 
 
 def _build_lookalike_error(name: str, candidates: Sequence[NamedCommit]) -> UnknownRevisionError:
     return UnknownRevisionError(
-        f"the revision “{escape_controls(name)}” resolves to an unexpected ref: {_format_candidates(candidates)}",
+        f"refusing to use the revision “{escape_controls(name)}” because it matches only a lookalike ref: "
+        f"{_format_candidates(candidates)}",
         code="ambiguous-revision",
         hint="fetch the intended branch and use its full name, or specify "
         f"{escape_controls(candidates[0].full)} explicitly",
@@ -211,8 +212,8 @@ def _build_lookalike_error(name: str, candidates: Sequence[NamedCommit]) -> Unkn
 
 def _build_message_search_error(name: str) -> UnknownRevisionError:
     return UnknownRevisionError(
-        f"the revision “{escape_controls(name)}” is unsafe because it searches "
-        "commit messages, which any committer controls",
+        f"the revision “{escape_controls(name)}” is unsafe because it searches commit messages, and any "
+        "committer can write a matching one",
         code="ambiguous-revision",
         hint="use a full ref name, such as refs/remotes/origin/main, or a full commit ID",
     )

@@ -68,7 +68,7 @@ def open_repository(directory: Path, environ: Mapping[str, str], *, limits: GitL
             f"{display_path} contains .git, but Git reports the working tree as "
             f"{escape_controls(os.fsdecode(toplevel))}",
             code="not-a-repository",
-            hint="check `core.worktree`, and that .git is a complete repository",
+            hint="run `git config core.worktree` and unset it if it points elsewhere, or clone the repository again",
         )
     return Repository(root=git.directory, git=git)
 
@@ -244,6 +244,6 @@ class Repository(Struct, frozen=True, kw_only=True):
             return False  # Without patterns, the setting has no effect.
         name = "core.sparseCheckout"
         if name not in self.git.settings:
-            result = self.git.run("config", "--type=bool", "--get", name, operation="read a setting")
+            result = self.git.run("config", "--type=bool", "--get", name, operation=f"read the `{name}` setting")
             self.git.settings[name] = result.stdout.strip()
         return self.git.settings[name] == b"true"

@@ -204,7 +204,7 @@ def _build_unknown_error(git: Git, name: str) -> UnknownRevisionError:
     return UnknownRevisionError(
         f"unknown revision {escape_controls(name)}",
         code="unknown-revision",
-        hint=f"if it exists on the remote, run `{fetch}`"
+        hint=f"if the revision exists on the remote, run `{fetch}`"
         if fetch
         else "run `git log --all --oneline` to list the available revisions",
     )

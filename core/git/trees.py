@@ -197,7 +197,7 @@ class _PathResolver:
 
     def _handle_missing(self) -> TreeFile | None:
         if self._links:
-            raise self._build_error("broken symlink", code="broken-symlink")
+            raise self._build_error("the path goes through a broken symlink", code="broken-symlink")
         return None
 
     def _leave_directory(self) -> None:
@@ -215,7 +215,7 @@ class _PathResolver:
         if target.startswith(b"/"):
             raise self._build_error("a symlink points outside the repository", code="symlink-outside")
         if not target or b"\0" in target:
-            raise self._build_error("broken symlink", code="broken-symlink")
+            raise self._build_error("the path goes through a broken symlink", code="broken-symlink")
         self._remaining.extend(target.split(b"/")[::-1])
 
     def _build_error(self, reason: str, *, code: str) -> GitError:
