@@ -46,7 +46,9 @@ class ContextFile(Struct, frozen=True, kw_only=True):
     commit: str = ""
     """The commit that the file was read from. Empty for a file on disk."""
     revision: str = ""
-    """The user's name for that commit. Empty for a file on disk."""
+    """The display name of that commit. Empty for a file on disk."""
+    merge_base_with: str = ""
+    """The base revision's name, if the file was read from the merge base rather than from that revision itself."""
     outside: bool = False
     """Whether the user supplied the file from outside the repository, where a change cannot modify it."""
     proposed: bool = False

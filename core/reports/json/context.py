@@ -162,7 +162,8 @@ class StandardFileJson(Struct, frozen=True, kw_only=True):
         return cls(
             path=file.path,
             revision=get_read_location(file),
-            name=file.revision,
+            # Programs read this value, so it is independent of the display name.
+            name=f"where this branch left {file.merge_base_with}" if file.merge_base_with else file.revision,
             digest=file.digest,
             proposed=file.proposed,
             signature=ApprovalsSignatureJson.from_model(file.signature),

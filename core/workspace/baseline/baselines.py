@@ -99,7 +99,7 @@ class Baseline(Struct, frozen=True, kw_only=True):
 
     def describe_revision(self, revision: Commit) -> str:
         """Return the display name of the tip or the merge base."""
-        return self.base if revision.id == self.tip.id else f"where this branch left {self.base}"
+        return self.base if revision.id == self.tip.id else f"the merge base with {self.base}"
 
 
 class BaselineCache(Struct, frozen=True):

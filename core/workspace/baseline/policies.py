@@ -58,6 +58,7 @@ class BaseFile(Struct, frozen=True, kw_only=True):
             digest=compute_sha256_hex(self.data),
             commit=self.revision.id,
             revision=self.baseline.describe_revision(self.revision),
+            merge_base_with="" if self.revision.id == self.baseline.tip.id else self.baseline.base,
         )
 
 

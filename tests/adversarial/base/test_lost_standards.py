@@ -122,7 +122,8 @@ def test_every_report_names_what_counted_and_what_did_not(scene: Scene, parties:
     forge.on_main({POLICY: pinning(parties.author.fingerprint) + "# more\n"})
     held = forge.check().report["lock_files"][0]["standards"]
     assert [each["revision"] for each in held["policies"]][1:] == [left, "working tree"]
-    assert "where this branch left main" in forge.check(form="text").out
+    assert [policy["name"] for policy in held["policies"]] == ["main", "where this branch left main", ""]
+    assert "the merge base with main" in forge.check(form="text").out
     outside = Path(forge.folder.parent, "own.hcl")
     outside.write_text("# nothing\n")
     (used,) = forge.check("--policy", outside).report["lock_files"][0]["standards"]["policies"]
