@@ -62,15 +62,15 @@ def authenticate_bundle(
     if signers is None:
         return BundleAuthentication(
             fingerprint=key,
-            untrusted_reason=f"the bundle is signed by {key}, but no allowed signers are configured, so that key is not "
-            "trusted",
+            untrusted_reason=f"the bundle is signed by {key}, but no allowed signers are configured, so that key is "
+            "not trusted",
         )
     entries = [signer for signer in signers.find_by_key(parsed.key) if signer.allows_namespace(NAMESPACE)]
     if not entries:
         return BundleAuthentication(
             fingerprint=key,
-            untrusted_reason=f"the bundle is signed by {key}, but {signers.path} does not allow that key to sign bundles "
-            f"(namespace {NAMESPACE})",
+            untrusted_reason=f"the bundle is signed by {key}, but {signers.path} does not allow that key to sign "
+            f"bundles (namespace {NAMESPACE})",
         )
     valid_entries = [entry for entry in entries if not entry.is_not_yet_valid(now) and not entry.has_expired(now)]
     if not valid_entries:

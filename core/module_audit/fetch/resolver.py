@@ -144,8 +144,8 @@ class ModuleResolver:
         address = document.headers.get(TERRAFORM_GET_HEADER, "") or extract_meta_address(document.body)
         if not address:
             return Unresolved(
-                reason=f"{display_url} did not return a module location (no `X-Terraform-Get` header or `terraform-get` "
-                "meta tag)",
+                reason=f"{display_url} did not return a module location (no `X-Terraform-Get` header or "
+                "`terraform-get` meta tag)",
                 hint=_CONTACT_HINT,
             )
         result, subdirectory = await self._follow(address, "the server", hops)
