@@ -79,6 +79,10 @@ def _build_diagnostic(shared: SharedFinding, names: ProviderNames) -> ReportDiag
     others = (reason for reason in finding.all_reasons if reason not in finding.reasons[:1])
     reasons = [reason.text for reason in others if reason.tone is not Tone.ADVICE]
     notes = list(truncate_lines(reasons if finding.all_reasons else finding.lines[1:], _MAX_REASONS))
+    message = shared.message
+    if shared.subject and finding.reasons:
+        message = finding.reasons[0].text
+        notes.insert(0, f"hash: {shared.subject}")
     if releases := [f"{names[address]} {version}" for address, version in shared.releases]:
         notes.append(f"affects {len(releases)} releases: {summarize_names(releases, _MAX_NAMES)}")
     notes.append(
@@ -88,7 +92,7 @@ def _build_diagnostic(shared: SharedFinding, names: ProviderNames) -> ReportDiag
     return ReportDiagnostic(
         severity=finding.severity,
         code=finding.code,
-        message=subject + shared.message,
+        message=subject + message,
         notes=tuple(notes),
         hints=tuple(filter(None, hints)),
     )

@@ -56,8 +56,8 @@ def format_repository_counts(row: RepositoryRow) -> Iterator[str]:
         (row.unsigned, "unsigned provider block", "unsigned provider blocks"),
         (
             row.drifting,
-            "provider block that differs from other lock files",
-            "provider blocks that differ from other lock files",
+            "provider block with drift",
+            "provider blocks with drift",
         ),
         (row.approved, "approved hash", "approved hashes"),
     ):

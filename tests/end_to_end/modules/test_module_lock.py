@@ -107,7 +107,7 @@ def test_a_call_that_is_not_in_the_lock_is_a_finding_and_a_secret_never_gets_the
     secret = "git::https://ada:s3cret@example.test/vpc.git"
     (root / "main.tf").write_text(call("git", GIT) + call("secret", secret) + call("registry", "acme/vpc/aws"))
     done = run(lockwarden, root, "--lock", expected=1)
-    assert "main.tf:5: warning: module not locked: the source may contain a secret" in done.err
+    assert "main.tf:5: warning: module not locked: `source` may contain a secret" in done.err
     assert "main.tf:8: warning: module not locked: the module is not installed" in done.err
     assert codes(done).count("module-not-locked") == 2
     text = (root / ".lockwarden" / "modules.hcl").read_text()

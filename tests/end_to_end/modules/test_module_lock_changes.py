@@ -71,7 +71,7 @@ def test_a_moved_tag_and_its_new_digest_in_one_change_are_told_as_such(sources: 
     assert codes(checked(both, expected=0)) == {}  # without a base the change's own word counts
     done = checked(both, "--base=HEAD", expected=1)
     assert codes(done) == {"oci": ["module-relocked"], "git": ["module-relocked"]}
-    assert "new revision" in done.out
+    assert "newly locked revision" in done.out
     assert f"was {before}, now {after}" in done.out
     assert done.report["loudest"]["code"] == "module-relocked"
     both.commit("relocked")
@@ -87,7 +87,7 @@ def test_another_spelling_of_the_source_hides_nothing(sources: Sources, both: Pu
     relock(both)
     done = checked(both, "--base=HEAD", expected=1)
     assert codes(done) == {"oci": ["module-relocked"], "git": ["module-relocked"]}
-    assert "spelled differently" in done.out
+    assert "written differently" in done.out
 
 
 def test_an_entry_that_a_change_adds_is_checked_and_never_believed(

@@ -147,7 +147,7 @@ def test_what_means_something_else_than_what_was_accepted_is_not_pinned(
         f'module "{GIT}" {{\n  revision = "{"a" * 40}"\n  by = "x"\n  at = "2026-11-28T05:00:00Z"\n}}\n'
     )
     done = lockwarden.run("modules", "--pin", "--write", folder=root, expected=1)
-    assert "main.tf:2: warning: module not pinned: the source has moved" in done.err
+    assert "main.tf:2: warning: module not pinned: the module changed upstream" in done.err
     assert (root / "main.tf").read_text() == text
 
 

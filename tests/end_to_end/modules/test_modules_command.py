@@ -35,13 +35,13 @@ def test_it_lists_every_call_and_objects_to_none_that_is_known(lockwarden: Lockw
         ".: 3 module calls; 1 immutable; 1 floating; 1 local",
         "  · main.tf:2  a  local",
         "      ./local",
-        "      a local module is versioned together with its caller",
+        "      a local module is versioned with the configuration that calls it",
         "  ✓ main.tf:5  b  immutable, git",
         f"      github.com/acme/vpc?ref={COMMIT}",
         "      pinned to a full commit ID",
         "  ▲ local/main.tf.json:3  a.c  floating, registry",
         "      acme/vpc/aws",
-        "      no `version` is set, so the latest is installed",
+        "      no `version` is set, so `init` installs the latest version",
         "  Not installed: 2. Run `tofu init` to include their nested module calls.",
     ]
     assert done.err == ""

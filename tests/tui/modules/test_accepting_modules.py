@@ -105,7 +105,7 @@ def test_pinning_shows_the_difference_and_writes_one_line(tmp_path: Path) -> Non
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d, "r", "j", "p")
-        assert "the source has moved" in d.lines[-1]
+        assert "the module changed upstream" in d.lines[-1]
         await d.press("j")
         d.hit("p")
         await d.reach(FileDiffScreen)
@@ -190,6 +190,6 @@ def test_what_a_change_writes_into_the_module_lock_is_told_and_advice_names_keys
         assert "press a to record the module's revision" in d.prose
         assert "lockwarden modules" not in d.prose
         await d.press("r")
-        await d.until(lambda: "locks the source at its current revision" in d.prose)
+        await d.until(lambda: "locks the module at its current upstream revision" in d.prose)
 
     drive(modules_app(folder, base="main~1"), scenario, size=(120, 50))

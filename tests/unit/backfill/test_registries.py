@@ -181,9 +181,9 @@ def test_a_worker_is_believed_only_what_it_was_asked_for() -> None:
     assert _validate_response(asked, msgspec.json.encode([good])) == (good,)
     for answer, words in (
         (b"[]", "0 results"),
-        (b"{", "malformed"),
-        (msgspec.json.encode([good, good]), "not requested"),
-        (msgspec.json.encode([line_of(two)]), "not requested"),
+        (b"{", "cannot parse"),
+        (msgspec.json.encode([good, good]), "not asked to hash"),
+        (msgspec.json.encode([line_of(two)]), "not asked to hash"),
         (msgspec.json.encode([msgspec.structs.replace(good, size=0)]), "size or h1"),
     ):
         with pytest.raises(ToolError, match=words):
@@ -214,7 +214,7 @@ def test_what_is_no_journal_is_told_at_once_and_one_that_came_with_a_checkout_is
     with pytest.raises(InputError, match="tracked by Git"):
         reject_tracked_journal(path, environ)
     (tmp_path / ".git" / "HEAD").write_text("nonsense")
-    with pytest.raises(InputError, match="cannot determine"):
+    with pytest.raises(InputError, match="whether it is tracked"):
         reject_tracked_journal(path, environ)
 
 
@@ -245,5 +245,5 @@ def test_what_nests_without_end_is_refused_wherever_it_comes_from(tmp_path: Path
     with pytest.raises(MetadataError):
         read_metadata(DEEP, "x")
     for answer in (b"[" + DEEP + b"]", b"\xff"):
-        with pytest.raises(ToolError, match="malformed"):
+        with pytest.raises(ToolError, match="cannot parse"):
             _validate_response(_Batch(packages=()), answer)

@@ -53,10 +53,10 @@ def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
 @table(
     ("line", "doubt"),
     [
-        ("", "not allow for evidence@lockwarden"),
-        (f"alice {ALICE.public}", "not allow for evidence@lockwarden"),
-        (f'alice namespaces="git" {ALICE.public}', "not allow for evidence@lockwarden"),
-        (f'bob namespaces="{NAMESPACE}" {ed25519(b"x" * 32).public}', "not allow for"),
+        ("", "not allow that key evidence@lockwarden"),
+        (f"alice {ALICE.public}", "not allow that key evidence@lockwarden"),
+        (f'alice namespaces="git" {ALICE.public}', "not allow that key evidence@lockwarden"),
+        (f'bob namespaces="{NAMESPACE}" {ed25519(b"x" * 32).public}', "not allow that key"),
         (f'alice namespaces="{NAMESPACE}",valid-before="20260531Z" {ALICE.public}', "expired or is not yet valid"),
         (f'alice namespaces="{NAMESPACE}",valid-after="20260602Z" {ALICE.public}', "expired or is not yet valid"),
     ],
@@ -78,7 +78,7 @@ def test_a_security_key_that_nobody_touched_does_not_vouch_at_all() -> None:
     signer = security_key("sk-ssh-ed25519@openssh.com", flags=0)
     told = of(signer, names(f'alice namespaces="{NAMESPACE}" {signer.public}'))
     assert (told.fingerprint, told.signer) == ("", "")
-    assert "user presence" in told.untrusted_reason
+    assert "required touch" in told.untrusted_reason
 
 
 def test_a_signature_for_something_else_or_over_something_else_is_refused() -> None:

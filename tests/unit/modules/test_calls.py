@@ -83,7 +83,7 @@ def test_the_runs_of_tests_call_modules_and_their_files_no_others() -> None:
     text += "run {\n  module {\n  }\n}\n"
     first, second = extract_module_calls([native(text, "a.tftest.hcl", test=True)])
     assert (first.name, first.source, first.test, first.line) == ("r", "./yes", True, 6)
-    assert (second.name, second.invalid_reason) == ("", "`source` is missing")
+    assert (second.name, second.invalid_reason) == ("", "the `module` block has no `source`")
 
 
 def test_a_secret_in_a_source_is_not_in_what_a_traceback_shows() -> None:

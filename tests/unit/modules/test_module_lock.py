@@ -63,8 +63,8 @@ GOOD = update_module_lock(ModuleLock(), [ENTRY]).decode()
 @table(
     ("before", "after", "says"),
     [
-        (ENTRY.h1, "h1:x", "`h1` does not match"),
-        (f"{EMPTY}  main.tf", f"{OTHER}  main.tf", "`h1` does not match"),
+        (ENTRY.h1, "h1:x", "`h1` hash does not match"),
+        (f"{EMPTY}  main.tf", f"{OTHER}  main.tf", "`h1` hash does not match"),
         (f"{EMPTY}  main.tf", "main.tf", "invalid file entry"),
         (f"{EMPTY}  main.tf", f"{EMPTY}  a\\nb", "invalid file entry"),
         ("0" * 40, "v1", "is neither a commit nor a digest"),
@@ -130,5 +130,5 @@ def test_an_entry_takes_the_place_of_the_one_that_its_source_has(line_end: str) 
 
 def test_a_block_whose_end_cannot_be_told_is_not_replaced() -> None:
     lock = read_module_lock(b'module "x" {\n by = "Ada"\n at = "2026-11-28T05:00:00Z"\n}# end\n')
-    with pytest.raises(OwnFileEditError, match="end of this block"):
+    with pytest.raises(OwnFileEditError, match="closing brace"):
         update_module_lock(lock, lock.modules)

@@ -141,7 +141,9 @@ def test_installed_modules_are_read_where_the_client_says_that_they_lie(top: Pat
         "odd": InstalledState.OTHER_SOURCE,
     }
     assert (by_key["r"].version, by_key["r"].directory) == ("1.2.3", "root/.terraform/modules/r/sub/x")
-    assert told(found) == [f"{modules}/r/sub/x/main.tf:5: module “out” is outside its package: {modules}/g"]
+    assert told(found) == [
+        f"{modules}/r/sub/x/main.tf:5: module “out” points outside the downloaded module that calls it: {modules}/g"
+    ]
 
 
 def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_directory(top: Path) -> None:
@@ -197,7 +199,7 @@ def test_a_data_folder_of_the_operator_counts_inside_of_the_repository(top: Path
     assert listed(top, "../data").calls[0].installed is InstalledState.INSTALLED
     put(tmp_path, {"beside/modules/modules.json": manifest()})
     assert told(listed(top, str(tmp_path / "beside"))) == [
-        "../beside/modules/modules.json:0: the file is outside the repository and was not read"
+        "../beside/modules/modules.json:0: the list of installed modules is outside the repository and was not read"
     ]
     (top / "linked").symlink_to(tmp_path / "beside")
     assert "symlink" in told(listed(top, "../linked"))[0]
@@ -267,11 +269,11 @@ def test_an_installed_module_outside_of_the_repository_is_not_read(top: Path, tm
 def test_tests_of_called_modules_and_names_beyond_the_limit_are_not_read(top: Path) -> None:
     put(top, {"root/main.tf": call("m", "./m"), "root/m/a.tf": "", "root/m/a.tftest.hcl": "x", "root/m/b.tf": ""})
     found = listed(top, limits=ConfigurationLimits(names=2))
-    assert told(found) == ["root/m:0: the directory has too many entries to read completely"]
+    assert told(found) == ["root/m:0: the directory has too many entries to read, so some module calls may be missing"]
 
 
 def test_a_folder_without_configuration_is_told(top: Path) -> None:
-    assert told(listed(top)) == ["root:0: no configuration files found"]
+    assert told(listed(top)) == ["root:0: no configuration files found in this directory"]
 
 
 def test_more_calls_than_the_limit_are_told_and_the_first_are_listed(

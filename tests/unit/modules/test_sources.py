@@ -112,8 +112,8 @@ def test_a_source_in_an_oci_registry_is_a_tag_or_a_digest() -> None:
     ("text", "says", "hint"),
     [
         ("?tag=a&tag=b", "too many “tag” arguments", ""),
-        ("?x=1&y=2", "unsupported arguments “x”, “y”", "`tag` or `digest`"),
-        ("?ref=main", "unsupported argument “ref”", "`tag` or `digest`"),
+        ("?x=1&y=2", "unsupported arguments “x”, “y”", "`?tag=` or `?digest=`"),
+        ("?ref=main", "unsupported argument “ref”", "`?tag=` or `?digest=`"),
         (f"?tag=a&digest=sha256:{SHA}", "cannot set both “tag” and “digest” arguments", "remove `tag`"),
         ("?digest=md5:12", "invalid digest: unsupported digest algorithm “md5”", ""),
         (":1.2.0", "invalid reference: invalid repository “vpc:1.2.0”", "…/vpc?tag=1.2.0"),

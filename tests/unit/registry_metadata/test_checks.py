@@ -61,11 +61,11 @@ FILE = "terraform-provider-widget_1.1.0_linux_amd64.zip"
 @table(
     ("edit", "code", "words"),
     [
-        (lambda document: document.update(versions=None), "metadata-rule", "no versions"),
+        (lambda document: document.update(versions=None), "metadata-rule", "no provider versions"),
         (of_version(version="one"), "metadata-rule", "not a semantic version"),
         (of_version(version="1.1"), "metadata-rule", "not a semantic version"),
         (of_version(protocols=["5.0", "7.0"]), "metadata-rule", "unknown protocol “7.0”"),
-        (of_version(targets=[]), "metadata-rule", "has no target"),
+        (of_version(targets=[]), "metadata-rule", "lists no platforms"),
         (of_version(discovered="yesterday"), "metadata-discovered", "UTC"),
         (of_version(discovered="2026-13-01T00:00:00Z"), "metadata-discovered", "UTC"),
         (of_version(discovered="2027-01-01T00:00:00Z"), "metadata-discovered", "future"),
@@ -95,7 +95,7 @@ FILE = "terraform-provider-widget_1.1.0_linux_amd64.zip"
             "metadata-repeated",
             "same h1",
         ),
-        (lambda document: first(document)["targets"].reverse(), "metadata-order", "not sorted"),
+        (lambda document: first(document)["targets"].reverse(), "metadata-order", "platform order"),
         (
             of_version(shasums_url="https://dl.example.test/else/1.1.0/SHA256SUMS"),
             "metadata-release",
@@ -130,7 +130,7 @@ def test_the_order_of_versions_and_the_trace_of_a_backfill_that_ended_are_told()
     told = [each.message for each in rules.check()]
     assert "1.4.0 is listed after 1.3.0" in told[0]
     assert "3 of 5 versions" in told[1]
-    assert "stopped at 1.2.0" in told[1]
+    assert "interrupted at version 1.2.0" in told[1]
     fresh = read_metadata(Registry([target("w", "1.1.0"), target("w", "1.0.0")]).file("acme", "w"), "x")
     (only, *_) = MetadataChecker(fresh, namespace="acme", name="w", now=NOW).check()
     assert "2 of 2 versions" in only.message

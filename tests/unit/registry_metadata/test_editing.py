@@ -128,7 +128,7 @@ def test_a_name_that_only_the_registrys_tools_take_for_theirs_is_refused(name: s
 def test_an_edit_that_would_say_more_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     module = "lockwarden.core.registry_metadata.editing"
     monkeypatch.setattr(f"{module}._apply_edits", lambda data, edits: data)
-    with pytest.raises(MetadataEditError, match="new values"):
+    with pytest.raises(MetadataEditError, match="new h1 hashes"):
         fill(DATA, FILL)
     right = SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', f'"size": {SAMPLE_SIZE}')
     for more in (right.replace("acme/gadget", "acme/other"), right + "\n"):
@@ -168,15 +168,15 @@ def test_odd_keys_are_told_once_each() -> None:
     document["versions"][0]["targets"][1] = {"arch": target.pop("arch"), **target, "sha1": ""}
     document["versions_errors"][0]["why"] = "x"
     assert find_key_anomalies(json.dumps(document).encode()) == (
-        "a target has an unknown key “sha1”",
-        "a target has keys in a non-standard order",
-        "a `versions_errors` entry has an unknown key “why”",
+        "a `targets` entry has an unknown JSON key “sha1”",
+        "a `targets` entry has JSON keys in a non-standard order",
+        "a `versions_errors` entry has an unknown JSON key “why”",
     )
 
 
 def test_what_is_no_metadata_file_is_told() -> None:
     for data in (b"[]", b'{"versions": [{"version": 1}]}', b"\xff", b'{"versions": [{"targets": [{"size": "1"}]}]}'):
-        with pytest.raises(MetadataError, match="is not a metadata file"):
+        with pytest.raises(MetadataError, match="is not a valid registry metadata file"):
             read_metadata(data, "widget.json")
     with pytest.raises(MetadataError, match="too large"):
         read_metadata(bytes(MAX_SIZE + 1), "widget.json")

@@ -164,8 +164,8 @@ def test_a_torn_last_line_is_ignored_and_any_other_damage_is_told_with_its_line(
 @table(
     ("wrong", "words"),
     [
-        ({"key": "0" * 64}, "key does not match"),
-        ({"zh": "b" * 64}, "recorded checksum"),
+        ({"key": "0" * 64}, "`key` field does not match"),
+        ({"zh": "b" * 64}, "recorded package checksum"),
         ({"size": 0}, "size or h1"),
         ({"h1_archive": ""}, "size or h1"),
         ({"h1_archive": "zh:" + "a" * 64}, "size or h1"),
@@ -177,7 +177,7 @@ def test_a_line_that_contradicts_itself_is_damage(wrong: dict[str, Any], words: 
     with pytest.raises(MetadataError, match=words):
         read_journal(encode_journal_line(made), "j")
     empty = line("https://a/1", EMPTY_DIGEST)
-    assert "recorded checksum" in empty.validation_error
+    assert "recorded package checksum" in empty.validation_error
 
 
 def test_states_say_what_is_looked_at_again_and_what_a_person_has_to_see() -> None:
@@ -196,7 +196,7 @@ def test_journals_merge_by_what_is_known_for_ever_and_else_by_the_last_word() ->
     other = line(url, h1_archive=OTHER_H1, worker="w7", finished="3")
     with pytest.raises(MetadataError, match=r"a and b .* https://a/1") as caught:
         merge_journals({"a": [done], "b": [other]})
-    assert f"{OTHER_H1} and 10 bytes by w7, 3" in caught.value.message
+    assert f"{OTHER_H1} and 10 bytes from worker w7, 3" in caught.value.message
     # The same bytes at another URL are the same bytes.
     elsewhere = line("https://b/1", h1_archive=OTHER_H1)
     assert elsewhere.zh == done.zh

@@ -241,11 +241,11 @@ FAILURE = ErrorRecord(kind="no answer", message="m", hint="", stage=Stage.PACKAG
             said(package=KNOWN, asked=msgspec.structs.replace(ASKED, url="https://other.example.test/")),
             "different package",
         ),
-        (said(), "either a package or an error"),
-        (said(package=KNOWN, failure=FAILURE), "either a package or an error"),
-        (said(package=msgspec.structs.replace(KNOWN, error=None)), "either a package or an error"),
-        (said(package=msgspec.structs.replace(KNOWN, zh="A" * 64)), "invalid hash or size"),
-        (said(package=msgspec.structs.replace(KNOWN, size=-1)), "invalid hash or size"),
+        (said(), "either package hashes or an error"),
+        (said(package=KNOWN, failure=FAILURE), "either package hashes or an error"),
+        (said(package=msgspec.structs.replace(KNOWN, error=None)), "either package hashes or an error"),
+        (said(package=msgspec.structs.replace(KNOWN, zh="A" * 64)), "hash or size is invalid"),
+        (said(package=msgspec.structs.replace(KNOWN, size=-1)), "hash or size is invalid"),
         (said(package=msgspec.structs.replace(KNOWN, computed_on=10**30)), "malformed"),
     ],
 )
@@ -332,9 +332,9 @@ def test_a_cluster_of_other_versions_is_not_handed_anything() -> None:
     for client, words in (
         (
             cluster("2025.1.0", "2026.7.1", ours),
-            "the scheduler has distributed 2025.1.0, but this machine has 2026.7.1",
+            "the scheduler has `distributed` 2025.1.0, but this machine has 2026.7.1",
         ),
-        (cluster("2026.7.1", "2025.1.0", ours), "tcp://a has distributed 2025.1.0, but this machine has 2026.7.1"),
+        (cluster("2026.7.1", "2025.1.0", ours), "tcp://a has `distributed` 2025.1.0, but this machine has 2026.7.1"),
         (cluster("2026.7.1", "2026.7.1", {"tcp://a": ("0.0.1", "3.11")}), "tcp://a has lockwarden 0.0.1"),
         (cluster("2026.7.1", "2026.7.1", ModuleNotFoundError("lockwarden")), "the workers cannot run lockwarden"),
     ):

@@ -71,11 +71,11 @@ def test_what_is_not_accepted_as_it_is_can_be(change: dict[str, object], bulk: b
         ({"installed": InstalledState.MISSING}, "would not fix"),
         ({"installed": InstalledState.OTHER_SOURCE}, "would not fix"),
         ({"resolution": Unresolved(reason="no tag", hint="", absent=True)}, "would not fix"),
-        ({"resolution": None}, "not been resolved"),
+        ({"resolution": None}, "not been looked up"),
         ({"resolution": OPEN, "installed": InstalledState.NOT_INSTALLED}, "not installed"),
         (
             {"lock_comparison": held(OLD), "resolution": OPEN, "installed": InstalledState.INSTALLED},
-            "locked revision",
+            "cannot be compared",
         ),
         ({"lock_comparison": held(NEW)}, "already accepted"),
         ({"lock_comparison": held(""), "resolution": OPEN, "installed": InstalledState.INSTALLED}, "already accepted"),

@@ -133,8 +133,8 @@ RELOCKED = changed(LockChangeKind.RELOCKED, LOCKED, OTHER)
 @table(
     ("today", "says"),
     [
-        (MOVED, "new revision"),
-        (SAME, "old revision"),
+        (MOVED, "newly locked revision"),
+        (SAME, "previously locked revision"),
         (Resolved(revision="d" * 40, description="x"), "d" * 40),
         (None, "different content"),
         (Unresolved(reason="down", hint="x"), "different content"),

@@ -42,9 +42,9 @@ def test_what_nobody_accepted_as_something_else_is_pinned(held: LockComparison |
         ({"classification": replace(CALL.classification, pinning=Pinning.UNKNOWN)}, "a name"),
         ({"classification": replace(CALL.classification, pinning=Pinning.REFUSED)}, "a name"),
         ({"is_editable": False}, "downloaded module"),
-        ({"resolution": None}, "not been resolved"),
+        ({"resolution": None}, "not been looked up"),
         ({"resolution": Unresolved(reason="it hangs", hint="")}, "it hangs"),
-        ({"lock_comparison": accepted("a" * 40)}, "has moved"),
+        ({"lock_comparison": accepted("a" * 40)}, "changed upstream"),
         ({"resolution": replace(TODAY, pinned="")}, "cannot be pinned"),
         (
             {"resolution": replace(TODAY, pinned=""), "classification": replace(CALL.classification, kind="registry")},

@@ -55,7 +55,7 @@ def test_reports_list_repositories_and_text_ends_with_the_result() -> None:
         "Not every repository could be read: 7 repositories, 6 lock files, 4 providers, 5 versions, 1 signing key",
     ]
     told = {" ".join(line.split()) for line in text.splitlines()}
-    assert "✗ apps/planted Failed 2 lock files at cccccccccccc 1 disowned hash, 2 drifting entries" in told
+    assert "✗ apps/planted Failed 2 lock files at cccccccccccc 1 disowned hash, 2 provider blocks with drift" in told
     assert "✗ apps/gone Cannot be read" in told
     assert "error: there is no folder" in told
     assert "registry.example.test/acme/bare 1.2.3: apps/bare@main" in told
@@ -99,7 +99,7 @@ def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() ->
         (told,) = (finding.finding for finding in found.findings if finding.finding.subject == str(odd))
         assert (told.code, told.severity, told.approval is not None) == ("unexplained", severity, severity == "note")
         assert (found.repositories[0].unexplained, found.repositories[0].approved) == counts
-        assert ("<strong>1</strong> <span>unexplained</span>" in page(found.result)) is (severity == "error")
+        assert ("<strong>1</strong> <span>unexplained hash</span>" in page(found.result)) is (severity == "error")
 
 
 @pytest.mark.parametrize(
@@ -191,8 +191,8 @@ def test_every_colour_of_the_page_can_be_read_on_its_ground_light_and_dark() -> 
     grounds = [dict(re.findall(r"--(\w+): (#[0-9a-f]{6})", block)) for block in re.findall(r":root \{([^}]*)\}", style)]
     assert len(grounds) == 2
     for colours in grounds:
-        for ink in ("ink", "quiet", "link", "bad", "warn", "open", "good"):
-            for ground in ("ground", "card", "stripe", "mark"):
+        for ink in ("text", "muted", "link", "bad", "warn", "open", "good"):
+            for ground in ("background", "card", "stripe", "highlight"):
                 assert contrast(colours[ink], colours[ground]) >= 4.5, (ink, ground, colours[ink])
 
 

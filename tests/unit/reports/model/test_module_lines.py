@@ -74,7 +74,7 @@ def test_as_text_every_call_has_its_place_its_class_and_what_speaks_against_it()
         "infra: 4 module calls; 3 floating; 1 unknown",
         "  ▲ infra/main.tf:3  registry  floating, registry",
         "      acme/vpc/aws  version ~> 1.0",
-        "      the latest version matching “~> 1.0” is installed",
+        "      `init` installs the latest version that matches “~> 1.0”",
         "      installed 1.4.0 in infra/.terraform/modules/registry",
     ]
     assert "  ▲ infra/main.tf:7  secret  floating, git\n" in text
