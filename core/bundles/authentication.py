@@ -62,8 +62,8 @@ def authenticate_bundle(
     if signers is None:
         return BundleAuthentication(
             fingerprint=key,
-            untrusted_reason=f"the bundle is signed by {key}, but no allowed signers are configured, so that key is "
-            "not trusted",
+            untrusted_reason=f"the bundle is signed by {key}, but no allowed signers are configured "
+            "to identify that key",
         )
     entries = [signer for signer in signers.find_by_key(parsed.key) if signer.allows_namespace(NAMESPACE)]
     if not entries:

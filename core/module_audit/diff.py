@@ -79,4 +79,4 @@ def _reconstruct_tree(listed: ListedCall, entry: LockedModule) -> PackageTree:
         installed = None
     if installed is not None and not describe_file_differences(dict(entry.files), installed.digests):
         return PackageTree(name=installed.name, files={**digests, **installed.files})
-    return PackageTree(name=f"{entry.revision}, file checksums only", files=digests)
+    return PackageTree(name=f"{entry.revision}, by its digests", files=digests)  # also a JSON value

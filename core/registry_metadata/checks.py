@@ -84,15 +84,15 @@ class MetadataChecker:
         trailing_unfilled = next(
             (index for index, state in enumerate(reversed(coverage)) if state != "unfilled"), len(coverage)
         )
-        detail = f" ({counts['partial']} only on some platforms)" if counts["partial"] else ""
+        detail = f" ({counts['partial']} partly filled)" if counts["partial"] else ""
         if 1 < trailing_unfilled < len(coverage):
-            detail = (
+            detail += (
                 f". An earlier backfill may have been interrupted at version {versions[-trailing_unfilled].version}"
             )
         yield MetadataFinding(
             code=ProblemCode.METADATA_UNFILLED,
             severity=Severity.WARNING,
-            message=f"h1 hashes and sizes are missing for {counts['unfilled'] + counts['partial']} of "
+            message=f"h1 hashes and sizes are missing for {incomplete} of "
             f"{format_count(len(versions), 'version')}{detail}",
             hint="run `lockwarden registry backfill` so that OpenTofu 1.12 and later can install these versions",
         )

@@ -8,7 +8,7 @@ from lockwarden.core.values.errors import ToolError
 
 WORKER_POLL_SECONDS: Final = 1.0
 _NO_WORKER_TIMEOUT_SECONDS: Final = 60.0
-RESUME_HINT: Final = "check that the Dask scheduler and workers are running, then run the same command to resume"
+RESUME_HINT: Final = "progress was saved. When the Dask cluster is running again, rerun the command to resume"
 
 
 class WorkerSlots:

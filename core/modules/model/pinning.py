@@ -36,7 +36,7 @@ class Pinning(LabelledEnum):
 
     IMMUTABLE = "immutable", "immutable"
     """Pinned by digest or full commit ID."""
-    NAMED = "named, mutable", "named, mutable"
+    NAMED = "named, mutable", "loosely pinned"
     """Pinned to a tag or version that its owner can move."""
     FLOATING = "floating", "floating"
     """Follows the latest content."""

@@ -123,7 +123,7 @@ class _ModuleWalker:
 
     def walk(self, read_input: InputReader | None) -> ModuleListing:
         if self._load_calls(self._root) is None and self._is_root:
-            self._report_problem(self._root, "no configuration files found in this directory")
+            self._report_problem(self._root, "no configuration files found")
         calls: list[ListedCall] = []
         pending = [
             _ModuleDirectory(

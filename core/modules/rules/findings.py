@@ -76,7 +76,7 @@ def _iter_findings(listed: ListedCall) -> Iterator[ModuleFinding]:
         yield ModuleFinding(
             code=ProblemCode.MODULE_UNRESOLVED,
             severity=Severity.WARNING,
-            message=f"the modules that this module calls were not checked: {listed.download_failure}",
+            message=f"this module's child modules were not checked: {listed.download_failure}",
             hint="check your network connection and your credentials for the module's `source`"
             if listed.call.is_terragrunt
             else (

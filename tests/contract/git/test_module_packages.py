@@ -95,7 +95,7 @@ def test_a_tree_that_is_too_deep_is_not_checked_out(elsewhere: Elsewhere) -> Non
     (deep / "f").touch()
     refused, folder = elsewhere.check_out(elsewhere.commit())
     assert refused is not None
-    assert "256 levels" in refused.reason
+    assert "256 directory levels" in refused.reason
     assert not (folder / "d").exists()
 
 

@@ -152,7 +152,7 @@ def test_one_module_is_explained(sources: Sources, tree: PullRequest) -> None:
         return done.out, done.err
 
     out, _ = explained("--modules", "--explain=module.oci", expected=0)
-    assert out.startswith(f".: tofu\n  ▲ main.tf:2  oci  named, mutable, oci\n      {OCI}?tag=1.0.0\n")
+    assert out.startswith(f".: tofu\n  ▲ main.tf:2  oci  loosely pinned, oci\n      {OCI}?tag=1.0.0\n")
     assert f"      locked as {sources.shelf.tags['1.0.0']}, by" in out
     assert "“x”" in explained("--modules", "--explain=module.x", expected=2)[1]
     assert "`--modules`" in explained("--explain=module.oci", expected=2)[1]

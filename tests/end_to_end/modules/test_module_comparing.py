@@ -242,7 +242,7 @@ def test_what_is_new_in_a_package_is_shown_file_by_file(sources: Sources, tree: 
     assert oci["files"][0]["lines"]
     (tree.folder / ".terraform" / "modules" / "oci" / "main.tf").write_text("# changed\n")
     (oci,) = run(tree, "--diff", expected=1)["diffs"]
-    assert oci["before"] == f"{before}, digests only"
+    assert oci["before"] == f"{before}, by its digests"
     assert oci["files"][0]["not_shown"] == "content no longer available"
 
 

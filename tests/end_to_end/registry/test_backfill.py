@@ -266,7 +266,7 @@ def test_budgets_shards_and_hosts_bound_a_run_and_several_journals_are_applied_t
     assert "limit of packages" in limited.out
     assert backfilled.asked == 2
     refused = backfilled.backfill("--step", "run", "--host", "elsewhere.example.test", expected=0)
-    assert "not allowed: 4 targets" in refused.out
+    assert "not allowed by `--host`: 4 targets" in refused.out
     for number in (1, 2):
         journals = ("--journal", f"{number}.jsonl", "--journal", JOURNAL)
         backfilled.backfill("--step", "run", "--shard", f"{number}/2", *journals, expected=0)

@@ -64,11 +64,11 @@ def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun
     line = problems["providers/a/acme/half.json", "metadata-hash"]
     assert '"os": "linux"' in half[line]
     assert ("keys/a/alone/provider.asc", "metadata-key") in problems
-    assert "3 metadata files, 4 versions (2 complete, 1 partial), 4 targets" in said.out
+    assert "3 metadata files, 4 versions (2 with all h1 hashes and sizes, 1 with some), 4 packages" in said.out
     for form in ("markdown", "sarif", "junit"):
         text = (backfilled.folder / f"{form}.out").read_text()
         assert "`size` is missing" in text
-        assert "blacklisted" in text
+        assert "blacklist but" in text
     results = json.loads((backfilled.folder / "sarif.out").read_text())["runs"][0]["results"]
     places = [result["locations"][0]["physicalLocation"] for result in results if result["ruleId"] == "metadata-hash"]
     assert [each["region"]["startLine"] for each in places] == [line]
@@ -83,13 +83,13 @@ def test_a_file_that_the_registrys_tools_read_in_another_way_is_an_error(backfil
     for name, value in (("Shasum", '"ee"'), ("\u017fhasum", '"ee"'), ("H1", f'"{SAMPLE_H1}"')):
         path.write_text(honest.replace('"h1":', f'"{name}": {value},\n          "h1":'))
         told = audit(backfilled, expected=1).out
-        assert re.search(rf"error\[metadata-form\].*ambiguous key: “{name}”", told)
+        assert re.search(rf"error\[metadata-form\].*ambiguous JSON key: “{name}”", told)
     path.write_text(honest.replace('"h1":', '"H1":'))
     told = audit(backfilled, expected=1).out
     assert re.search(r"error\[metadata-form\].*“H1”.*“h1”", told)
     assert re.search(r"warning\[metadata-form\].*“H1”", told)
     before = path.read_bytes()
-    assert "ambiguous key: “H1”" in backfilled.backfill(expected=2).err
+    assert "ambiguous JSON key: “H1”" in backfilled.backfill(expected=2).err
     assert path.read_bytes() == before
 
 
@@ -196,7 +196,7 @@ def test_metadata_is_audited_at_a_url_as_one_file_or_as_an_archive(backfilled: R
     backfilled.server.serve(respond)
     base = f"https://{HOST}"
     told = audit(backfilled, f"{base}/main/providers/a/acme/good.json", expected=0)
-    assert "1 metadata file, 1 version (1 complete, 0 partial)" in told.out
+    assert "1 metadata file, 1 version (1 with all h1 hashes and sizes, 0 with some)" in told.out
     told = audit(backfilled, f"{base}/main.tar.gz", expected=1)
     assert f"{base}/main.tar.gz/registry-main/providers/a/acme/half.json" in told.out
     assert "error[metadata-hash]" in told.out

@@ -45,7 +45,7 @@ def test_it_lists_every_call_with_its_place_and_its_class(tmp_path: Path) -> Non
         await opened_modules(d)
         assert d.shows(ModulesScreen)
         assert "5 module calls" in d.text
-        assert "▲ network  named, mutable, git" in d.text
+        assert "▲ network  loosely pinned, git" in d.text
         assert f"Accepted            {SECOND}" in d.text
         assert "by Grace <grace@example.test> on 2026-05-01" in d.text
         assert "not queried yet (press r)" in d.text
@@ -157,7 +157,7 @@ def test_keys_that_do_nothing_say_why(tmp_path: Path) -> None:
         await opened_modules(d)
         assert "main.tf:5" in d.text
         assert "Read error" in d.text
-        assert "still listed; press r to reload" in d.prose
+        assert "may be incomplete; fix the error above, then press r to reload" in d.prose
         for key, why in (
             ("a", "select a module call first"),
             ("p", "select a module call first"),
@@ -220,7 +220,7 @@ def test_the_list_of_lock_files_opens_them_for_the_selected_file() -> None:
 def test_in_a_folder_without_a_configuration_nothing_is_said_of_other_files(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
         await opened_modules(d)
-        assert "no configuration files found → press r to reload" in d.prose
+        assert "no configuration files found → fix the error above, then press r to reload" in d.prose
 
     drive(modules_app(tmp_path), scenario, size=(120, 40))
 
@@ -229,7 +229,7 @@ def test_without_a_configuration_the_key_says_so() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("M")
         assert d.shows(ReviewScreen)
-        assert "no configuration is available" in d.lines[-1]
+        assert "cannot list modules" in d.lines[-1]
 
     drive(app_of(every_verdict()), scenario)
 

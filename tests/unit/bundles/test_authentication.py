@@ -53,9 +53,9 @@ def test_whom_the_list_names_for_evidence_vouches(signer: Signer) -> None:
 @table(
     ("line", "doubt"),
     [
-        ("", "not allow that key evidence@lockwarden"),
-        (f"alice {ALICE.public}", "not allow that key evidence@lockwarden"),
-        (f'alice namespaces="git" {ALICE.public}', "not allow that key evidence@lockwarden"),
+        ("", "not allow that key to sign bundles (namespace evidence@lockwarden"),
+        (f"alice {ALICE.public}", "not allow that key to sign bundles (namespace evidence@lockwarden"),
+        (f'alice namespaces="git" {ALICE.public}', "not allow that key to sign bundles (namespace evidence@lockwarden"),
         (f'bob namespaces="{NAMESPACE}" {ed25519(b"x" * 32).public}', "not allow that key"),
         (f'alice namespaces="{NAMESPACE}",valid-before="20260531Z" {ALICE.public}', "expired or is not yet valid"),
         (f'alice namespaces="{NAMESPACE}",valid-after="20260602Z" {ALICE.public}', "expired or is not yet valid"),
@@ -89,7 +89,7 @@ def test_a_signature_for_something_else_or_over_something_else_is_refused() -> N
     with pytest.raises(InputError, match=r"evidence\.tar\.sig does not match evidence\.tar"):
         of(ALICE, signers, over=DATA + b"!")
     for broken in (b"", b"\xff\xfe", b"-----BEGIN SSH SIGNATURE-----\n"):
-        with pytest.raises(InputError, match="ASCII armo"):
+        with pytest.raises(InputError, match="BEGIN SSH SIGNATURE"):
             authenticate_bundle(DATA, broken, signers, name="evidence.tar", now=NOW)
 
 

@@ -273,7 +273,7 @@ def test_tests_of_called_modules_and_names_beyond_the_limit_are_not_read(top: Pa
 
 
 def test_a_folder_without_configuration_is_told(top: Path) -> None:
-    assert told(listed(top)) == ["root:0: no configuration files found in this directory"]
+    assert told(listed(top)) == ["root:0: no configuration files found"]
 
 
 def test_more_calls_than_the_limit_are_told_and_the_first_are_listed(

@@ -64,7 +64,7 @@ FILE = "terraform-provider-widget_1.1.0_linux_amd64.zip"
         (lambda document: document.update(versions=None), "metadata-rule", "no provider versions"),
         (of_version(version="one"), "metadata-rule", "not a semantic version"),
         (of_version(version="1.1"), "metadata-rule", "not a semantic version"),
-        (of_version(protocols=["5.0", "7.0"]), "metadata-rule", "unknown protocol “7.0”"),
+        (of_version(protocols=["5.0", "7.0"]), "metadata-rule", "unknown plugin protocol “7.0”"),
         (of_version(targets=[]), "metadata-rule", "lists no platforms"),
         (of_version(discovered="yesterday"), "metadata-discovered", "UTC"),
         (of_version(discovered="2026-13-01T00:00:00Z"), "metadata-discovered", "UTC"),
@@ -81,10 +81,10 @@ FILE = "terraform-provider-widget_1.1.0_linux_amd64.zip"
         (of_target(h1=EMPTY_H1), "metadata-empty", "empty"),
         (of_target(h1="h1:x"), "metadata-hash", "“h1:x”"),
         (of_target(h1="zh:" + "a" * 64), "metadata-hash", "not a valid h1"),
-        (of_target(size=-1), "metadata-hash", "size -1"),
+        (of_target(size=-1), "metadata-hash", "negative: -1"),
         (of_target(size=0), "metadata-hash", "`size` is missing"),
         (of_target(h1=""), "metadata-hash", "`h1` is missing"),
-        (of_target(h1="", size=0), "metadata-unfilled", "incomplete for 1"),
+        (of_target(h1="", size=0), "metadata-unfilled", "1 partly filled"),
         (
             of_target(shasum="90054e1ebe40f6031baad6922e0ac46995fc3ed82577844eb6051a95b2afb0ca"),
             "metadata-repeated",
@@ -134,7 +134,7 @@ def test_the_order_of_versions_and_the_trace_of_a_backfill_that_ended_are_told()
     fresh = read_metadata(Registry([target("w", "1.1.0"), target("w", "1.0.0")]).file("acme", "w"), "x")
     (only, *_) = MetadataChecker(fresh, namespace="acme", name="w", now=NOW).check()
     assert "2 of 2 versions" in only.message
-    assert "stopped" not in only.message
+    assert "interrupted" not in only.message
 
 
 def test_lists_of_failed_and_unwanted_versions_are_held_against_those_that_are_there() -> None:

@@ -133,7 +133,7 @@ def test_an_edit_that_would_say_more_is_refused(monkeypatch: pytest.MonkeyPatch)
     right = SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', f'"size": {SAMPLE_SIZE}')
     for more in (right.replace("acme/gadget", "acme/other"), right + "\n"):
         monkeypatch.setattr(f"{module}._apply_edits", lambda data, edits, more=more: more.encode())
-        with pytest.raises(MetadataEditError, match="unintended"):
+        with pytest.raises(MetadataEditError, match="would change more"):
             fill(DATA, FILL)
 
 
