@@ -80,7 +80,7 @@ class Baseline(Struct, frozen=True, kw_only=True):
             display_path = escape_controls(os.fsdecode(git_path))
             raise UnknownRevisionError(
                 f"{self.describe_revision(revision)} pins the submodule {display_path} to "
-                f"{id_[:12]}, which has not been fetched",
+                f"commit {id_[:12]}, which has not been fetched",
                 code=error.code,
                 hint=f"run `git -C {shlex.quote(display_path)} fetch origin {id_}`",
             ) from error

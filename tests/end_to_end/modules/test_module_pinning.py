@@ -127,7 +127,7 @@ def test_nothing_is_written_through_a_link_nor_into_what_is_installed_nor_shown_
         f'{{"module": {{"m": {{"source": "{GIT}"}}, "s": {{"source": "https://ada:s3cret@{HOST}/v.zip"}}}}}}'
     )
     done = lockwarden.run("modules", "--pin", "--write", folder=root, expected=1)
-    assert "main.tf:2: warning: module not pinned: main.tf: the file is a symlink" in done.err
+    assert "main.tf:2: warning: module not pinned: main.tf: refusing to read the file" in done.err
     assert shared.read_text() == call("linked", GIT)
     assert (installed / "main.tf").read_text() == call("inner", GIT)
     assert f"{GIT}?ref={commit}" in (root / "m.tf.json").read_text()
