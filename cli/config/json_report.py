@@ -31,11 +31,11 @@ class SettingJson(Struct, frozen=True, kw_only=True):
 
     section: Section
     name: str
-    """A setting name, host, severity or 1-based position of an installation method."""
+    """The label of the entry: a setting name, a host, a severity or the number of an installation method."""
     value: str
     """Display text. The wording may change between releases."""
     origin: OriginJson | None
-    """Null if the value is itself a location."""
+    """Where the setting is defined. Null if `value` already gives the location."""
     hint: str
     """How to fix the problem. May be empty."""
 
@@ -136,7 +136,7 @@ class ConfigJson(Struct, frozen=True, kw_only=True):
     providers: list[ServedProviderJson]
     """The requested providers, or those in the current directory's lock file."""
     registries: list[RegistryJson]
-    """OCI mirror registries. Empty without --ask."""
+    """The repositories that each OCI mirror lists. Empty without --ask."""
 
 
 def render_config_json(report: ConfigReport) -> str:

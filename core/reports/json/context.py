@@ -18,7 +18,7 @@ from lockwarden.core.values.signature_schemes import EvidenceState, SignatureSch
 
 
 class LoudestJson(Struct, frozen=True, kw_only=True):
-    """The most severe error, or else a change with a warning."""
+    """The top finding: the most severe error or, if there is none, a warning about a change to the lock file."""
 
     code: str
     """A problem code or verdict."""
@@ -26,9 +26,9 @@ class LoudestJson(Struct, frozen=True, kw_only=True):
     name: str
     """A short title for display. The wording may change."""
     path: str
-    """The lock file or configuration file."""
+    """The path of the lock file or configuration file that the finding is in."""
     address: str | None
-    """Null if the finding is about the whole lock file or a module."""
+    """The provider address. Null if the finding is about the whole lock file or a module."""
     version: str | None
     message: str
 
@@ -52,9 +52,9 @@ class BaseSideJson(Struct, frozen=True, kw_only=True):
     """A revision that the lock file is compared with."""
 
     name: str
-    """The revision as given, or the label of a merge side."""
+    """The revision as passed to --base, or the name of one parent of a merge in progress."""
     ref: str
-    """The full ref, such as refs/remotes/origin/main. Empty for a commit ID or an unnamed merge side."""
+    """The full ref, such as refs/remotes/origin/main. Empty for a commit ID or a merge parent without a ref."""
     commit: str
     """The full commit ID."""
     present: bool
@@ -77,7 +77,7 @@ class BaseSideJson(Struct, frozen=True, kw_only=True):
 
 
 class RemovedJson(Struct, frozen=True, kw_only=True):
-    """A removed provider entry."""
+    """A `provider` block that was removed from the lock file since the base revision."""
 
     address: str
     version: str
@@ -85,12 +85,12 @@ class RemovedJson(Struct, frozen=True, kw_only=True):
 
 
 class BaseJson(Struct, frozen=True, kw_only=True):
-    """The base that the lock file is compared with."""
+    """The Git revision that the lock file is compared with (--base)."""
 
     sides: list[BaseSideJson]
-    """One revision, or both sides of a merge in progress."""
+    """The base revision, or both parents of a merge in progress."""
     removed: list[RemovedJson]
-    """Entries that exist on every side but not in the lock file."""
+    """Providers that are locked in every base revision but are no longer in the lock file."""
 
     @classmethod
     def from_model(cls, review: Review) -> Self | None:
@@ -114,18 +114,21 @@ class ApprovalsSignatureJson(Struct, frozen=True, kw_only=True):
     """The result of verifying an approvals file's signature."""
 
     scheme: SignatureScheme | None
-    """Null if unknown."""
+    """The type of signature. Null if unknown."""
     signer: str
-    """The key's fingerprint or the full key. Empty if unknown."""
+    """The signing key, as a fingerprint or a full public key. Empty if unknown."""
     owner: str
     """The key's owner according to the policy or allowed signers file. May be empty."""
     state: EvidenceState
     detail: str
-    """Why the signature is not good, or why the file may be a replay. Otherwise empty."""
+    """Why the signature failed verification, or why the approvals file may be an outdated copy. Otherwise empty."""
     serial: int
-    """The file's serial number, or 0 if it has none."""
+    """The approvals file's serial number, which increases each time it is signed. 0 if it has none."""
     counts: bool
-    """Whether the signature is good, every applicable policy lists its key, and the file is not a replay."""
+    """Whether the signature is accepted.
+
+    It must be valid, every applicable policy must list its key, and the approvals file must not be an outdated copy.
+    """
 
     @classmethod
     def from_model(cls, verdict: DocumentVerdict | None) -> Self | None:
@@ -147,15 +150,15 @@ class StandardFileJson(Struct, frozen=True, kw_only=True):
 
     path: str
     revision: str
-    """The full commit ID, "working tree", or "outside" for a user-supplied file outside the repository."""
+    """Where the file was read from: a full commit ID, "working tree", or "outside" if it is not in the repository."""
     name: str
-    """The revision's name. Empty for a file on disk."""
+    """The name of the Git revision that the file was read from. Empty for a file on disk."""
     digest: Annotated[str, Meta(pattern="^[0-9a-f]{64}$")]
     """SHA-256 of the file."""
     proposed: bool
-    """Whether the file is only proposed by the change and was not applied."""
+    """True if this version of the file comes from the change under review and was not applied."""
     signature: ApprovalsSignatureJson | None
-    """Null for a policy and for unsigned approvals."""
+    """The signature of an approvals file. Null for a policy and for unsigned approvals."""
 
     @classmethod
     def from_model(cls, file: ContextFile) -> Self:
@@ -171,12 +174,15 @@ class StandardFileJson(Struct, frozen=True, kw_only=True):
 
 
 class StandardsJson(Struct, frozen=True, kw_only=True):
-    """The policies and approvals for a lock file. With a base, its files apply and changed ones are proposed."""
+    """The policy and approvals files for a lock file.
+
+    With --base, the files in the base revision apply. Changed versions that were not applied are marked `proposed`.
+    """
 
     policies: list[StandardFileJson]
-    """The applied policies, followed by proposed ones."""
+    """The policy files that were applied, followed by changed versions that were not."""
     approvals: list[StandardFileJson]
-    """The applied approvals files, followed by proposed ones."""
+    """The approvals files that were applied, followed by changed versions that were not."""
 
     @classmethod
     def from_model(cls, context: ReviewContext) -> Self:
@@ -187,7 +193,7 @@ class StandardsJson(Struct, frozen=True, kw_only=True):
 
 
 class ChangeJson(Struct, frozen=True, kw_only=True):
-    """A change to a provider entry since the base. Also listed in `problems`."""
+    """A change to a `provider` block since the base revision. Also listed in `problems`."""
 
     kind: ChangeKind
     severity: Severity
@@ -201,15 +207,15 @@ class ChangeJson(Struct, frozen=True, kw_only=True):
 
 
 class RecordSignatureJson(Struct, frozen=True, kw_only=True):
-    """A good signature over an approval, by a key that every applicable policy lists."""
+    """A valid signature on the approvals file, made with a key that every applicable policy lists."""
 
     scheme: SignatureScheme
     signer: str
-    """The key's fingerprint or the full key."""
+    """The signing key, as a fingerprint or a full public key."""
     owner: str
     """The key's owner according to the policy or allowed signers file. May be empty."""
     serial: int
-    """The serial number of the signed file."""
+    """The approvals file's serial number, which increases each time it is signed."""
     rules: list[str]
     """The locations in policies or allowed signers files that list the key."""
 
@@ -227,20 +233,20 @@ class RecordSignatureJson(Struct, frozen=True, kw_only=True):
 
 
 class ApprovalJson(Struct, frozen=True, kw_only=True):
-    """The current approval for a hash. Approvals never apply to disowned hashes."""
+    """A reviewer's unexpired approval of a hash. Hashes with the verdict `disowned` cannot be approved."""
 
     by: str
-    """The approver, as claimed by the record's author."""
+    """The approver's name, as written in the approvals file."""
     at: Time
     until: str
-    """The last valid day. Defaults to one year after the approval."""
+    """The last day on which the approval is valid. Defaults to one year after it was made."""
     reason: str
     record: str
-    """File and line."""
+    """The file and line where the approval is recorded."""
     platform: str | None
     """The platform stated in the approval, if any."""
     signature: RecordSignatureJson | None
-    """Null if there is no accepted signature, in which case `by` is unverified."""
+    """The accepted signature on the approval. If null, the name in `by` is unverified."""
 
     @classmethod
     def from_model(cls, approval: Approval) -> Self:

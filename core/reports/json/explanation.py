@@ -28,9 +28,9 @@ class ExplanationJson(Struct, frozen=True, kw_only=True):
     schema: Literal["lockwarden.explanation/1"] = "lockwarden.explanation/1"
     tool: ToolJson
     address: str
-    """HOSTNAME/NAMESPACE/TYPE."""
+    """The provider address, as HOSTNAME/NAMESPACE/TYPE."""
     exit_code: ExitCode
-    """For the whole run: 0 passed, 1 findings, 2 unreadable lock file, 3 verification incomplete."""
+    """The exit code of the whole run: 0 passed, 1 findings, 2 unreadable lock file, 3 verification incomplete."""
     lock_files: list[ExplainedFileJson]
     """The lock files that contain the provider, in argument order."""
 

@@ -64,7 +64,7 @@ class KeyJson(Struct, frozen=True, kw_only=True):
 
 
 class SigningJson(Struct, frozen=True, kw_only=True):
-    """The result of checking one document's signature with a key."""
+    """The result of checking the signature on one checksum file with this key."""
 
     address: str
     version: str
@@ -72,11 +72,11 @@ class SigningJson(Struct, frozen=True, kw_only=True):
     document: str
     state: SignatureState
     signing_fingerprint: HexDigits
-    """Empty when this key did not make the signature."""
+    """The fingerprint of the key or subkey that made the signature. Empty if another key made it."""
     signed_at: Time | None
     valid_when_signed: bool
     detail: str
-    """Details of the state, such as a revocation reason. May be empty."""
+    """More about `state`, such as why the key was revoked. May be empty."""
     signed_hashes: list[str]
 
     @classmethod
@@ -107,16 +107,16 @@ class OfferedKeyJson(KeyJson, frozen=True, kw_only=True):
 
 
 class UnknownIssuerJson(Struct, frozen=True, kw_only=True):
-    """A document signed by a key that its source does not publish."""
+    """A checksum file whose signature names a key that the registry does not publish."""
 
     address: str
     version: str
     source: str
     document: str
     issuers: list[HexDigits]
-    """The issuer fingerprints in the signature, or 16-digit key IDs if it has no fingerprints."""
+    """The signing keys that the signature names, as fingerprints or else 16-digit key IDs."""
     offered: list[HexDigits]
-    """Fingerprints of the keys that the source publishes."""
+    """Fingerprints of the keys that the registry publishes for this release."""
 
     @classmethod
     def from_model(cls, unknown_issuer: UnknownIssuer) -> Self:
@@ -135,7 +135,7 @@ class KeysLockFileJson(Struct, frozen=True, kw_only=True):
 
     path: str
     standards: StandardsJson | None
-    """Null if the lock file cannot be read."""
+    """The policy and approvals files for this lock file. Null if the lock file cannot be read."""
     problems: list[ProblemJson]
 
     @classmethod
@@ -160,7 +160,7 @@ class KeysJson(Struct, frozen=True, kw_only=True):
     lock_files: list[KeysLockFileJson]
     keys: list[OfferedKeyJson]
     unknown_issuers: list[UnknownIssuerJson]
-    """Documents signed by keys that their source does not publish."""
+    """Checksum files whose signature names a key that the registry does not publish."""
     other_signatures: list[FoundSignatureJson]
     """Non-GPG signatures, including invalid and untrusted ones."""
 

@@ -28,13 +28,13 @@ from lockwarden.core.reports.model.json_values import (
 )
 from lockwarden.core.values.signing_keys import SignatureState
 
-OsArch = Annotated[str, Meta(description="OS_ARCH.")]
-Vouches = Annotated[bool, Meta(description="Whether this observation alone confirms the hash.")]
-Refused = Annotated[str, Meta(description="Why the observation was rejected, or an empty string.")]
+OsArch = Annotated[str, Meta(description="A platform, such as linux_amd64.")]
+Vouches = Annotated[bool, Meta(description="Whether this evidence alone confirms the hash.")]
+Refused = Annotated[str, Meta(description="Why this evidence for the hash was rejected, or an empty string.")]
 
 
 class SignedByJson(Struct, frozen=True, kw_only=True, tag_field="kind", tag=ObservationKind.SIGNED_BY.value):
-    """A GPG signature covers a document that lists the hash."""
+    """The hash is listed in a checksum file that has a GPG signature. `state` says whether the signature is valid."""
 
     source: SourceId
     scheme: Literal["gpg"]
@@ -125,7 +125,7 @@ class ReportedByTrustedMirrorJson(
 
 
 class ListedByMirrorJson(_OnMirrorsListJson, frozen=True, tag_field="kind", tag=ObservationKind.LISTED_BY_MIRROR.value):
-    """A mirror lists the hash. This does not confirm it."""
+    """A mirror lists the hash. A listing alone does not confirm the hash."""
 
 
 class ComputedLocallyJson(

@@ -32,16 +32,19 @@ Installed = Annotated[CoverageOutcome, Meta(extra_json_schema={"enum": ["accepte
 
 
 class CoverageJson(Struct, frozen=True, kw_only=True):
-    """Whether a first install on a platform, from this source alone, would succeed."""
+    """Whether a first `init` on a platform would succeed with this source as its only installation method."""
 
     platform: str
     source: SourceId
     outcome: CoverageOutcome
-    """The result of `init`, with or without -lockfile=readonly. Only inspected packages are reported as accepted."""
+    """Whether `init` would accept the package, with or without -lockfile=readonly.
+
+    A package is reported as accepted only if Lockwarden hashed it.
+    """
     runtime: Installed | None
     """Whether commands such as `plan` accept the package if the lock file is not updated."""
     expected: Installed | None
-    """The outcome for an uninspected package, assuming that it matches the source's metadata."""
+    """The predicted outcome for a package that was not hashed, assuming that it matches its published hashes."""
     completing_h1: str | None
     """The h1 that `init` adds to a writable lock file so that later commands succeed."""
     reason: str
@@ -67,10 +70,10 @@ class ChainJson(Struct, frozen=True, kw_only=True):
 
     platform: str
     source: str | None
-    """The ID of the method that determines the outcome, if any."""
+    """The source ID of the installation method that determines the result of `init`, if any."""
     standing: Installability
     outcome: str
-    """The outcome as text."""
+    """The result of `init`, as text."""
     reason: str
     remedy: str
     """The suggested action. May be empty."""
@@ -88,26 +91,26 @@ class ChainJson(Struct, frozen=True, kw_only=True):
 
 
 class HashJson(Struct, frozen=True, kw_only=True):
-    """A locked or observed hash and its evidence."""
+    """A hash from the lock file or from a source, with its verdict and evidence."""
 
     hash: str
-    """SCHEME:VALUE."""
+    """The hash with its prefix, such as `h1:` or `zh:`."""
     locked: bool
     line: int | None
     """The line in the lock file, counting from 1. Null if the hash is not locked."""
     verdict: Verdict
     decision: Decision
     moved: Moved | None
-    """The change since the base. Null if there is no change or no base."""
+    """Whether the hash was added or removed since the base revision. Null if unchanged or without --base."""
     approval: ApprovalJson | None
-    """Null if the hash has no approval."""
+    """A reviewer's approval of the hash. Null if there is none."""
     reasons: list[str]
     """The reasons for the verdict, decisive ones first."""
     platforms: list[str]
     signed_by_gpg_key_ids: list[HexDigits]
     signed_by_fingerprints: list[HexDigits]
     signed_by: list[SignerJson]
-    """All accepted signers, of any scheme. GPG signers are identified by primary key fingerprint."""
+    """The signers of all accepted signatures on the hash. GPG signers are identified by primary key fingerprint."""
     reported_by_registry: bool
     reported_by_trusted_mirror: bool
     verified_locally: bool
@@ -143,7 +146,7 @@ class HashJson(Struct, frozen=True, kw_only=True):
 
 
 class OmittedJson(Struct, frozen=True, kw_only=True):
-    """The number of items omitted from each field because of the size limit."""
+    """The number of items omitted from each field to keep the report within its size limit."""
 
     changes: int | UnsetType = UNSET
     problems: int | UnsetType = UNSET
@@ -159,15 +162,15 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
     """A provider entry in the lock file."""
 
     address: str
-    """HOSTNAME/NAMESPACE/TYPE."""
+    """The provider address, as HOSTNAME/NAMESPACE/TYPE."""
     version: str
     constraints: str
     line: int
-    """The first line of the block, counting from 1."""
+    """The first line of the `provider` block, counting from 1."""
     summary: Summary | None
     """The authentication result that OpenTofu would print. Null if the audit is unfinished or no source responded."""
     changes: list[ChangeJson]
-    """Changes since the base, most severe first."""
+    """Changes to the `provider` block since the base revision, most severe first."""
     alarmed: bool
     """Whether the release is signed by a key other than those pinned in the policy."""
     keys: list[KeyJson]
@@ -175,15 +178,15 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
     """Non-GPG signatures, including invalid and untrusted ones."""
     problems: list[ProblemJson]
     coverage: list[CoverageJson]
-    """One item per source for each requested or listed platform."""
+    """Whether `init` would succeed, for each source and each platform that was requested or that a source lists."""
     chain: list[ChainJson]
-    """One item per requested platform if several installation methods match the provider. Otherwise empty."""
+    """The result of `init` on each requested platform. Empty unless several installation methods match the provider."""
     findings: list[FindingJson]
     hashes: list[HashJson]
     moved_from: str | UnsetType = UNSET
-    """The lock file entry that OpenTofu migrates to this address. Absent if the provider has its own block."""
+    """The locked address that OpenTofu migrates to this address. Absent if the provider has its own block."""
     omitted: OmittedJson | UnsetType = UNSET
-    """Absent if nothing was omitted."""
+    """Counts of the items omitted to keep the report within its size limit. Absent if nothing was omitted."""
 
     @classmethod
     def from_model(cls, review: Review, provider: ProviderReview, budget: SizeBudget) -> Self:

@@ -17,7 +17,7 @@ class ComparedArchiveJson(Struct, frozen=True, kw_only=True):
     """One of the two compared packages."""
 
     name: str
-    """As given on the command line."""
+    """The package's path or zh hash, as given on the command line."""
     zh: str
     size: int
     """The archive size in bytes."""
@@ -38,7 +38,7 @@ class ProviderDiffJson(Struct, frozen=True, kw_only=True):
     schema: Literal["lockwarden.package-diff/1"] = "lockwarden.package-diff/1"
     tool: ToolJson
     exit_code: ExitCode
-    """0 identical, 1 different."""
+    """0 if the archives are identical, 1 if they differ."""
     relation: PackageRelation
     before: ComparedArchiveJson
     after: ComparedArchiveJson

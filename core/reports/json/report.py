@@ -36,17 +36,20 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
 
     path: str
     answer: str
-    """The review status."""
+    """The result for this lock file as a fixed phrase, such as "Nothing to object to" for a pass."""
     loudest: LoudestJson | None
-    """The most severe finding. Null if there is no error and no change with a warning."""
+    """The most severe finding. Null if there are no errors and no warnings about changes to the lock file."""
     base: BaseJson | None
-    """Null if there is no base."""
+    """The Git revision that the lock file was compared with. Null without --base."""
     standards: StandardsJson | None
-    """Null if the lock file cannot be read."""
+    """The policy and approvals files for this lock file. Null if the lock file cannot be read."""
     problems: list[ProblemJson]
     providers: list[ProviderJson]
     skipped_providers: list[str] | UnsetType = UNSET
-    """Addresses of the entries that --changed-only did not authenticate. Not in `providers`. Absent if empty."""
+    """Addresses of the unchanged providers that --changed-only skipped.
+
+    They were not verified and are not in `providers`. Absent if there are none.
+    """
 
     @classmethod
     def from_model(cls, result: FileResult, shares: BudgetAllocator) -> Self:
@@ -65,14 +68,14 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
 
 
 class DriftFormJson(Struct, frozen=True, kw_only=True):
-    """A version and hash set, and the files that lock it."""
+    """One way in which a provider is locked: a version, its hashes, and the lock files that contain them."""
 
     version: str
     kinds: list[DriftKind]
-    """How it differs from the most common variant."""
+    """How these lock files differ from the way the provider is most often locked."""
     hashes: list[str]
     lacking: list[str]
-    """Hashes that other files lock for the same version."""
+    """Hashes that these lock files lack but others have for the same version."""
     paths: list[str]
 
     @classmethod
@@ -87,7 +90,7 @@ class DriftFormJson(Struct, frozen=True, kw_only=True):
 
 
 class DriftJson(Struct, frozen=True, kw_only=True):
-    """A provider that is locked differently in different files."""
+    """A provider whose version or hashes differ between lock files."""
 
     address: str
     kinds: list[DriftKind]
@@ -97,7 +100,7 @@ class DriftJson(Struct, frozen=True, kw_only=True):
     when files are used on different platforms.
     """
     forms: list[DriftFormJson]
-    """Sorted by newest version, then by number of files."""
+    """Each combination of version and hashes, sorted by newest version and then by number of lock files."""
 
     @classmethod
     def from_model(cls, drift: Drift) -> Self:
@@ -113,7 +116,7 @@ class RegistryPlaceJson(Struct, frozen=True, kw_only=True):
 
 
 class BothRegistriesJson(Struct, frozen=True, kw_only=True):
-    """A provider that is locked under both default registries."""
+    """A provider that is locked under both registry.terraform.io and registry.opentofu.org."""
 
     places: list[RegistryPlaceJson]
 
@@ -125,7 +128,7 @@ class BothRegistriesJson(Struct, frozen=True, kw_only=True):
 
 
 class LeftOutJson(Struct, frozen=True, kw_only=True):
-    """Something that the directory search skipped or could not determine."""
+    """A notice from the search for lock files, for example that files ignored by Git were skipped."""
 
     count: int
     """The number of affected files or symlinks, or 0 if not applicable."""
@@ -144,34 +147,37 @@ class ReportJson(Struct, frozen=True, kw_only=True):
 
     schema: Literal["lockwarden.report/1"] = "lockwarden.report/1"
     answer: str
-    """The worst review status of all lock files."""
+    """The worst result of the run as a fixed phrase, such as "Nothing to object to" for a pass."""
     loudest: LoudestJson | None
-    """The most severe finding. Null if there is no error and no change with a warning."""
+    """The most severe finding. Null if there are no errors and no warnings about changes to a lock file."""
     exit_code: ExitCode
     """0 passed, 1 findings, 2 unreadable lock file, 3 verification incomplete with no other failure."""
     sources: list[SourceJson]
     configuration: ConfigurationJson | None
-    """The CLI configuration. Null if it was not searched for."""
+    """The Terraform or OpenTofu CLI configuration that was used. Null if the run did not load it."""
     lock_files: list[LockFileJson]
     drift: list[DriftJson]
-    """Providers that are locked differently in different files. Does not affect the exit code."""
+    """Providers whose version or hashes differ between lock files. Does not affect the exit code."""
     both_registries: list[BothRegistriesJson]
-    """Providers that are locked under both default registries. Does not affect the exit code."""
+    """Providers locked under both registry.terraform.io and registry.opentofu.org. Does not affect the exit code."""
     left_out: list[LeftOutJson]
-    """Items that the directory search skipped or could not determine."""
+    """Notices from the search for lock files, for example that files ignored by Git were skipped."""
     tool: ToolJson
     evidence: EvidenceJson | UnsetType = UNSET
-    """The evidence bundle that was replayed. Absent if the sources were queried directly."""
+    """The bundle that was used instead of the network. Absent without --evidence."""
     modules: ModuleCheckJson | UnsetType = UNSET
-    """The module check. Absent without --modules."""
+    """The results of checking module sources. Absent without --modules."""
     unlocked_roots: list[ProblemJson] | UnsetType = UNSET
-    """One problem per root whose lock file is missing or ignored by Git. Absent if there is none."""
+    """One problem per root module whose lock file is missing or ignored by Git. Absent if there is none."""
     rereleases: list[RereleaseJson] | UnsetType = UNSET
-    """Previously seen packages that match locked hashes no longer confirmed. Absent if empty or without --verbose."""
+    """Packages from earlier runs that match an unconfirmed hash, which suggests that a release was replaced.
+
+    Absent if there are none or without --verbose.
+    """
     skipped_entries: int | UnsetType = UNSET
-    """The number of unchanged entries that --changed-only did not authenticate. Absent if zero."""
+    """The number of unchanged `provider` blocks that --changed-only skipped without verifying them. Absent if zero."""
     omitted: int | UnsetType = UNSET
-    """The number of items omitted because of the size limit. Absent if zero."""
+    """The number of items omitted to keep the report within its size limit. Absent if zero."""
 
 
 def render_json_report(

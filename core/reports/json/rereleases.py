@@ -15,15 +15,15 @@ class GivenOutJson(Struct, frozen=True, kw_only=True):
 
     place: str
     last_on: str
-    """The date, as YYYY-MM-DD."""
+    """The date when the package was last seen at this location, as YYYY-MM-DD."""
 
 
 class SightingJson(Struct, frozen=True, kw_only=True):
-    """A download attempt recorded in a backfill journal."""
+    """A download attempt recorded in the journal of `lockwarden registry backfill`."""
 
     place: str
     on: str
-    """The date, as YYYY-MM-DD."""
+    """The date of the download attempt, as YYYY-MM-DD."""
     came: DownloadOutcome
     instead: str | None
     """The zh of the package that was served instead, if known."""
@@ -42,14 +42,17 @@ class SightingJson(Struct, frozen=True, kw_only=True):
 
 
 class RereleaseJson(Struct, frozen=True, kw_only=True):
-    """A package seen by an earlier run or backfill that matches a locked hash no source confirms any more."""
+    """An old package that matches a locked hash which is no longer confirmed.
+
+    The package is known from an earlier run or from the journal of `lockwarden registry backfill`.
+    """
 
     address: str
     version: str
     locked: list[str]
     """The locked hashes that match the old package."""
     old: str
-    """The old package's zh."""
+    """The zh hash of the old package."""
     new: str | None
     """The zh of the most similar current package. Null if none could be compared."""
     platform: str | None
@@ -59,11 +62,14 @@ class RereleaseJson(Struct, frozen=True, kw_only=True):
     """Why the packages could not be compared. Otherwise null."""
     given_out: list[GivenOutJson]
     had_until: str | None
-    """The date when the origin registry's last listing with this package was first seen. Null if never seen."""
+    """A date when the origin registry still listed the old package.
+
+    It is the day on which Lockwarden first saw the last such listing. Null if it never saw one.
+    """
     gone_since: str | None
     """The date when the origin registry was first seen without the package, if ever."""
     sightings: list[SightingJson]
-    """Entries from the supplied journals, oldest first."""
+    """Download attempts from the files passed to --journal, oldest first."""
     key: SameKey
     """Whether the old and current releases have the same signing keys."""
     files: list[FileDiffJson]

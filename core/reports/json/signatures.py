@@ -16,7 +16,7 @@ class SignerJson(Struct, frozen=True, kw_only=True):
 
     scheme: SignatureScheme
     signer: str
-    """The fingerprint in the scheme's own format, or the identity and its issuer."""
+    """The signing key's fingerprint or, for a keyless signature, the certificate's identity and issuer."""
 
     @classmethod
     def from_model(cls, signer: Signer) -> Self:
@@ -33,7 +33,7 @@ class IdentityJson(Struct, frozen=True, kw_only=True):
 
 
 class ClaimJson(Struct, frozen=True, kw_only=True):
-    """A statement by the signer. It is signed but not otherwise verified."""
+    """A name and value that the signer included in the signed data. Lockwarden does not check that it is true."""
 
     name: str
     value: str
@@ -44,15 +44,15 @@ class OtherSignatureJson(Struct, frozen=True, kw_only=True):
 
     scheme: SignatureScheme
     signer: str
-    """The signer's full name. For an unknown key, this is the signature's own unverified claim. May be empty."""
+    """The signer's key or identity. For an unknown key, it is copied from the signature unverified. May be empty."""
     identity: IdentityJson | None
-    """Null for a key-based signature."""
+    """The identity in the signing certificate. Null if the signature was made with a plain key."""
     document_kind: SignedKind
     document_digest: str
-    """The signed document's digest, as `sha256:` and 64 hex digits."""
+    """The digest of the signed file or manifest, as `sha256:` and 64 hex digits."""
     state: EvidenceState
     detail: str
-    """Details of the state. May be empty."""
+    """More about `state`, such as why verification failed. May be empty."""
     signed_at: Time | None
     """The verified signing time, if any."""
     log: LogState
@@ -69,12 +69,12 @@ class OtherSignatureJson(Struct, frozen=True, kw_only=True):
 class SignedOtherwiseJson(
     Struct, frozen=True, kw_only=True, tag_field="kind", tag=ObservationKind.SIGNED_OTHERWISE.value
 ):
-    """A non-GPG signature covers a document that references the hash."""
+    """A non-GPG signature covers the package, or a checksum file or manifest that refers to the hash."""
 
     source: SourceId
     signature: OtherSignatureJson
-    platform: Annotated[str, Meta(description="OS_ARCH.")] | None
-    vouches: Annotated[bool, Meta(description="Whether this observation alone confirms the hash.")]
+    platform: Annotated[str, Meta(description="A platform, such as linux_amd64.")] | None
+    vouches: Annotated[bool, Meta(description="Whether this evidence alone confirms the hash.")]
     refused: Annotated[str, Meta(description="Why this evidence for the hash was rejected, or an empty string.")]
 
     @classmethod
@@ -95,7 +95,7 @@ class FoundSignatureJson(OtherSignatureJson, frozen=True, kw_only=True):
     version: str
     source: str
     hashes: list[str]
-    """The hashes that the signed document references, whether or not the signature is accepted."""
+    """The hashes that the signature refers to, whether or not the signature is accepted."""
 
     @classmethod
     def from_signing(cls, signing: OtherSigning) -> Self:

@@ -27,7 +27,7 @@ from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind, KeyE
 
 
 class PackageJson(Struct, frozen=True, kw_only=True):
-    """One platform's package at one source."""
+    """The package that a registry or mirror has for one platform."""
 
     platform: str
     outcome: Outcome
@@ -61,7 +61,7 @@ class PackageJson(Struct, frozen=True, kw_only=True):
 
 
 class ListJson(Struct, frozen=True, kw_only=True):
-    """A list of hashes of one scheme, published by the origin registry."""
+    """A list of either zh or h1 hashes, published by the origin registry."""
 
     scheme: str
     hashes: int
@@ -108,7 +108,7 @@ class JudgementJson(Struct, frozen=True, kw_only=True):
 
 
 class ConclusionJson(Struct, frozen=True, kw_only=True):
-    """The result that Terraform or OpenTofu would reach for a signature."""
+    """Whether Terraform or OpenTofu would accept the signature."""
 
     conclusion: ConclusionKind
     key_id: str
@@ -123,7 +123,7 @@ class ConclusionJson(Struct, frozen=True, kw_only=True):
 
 
 class SignatureJson(Struct, frozen=True, kw_only=True):
-    """The verification results for one signed document."""
+    """The results of verifying the GPG signature on one checksum file."""
 
     document: DocumentJson
     issuers: list[str]
@@ -141,7 +141,7 @@ class SignatureJson(Struct, frozen=True, kw_only=True):
 
 
 class LayerJson(Struct, frozen=True, kw_only=True):
-    """One layer of a manifest."""
+    """One layer of an OCI manifest."""
 
     digest: str
     zh: str | None
@@ -149,21 +149,21 @@ class LayerJson(Struct, frozen=True, kw_only=True):
 
 
 class OciChainJson(Struct, frozen=True, kw_only=True):
-    """The chain of digests from an OCI tag to a package."""
+    """How an OCI tag resolved to a package: the digests of the index, the manifest and its layers."""
 
     repository: str
-    """Registry and path."""
+    """The OCI repository, as REGISTRY/PATH."""
     tag: str
     index_digest: str
     """The digest that the tag resolved to. Empty if unknown."""
     platform: str | None
-    """OS_ARCH. Null if resolution stopped before a platform was selected."""
+    """The platform, such as linux_amd64. Null if the lookup stopped before a platform was selected."""
     manifest_digest: str
-    """The platform's manifest; empty when it was not reached."""
+    """The digest of the platform's manifest. Empty if the lookup stopped earlier."""
     layers: list[LayerJson]
-    """In manifest order, base layer first."""
+    """The manifest's layers in their original order."""
     credentials: str
-    """The type and file of the credentials, or "anonymous". Never contains a secret."""
+    """The type of credentials used and the file they came from, or "anonymous". Never contains a secret."""
 
     @classmethod
     def from_model(cls, result: SourceResult, chain: OciChain) -> Self:
@@ -181,7 +181,7 @@ class OciChainJson(Struct, frozen=True, kw_only=True):
 
 
 class FindingJson(Struct, frozen=True, kw_only=True):
-    """One source's result for a provider version."""
+    """The result of querying one registry or mirror for a provider version."""
 
     source: str
     outcome: Outcome
@@ -192,7 +192,7 @@ class FindingJson(Struct, frozen=True, kw_only=True):
     lists: list[ListJson]
     signatures: list[SignatureJson]
     chains: list[OciChainJson]
-    """For an OCI mirror, one item per resolved platform."""
+    """For an OCI mirror, how the version's tag resolved to each platform's package."""
     token_hosts: list[str]
     """The hosts that received this source's token: its own, and those reached through service discovery."""
 

@@ -80,7 +80,7 @@ class ConfigurationJson(Struct, frozen=True, kw_only=True):
     replaced_hosts: list[str]
     """Hosts whose service discovery is overridden by a `host` block."""
     settings: SettingsJson | UnsetType = UNSET
-    """Absent if user settings selected neither sources nor platforms."""
+    """The Lockwarden settings file that selected the sources or platforms. Absent if it selected neither."""
 
     @classmethod
     def from_configuration(cls, used: UsedConfiguration | None) -> Self | None:

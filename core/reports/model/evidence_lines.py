@@ -30,11 +30,11 @@ class EvidenceJson(Struct, frozen=True, kw_only=True):
     sha256: str
     """The digest of the bundle file."""
     made: Time
-    """The creation time that the bundle claims."""
+    """When the bundle was created, according to the bundle itself."""
     age_seconds: int
     """The bundle's age. Negative if its creation time is in the future."""
     tool: str
-    """The Lockwarden version that the bundle claims to be created by."""
+    """The Lockwarden version that created the bundle, according to the bundle itself."""
     vouched: bool
     """Whether an allowed signer signed the bundle.
 

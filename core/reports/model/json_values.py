@@ -16,8 +16,8 @@ from lockwarden.core.values import Hash, Platform, Severity
 
 HexDigits = Annotated[str, Meta(pattern="^[0-9A-F]*$")]
 """A fingerprint or key ID. May be empty."""
-SourceId = Annotated[str, Meta(description="The source's id.")]
-Time = Annotated[str, Meta(description="RFC 3339, UTC, to the second.")]
+SourceId = Annotated[str, Meta(description="The `id` of a registry or mirror in `sources`.")]
+Time = Annotated[str, Meta(description="A UTC timestamp in RFC 3339 format, in whole seconds.")]
 
 
 class ToolJson(Struct, frozen=True, kw_only=True):
@@ -50,7 +50,7 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
     hint: str
     """The suggested fix. May be empty."""
     source: str
-    """The source's ID. Empty for a problem in the lock file itself."""
+    """The `id` of the registry or mirror in `sources`. Empty for a problem in the lock file itself."""
     line: int | None
     """The 1-based line in the lock file or in `path`, or null if there is none."""
     path: str | UnsetType = UNSET
@@ -70,7 +70,7 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
 
 
 class DocumentJson(Struct, frozen=True, kw_only=True):
-    """A document served by a source."""
+    """A file or API response from a registry or mirror, such as SHA256SUMS."""
 
     name: str
     url: str

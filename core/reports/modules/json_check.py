@@ -25,9 +25,9 @@ class ModuleLockJson(Struct, frozen=True, kw_only=True):
 
     path: str
     sha256: str | None
-    """SHA-256 of the applied lock. Null if there is none."""
+    """SHA-256 of the module lock file. Null if the file does not exist."""
     revision: str | None
-    """The base revision it was read from. Null for the working tree."""
+    """The base revision that the module lock was read from. Null for the working tree."""
     commit: str | None
     uncalled: list[UncalledEntryJson]
 
@@ -51,10 +51,10 @@ class ModuleLockJson(Struct, frozen=True, kw_only=True):
 
 
 class ModuleCheckJson(Struct, frozen=True, kw_only=True):
-    """The module results for all configurations in a run."""
+    """The results of checking the module calls of every root module."""
 
     answer: ReviewStatus
-    """The review status of the modules."""
+    """The overall result of the module check."""
     exit_code: ExitCode
     """The exit code for the modules alone."""
     locks: list[ModuleLockJson]

@@ -27,7 +27,7 @@ _MAX_TEXT_LENGTH: Final = 200
 
 
 class ModuleProblemJson(Struct, frozen=True, kw_only=True):
-    """A finding about a module call. Errors give exit code 1, and warnings 3."""
+    """A finding about a module call. An error causes exit code 1, and a warning causes exit code 3."""
 
     code: ProblemCode
     """A stable problem code."""
@@ -48,7 +48,7 @@ class LockedModuleJson(Struct, frozen=True, kw_only=True):
     h1: str | None
     """The hash of the installed files. Null if the module was not installed."""
     by: str
-    """The author, from Git's configuration. Not verified."""
+    """Who locked the module, according to their Git configuration. Not verified."""
     at: Time
 
     @classmethod
@@ -62,7 +62,7 @@ class LockedModuleJson(Struct, frozen=True, kw_only=True):
 
 
 class ResolvedJson(Struct, frozen=True, kw_only=True):
-    """The current revision of a source."""
+    """The commit or digest that a module source currently points to."""
 
     revision: str
     """The commit ID, or the manifest or archive digest."""
@@ -70,7 +70,10 @@ class ResolvedJson(Struct, frozen=True, kw_only=True):
     """The package digest, if it differs from `revision`."""
     how: str
     pinned: str | None
-    """An immutable form of the source, with secrets redacted. Null if it is already immutable or cannot be pinned."""
+    """The source address pinned to this revision, with secrets redacted.
+
+    Null if the source is already pinned or cannot be pinned.
+    """
 
     @classmethod
     def from_model(cls, resolved: Resolved) -> Self:
@@ -87,13 +90,13 @@ class ComparisonJson(Struct, frozen=True, kw_only=True):
 
     state: CopyState
     differences: list[str]
-    """The first few differences."""
+    """The first few differences between the installed and upstream files."""
     reason: str | None
     """Why the comparison was not possible, or which revisions differ."""
     installed: str | None
     """The h1 of the installed files."""
     package: str | None
-    """The h1 of the upstream files expected in this copy."""
+    """The h1 that the installed files should have, computed from the upstream package."""
 
     @classmethod
     def from_model(cls, comparison: CopyComparison) -> Self:
@@ -113,11 +116,11 @@ class LockChangeJson(Struct, frozen=True, kw_only=True):
     source: str
     """The source address, with secrets redacted."""
     before: LockedModuleJson | None
-    """The base's entry, whose source may be written differently. Null if the entry was added."""
+    """The entry in the base revision, where the source address may be written differently. Null for a new entry."""
     after: LockedModuleJson | None
     """The new entry. Null if it was removed."""
     counts: bool
-    """Whether the base policy accepts the change."""
+    """Whether the policy in the base revision accepts the change."""
 
     @classmethod
     def from_model(cls, change: LockChange) -> Self:
@@ -142,16 +145,16 @@ class ModuleCallJson(Struct, frozen=True, kw_only=True):
     version: str | None
     """The version constraint."""
     kind: str | None
-    """One of local, registry, git, hg, http, s3, gcs, oci or file. Null if unknown."""
+    """The source type: local, registry, git, hg, http, s3, gcs, oci or file. Null if unknown."""
     pinning: Pinning = msgspec.field(name="class")
-    """How tightly the source pins the installed content."""
+    """Whether the source always installs the same content or can change, as a tag or branch can."""
     reason: str
     unverifiable_transport: str | None
-    """Why the transport is insecure. Otherwise null."""
+    """Why downloading from this source is insecure, for example because it uses plain HTTP. Otherwise null."""
     secrets: list[str]
     """Names of the possible secrets in the address, without their values."""
     installed: InstalledState | None
-    """The installation state. Null for local modules."""
+    """Whether `init` has installed the module. Null for local modules."""
     folder: str | None
     installed_version: str | None
     locked: LockedModuleJson | None
@@ -161,7 +164,7 @@ class ModuleCallJson(Struct, frozen=True, kw_only=True):
     comparison: ComparisonJson | None
     """The installed copy compared with upstream. Null if not compared."""
     lock_change: LockChangeJson | None
-    """The change to the lock entry. Null if it is unchanged or there is no base."""
+    """The change to this call's module lock entry. Null if it is unchanged or without --base."""
     problems: list[ModuleProblemJson]
 
     @classmethod
@@ -208,7 +211,7 @@ class RootModuleJson(Struct, frozen=True, kw_only=True):
 
     path: str
     client: Client
-    """The client whose file selection rules were used."""
+    """Whether the configuration files were selected by Terraform's or OpenTofu's rules."""
     calls: list[ModuleCallJson]
     problems: list[UnreadJson]
 
@@ -233,9 +236,9 @@ class ModulesJson(Struct, frozen=True, kw_only=True):
     """0 passed, 1 findings, 2 unreadable input, 3 verification incomplete."""
     configurations: list[RootModuleJson]
     diffs: list[PackageDiffJson] | UnsetType = UNSET
-    """Package diffs for sources that moved. Absent without --diff."""
+    """File diffs for the sources that no longer match the module lock. Absent without --diff."""
     omitted: int | UnsetType = UNSET
-    """The number of calls omitted because of the size limit. Absent if zero."""
+    """The number of module calls omitted to keep the report within its size limit. Absent if zero."""
 
 
 def render_modules_json(

@@ -19,7 +19,7 @@ class PackageFileJson(Struct, frozen=True, kw_only=True):
 
     sha256: str
     size: int | None
-    """Null if only the digest is known."""
+    """The file size in bytes. Null if only the digest is known."""
     mode: str | None
     """Octal permissions. Null if the package does not record them."""
     program: str
@@ -39,9 +39,9 @@ class FileDiffJson(Struct, frozen=True, kw_only=True):
     path: str
     change: FileChange
     before: PackageFileJson | None
-    """Null if the file was added."""
+    """The file in the old package. Null if the file was added."""
     after: PackageFileJson | None
-    """Null if the file was removed."""
+    """The file in the new package. Null if the file was removed."""
     lines: list[str]
     """A unified diff without its header. Long lines are truncated."""
     not_shown: str | None
@@ -60,10 +60,10 @@ class FileDiffJson(Struct, frozen=True, kw_only=True):
 
 
 class PackageDiffJson(Struct, frozen=True, kw_only=True):
-    """The diff between a source's locked and current package."""
+    """The diff between the locked and current packages of a module source."""
 
     key: str
-    """The module call's key."""
+    """The dotted path of the module call, such as network.subnets."""
     source: str
     before: str | None
     """The locked revision. Null if no diff is available."""
