@@ -1,6 +1,6 @@
 """`lockwarden modules`: list module calls and optionally resolve, lock or compare their sources."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
@@ -12,6 +12,7 @@ from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.commands.source_lines import read_error_lines
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.module_audit.compare import compare_copies, verify_unlocked_dotfiles
 from lockwarden.core.module_audit.diff import diff_packages
@@ -59,7 +60,9 @@ def run_modules(
     """
     options = load_options(raw_options, paths)
     if lock and options.base:
-        raise InputError("`--lock` cannot be combined with `--base`", hint="omit `--base` to lock the working tree")
+        raise InputError(
+            "`--lock` cannot be combined with `--base`", hint="omit `--base` to lock the modules in the working tree"
+        )
     listings = select_listings(paths, recursive=recursive)
     needs_network = resolve or lock or compare or diff
     runtime = build_command_runtime(options, paths) if needs_network or options.base else None
@@ -98,10 +101,13 @@ def _build_offline_finder() -> ContextFinder:
     return ContextFinder(environ=get_environ(), directory=Path.cwd(), now=get_utc_now, second_reader=SecondReader())
 
 
-def print_module_errors(listings: Iterable[ModuleListing]) -> None:
+def print_module_errors(listings: Sequence[ModuleListing]) -> None:
+    source_lines = read_error_lines(listings)
     for problem in (reading_problem for listing in listings for reading_problem in listing.problems):
         location = f"{problem.path}:{problem.line}" if problem.line else problem.path
-        print_diagnostic(problem.message, prefix=f"{location}: error: ")
+        source_line = source_lines.get((problem.path, problem.line))
+        excerpt = f"  {problem.line} | {source_line}" if source_line else ""
+        print_diagnostic(problem.message, prefix=f"{location}: error: ", excerpt=excerpt)
 
 
 def _lock(listings: Sequence[ModuleListing], finder: ContextFinder, options: AuditOptions, runtime: Runtime) -> int:
@@ -139,7 +145,7 @@ def apply_module_lock(listing: ModuleListing, base: str, finder: ContextFinder) 
     module_lock = load_module_lock(listing.path, finder, base=base)
     if module_lock.changed:
         print_diagnostic(
-            f"{module_lock.path} has changed. Using the version from {module_lock.base_revision}",
+            f"{module_lock.path} has changed. Modules are checked against the version from {module_lock.base_revision}",
             prefix="lockwarden: note: ",
         )
     if module_lock.lock is None and not module_lock.changes:

@@ -46,6 +46,7 @@ def run_check(
     # 1. Select the paths. With modules, a path can also name a configuration file or a module lock.
     lock_paths: tuple[str, ...] | None = paths
     if with_modules:
+        from lockwarden.core.commands.source_lines import read_error_lines
         from lockwarden.core.module_audit.check import load_modules, review_modules
         from lockwarden.core.module_audit.roots import allow_missing_lock_files, classify_path_arguments
 
@@ -79,5 +80,6 @@ def run_check(
 
     # 5. Resolve the module sources and compare them with the module locks.
     if with_modules:
-        result = replace(result, modules=run_step(partial(review_modules, modules, options), runtime))
+        review = run_step(partial(review_modules, modules, options), runtime)
+        result = replace(result, modules=review, error_lines=read_error_lines(review.listings))
     return replace(result, left_out=loaded.skipped, unlocked_roots=unlocked)

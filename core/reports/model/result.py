@@ -107,6 +107,8 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     """The evidence bundle used instead of querying the sources, if any."""
     modules: ModuleReview | None = None
     """None unless modules were checked."""
+    error_lines: dict[tuple[str, int], str] = {}
+    """The redacted configuration lines that could not be read, by path and line number."""
 
     @property
     def reviews(self) -> tuple[Review, ...]:

@@ -27,7 +27,7 @@ from lockwarden.core.values.hints import add_fix_arguments
 
 _MAX_EXAMPLES: Final = 3
 _ROOT_MESSAGES: Final = {
-    ProblemCode.REQUIREMENTS_INCOMPLETE: "some provider requirements of {} root modules were not checked",
+    ProblemCode.REQUIREMENTS_INCOMPLETE: "some provider requirements were not checked in {} root modules",
     ProblemCode.LOCK_FILE_MISSING: "{} root modules have no committed lock file",
 }
 """Findings that are reported once per run, even if their reasons differ."""
@@ -130,11 +130,12 @@ def _iter_module_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:
 
     for located in collect_module_findings(result.modules):
         finding = located.finding
+        source_line = finding.source_line or result.error_lines.get((located.path, finding.line or 0), "")
         yield ReportDiagnostic(
             severity=finding.severity,
             code=finding.code,
             message=f"{located.release}: {finding.message}" if located.name else finding.message,
-            locations=(Location(located.path, finding.line, finding.source_line),),
+            locations=(Location(located.path, finding.line, source_line),),
             notes=(f"source: {located.source}",) if located.source and not finding.source_line else (),
             hints=(finding.hint,) if finding.hint else (),
         )
