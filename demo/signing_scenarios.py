@@ -101,7 +101,7 @@ def build_signing_subkey(notary: Notary) -> DemoScenario:
     missing = [text for text in signed(release) if text not in locked]
     return DemoScenario(
         title="Locked for Linux only",
-        description="A subkey signed this release. The signed hashes of the other platforms can be added.",
+        description="The lock file covers only Linux. `lockwarden lock` can add signed hashes for other platforms.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 0.9.0", hashes=locked),
         verdicts=expect_verdict("confirmed", locked)
@@ -117,7 +117,8 @@ def build_unsigned_release(notary: Notary) -> DemoScenario:
     locked = (*signed(release), *get_h1_hashes(packages, "linux_amd64"))
     return DemoScenario(
         title="Unsigned release",
-        description="The registry publishes no signing key, so these hashes rely on the registry alone.",
+        description="The registry publishes no signing key, so the hashes match the registry but have no verified "
+        "signature.",
         release=release,
         lock=LockEntry(address=address, version=version, hashes=locked),
         verdicts=expect_verdict("confirmed", locked),

@@ -39,8 +39,9 @@ def build_wrong_h1(notary: Notary) -> DemoScenario:
     )
     genuine = (*signed(release), *get_h1_hashes(packages, *(name for name in FIVE_PLATFORMS if name != "darwin_arm64")))
     return DemoScenario(
-        title="Registry reports a wrong h1",
-        description="The darwin_arm64 h1 does not match the signed package. `tofu init` records it without checking.",
+        title="Registry reports a wrong h1 hash",
+        description="The h1 hash for darwin_arm64 does not match the signed package. `tofu init` records it without "
+        "checking.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints=">= 5.0.0, < 6.0.0", hashes=(*genuine, wrong_h1)),
         verdicts=expect_verdict("confirmed", genuine),
@@ -77,8 +78,8 @@ def build_repacked_archive(notary: Notary) -> DemoScenario:
     genuine = (*signed(release), *get_h1_hashes(packages, "linux_amd64"))
     return DemoScenario(
         title="Repackaged by a mirror",
-        description="The mirror zipped the same files again. The h1 matches, but the "
-        "publisher never signed the locked zh.",
+        description="The mirror re-zipped the files. Their h1 hash still matches, but the locked zh hash was never "
+        "signed.",
         release=release,
         lock=LockEntry(address=address, version=version, hashes=(*genuine, rezipped.zh)),
         mirrored=MirroredRelease(address=address, version=version, packages=packages | {"linux_amd64": rezipped}),
@@ -97,7 +98,7 @@ def build_withdrawn_platform(notary: Notary) -> DemoScenario:
     unverifiable = packages["darwin_arm64"].h1
     return DemoScenario(
         title="Withdrawn platform",
-        description="The registry no longer serves the darwin_arm64 package, so its h1 cannot be verified.",
+        description="The registry no longer serves the darwin_arm64 package, so its h1 hash cannot be verified.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="4.0.0", hashes=(*locked, unverifiable)),
         overrides={release.metadata_path("darwin_arm64"): gone, release.package_path("darwin_arm64"): gone},
@@ -117,7 +118,7 @@ def build_failed_download(notary: Notary) -> DemoScenario:
     unverifiable = packages["darwin_arm64"].h1
     return DemoScenario(
         title="Failed download",
-        description="The server returns HTTP 503 for darwin_arm64, so that h1 remains unchecked.",
+        description="The darwin_arm64 download fails with HTTP 503, so that package's h1 hash remains unchecked.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 0.3.0", hashes=(*locked, unverifiable)),
         overrides={release.package_path("darwin_arm64"): busy},

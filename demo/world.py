@@ -71,7 +71,7 @@ class World:
         """
         site = self.sites.get(host.lower())
         if site is None:
-            return Response.from_status(421, text=f"there is no host {host} in this world\n")
+            return Response.from_status(421, text=f"host {host} does not exist in the demo\n")
         response = site.get(path.partition("?")[0])
         return Response.from_status(404, text="not found\n") if response is None else response
 

@@ -20,6 +20,7 @@ from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.reports.model.findings import collect_provider_findings, sort_providers
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.system.environment import get_environ, get_utc_now
 from lockwarden.core.values import Severity
 from lockwarden.core.values.platforms import current_platform
@@ -33,6 +34,12 @@ _INHERITED_VARIABLES = ("PATH", "HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL")
 """Needed to find gpg, git and the Git identity that is recorded in approvals."""
 _LATENCY = 0.03
 """Response delay in seconds, which makes progress visible and interruptible."""
+_VERDICT_MEANINGS = {
+    Verdict.CONFIRMED: "A published checksum or a verified package matches the hash.",
+    Verdict.DISOWNED: "The publisher's signed checksums do not include the hash.",
+    Verdict.UNEXPLAINED: "The hash was checked, but nothing confirms it.",
+    Verdict.UNCHECKED: "The hash could not be checked, for example because a download failed.",
+}
 
 
 def run_demo(*, in_browser: bool = False, verbose: bool = False) -> int:
@@ -102,16 +109,22 @@ def _summarize(world: DemoWorld, review: Review) -> Iterator[str]:
     """Describe each scenario next to the audit's actual results, worst first."""
     scenarios = {scenario.address: scenario for scenario in world.scenarios}
     yield f"Lockwarden demo: {len(scenarios)} sample providers, checked against simulated registries and a mirror."
+    yield ""
+    yield "Each hash in the lock file gets a verdict:"
+    yield from (f"  {verdict:<12} {meaning}" for verdict, meaning in _VERDICT_MEANINGS.items())
+    yield "A zh hash is the checksum of a provider's zip archive. An h1 hash covers the files inside."
     for provider in sort_providers(review):
         scenario = scenarios[str(provider.address)]
         findings = [finding for finding in collect_provider_findings(provider) if finding.severity is not Severity.NOTE]
         glyph = "✓" if not findings else "✗" if findings[0].severity is Severity.ERROR else "▲"
-        counts = ", ".join(f"{count} {verdict}" for verdict, count in provider.counts.items() if count)
+        counts = ", ".join(
+            f"{count} {verdict}" for verdict in _VERDICT_MEANINGS if (count := provider.counts.get(verdict))
+        )
         yield ""
         yield f"{glyph} {provider.address.namespace}/{provider.address.type} {provider.entry.version}: {scenario.title}"
         yield f"    {scenario.description}"
         yield from dict.fromkeys(f"    {finding.severity}[{finding.code}]: {finding.name}" for finding in findings)
-        yield f"    hashes: {counts}"
+        yield f"    locked hashes: {counts}"
     yield from (
         "",
         "Next steps",
