@@ -108,7 +108,7 @@ def _add_suite(
     for entry in () if file.review is None else file.review.skipped:
         name = escape_controls(f"{entry.address} {entry.version}")
         element = ET.SubElement(suite, "testcase", {"classname": escape_controls(file.path), "name": name, "time": "0"})
-        ET.SubElement(element, "skipped", {"message": "unchanged, so not authenticated (--changed-only)"})
+        ET.SubElement(element, "skipped", {"message": "not verified: `--changed-only` skips unchanged providers"})
     _set_counts(suite, suite.iter("testcase"))
     if file.review is None and file.checked:
         ET.SubElement(suite, "system-out").text = escape_controls(format_headline(file))
@@ -190,8 +190,8 @@ def _refer_to_failure(problem: Problem) -> Finding:
     """Build a finding that points to a shared failure reported in another case."""
     source = f" from {format_source(problem.source)}" if problem.source else ""
     message = (
-        f"no result{source}. The cause is reported once, in the “{FILE_CASE}” test case of "
-        "the first lock file it affects"
+        f"no result{source} for this provider. For the cause, see the test case “{FILE_CASE}” of the first "
+        "affected lock file"
     )
     return Finding(code=ProblemCode.INCOMPLETE, severity=Severity.WARNING, message=message)
 

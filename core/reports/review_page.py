@@ -37,8 +37,9 @@ th, td { text-align: left; vertical-align: top; padding: .15rem .6rem .15rem 0; 
 """
 _POLICY: Final = f"default-src 'none'; style-src {compute_csp_hash(_STYLE)}; base-uri 'none'; form-action 'none'"
 _DISCLAIMER: Final = (
-    "A confirmed hash belongs to a package that a source lists or serves. That does not prove the package is safe. "
-    "Decisions are the reviewer's own and are not verified."
+    "A confirmed hash belongs to a package that a registry or mirror lists or serves. That does not prove "
+    "the package is safe. Decisions to keep, add or remove a hash are the reviewer's own and are not "
+    "verified."
 )
 
 

@@ -37,6 +37,7 @@ from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.printable import escape_controls
 
 Located: TypeAlias = LocatedFinding | LocatedModuleFinding
@@ -293,7 +294,9 @@ def _build_notifications(files: Iterable[FileResult]) -> list[Json]:
     notifications = [*_iter_notifications(files)]
     included = notifications[:MAX_NOTIFICATIONS]
     if more := len(notifications) - len(included):
-        included.append({"level": "warning", "message": build_sarif_message(f"{more} more notifications omitted")})
+        included.append(
+            {"level": "warning", "message": build_sarif_message(f"{format_count(more, 'more notification')} omitted")}
+        )
     return included
 
 
@@ -314,7 +317,7 @@ def _iter_notifications(files: Iterable[FileResult]) -> Iterator[Json]:
     for request, affected in group_by_key(requests, lambda request: request.key).items():
         releases = tuple(dict.fromkeys(format_release(provider) for _, provider in affected))
         alone = len(releases) == 1
-        text = f"{releases[0]}: {request.text}" if alone else f"{request.text}; for {', '.join(releases)}"
+        text = f"{releases[0]}: {request.text}" if alone else f"{request.text} (affects {', '.join(releases)})"
         yield _build_notification("warning", text, list_affected_paths(affected)[:MAX_LISTED_PATHS])
 
 

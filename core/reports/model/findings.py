@@ -266,7 +266,13 @@ def _report_incomplete(provider: ProviderReview) -> Iterator[Finding]:
     )
     if not provider.incomplete or (already_reported and not requests):
         return
-    first = requests[0] if requests else "the audit has not finished" if provider.is_pending else "a source failed"
+    first = (
+        requests[0]
+        if requests
+        else "the audit has not finished"
+        if provider.is_pending
+        else "a registry or mirror could not be queried"
+    )
     yield Finding(
         code=ProblemCode.INCOMPLETE,
         severity=Severity.WARNING,

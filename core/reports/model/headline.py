@@ -122,7 +122,7 @@ def format_verdict_counts(counts: Mapping[Verdict, int], approved: int) -> Itera
 
 
 def describe_skipped_entries(count: int) -> str:
-    return f"{format_count(count, 'unchanged entry', 'unchanged entries')} skipped, not authenticated"
+    return f"{format_count(count, 'unchanged provider')} skipped, not verified"
 
 
 def _format_counts(review: Review) -> str:

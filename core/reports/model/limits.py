@@ -22,7 +22,7 @@ def truncate_text(text: str, limit: int) -> str:
     """Cut the text at `limit` characters and append the number omitted."""
     if len(text) <= limit:
         return text
-    return f"{text[:limit]}… ({len(text) - limit} more characters)"
+    return f"{text[:limit]}… ({format_count(len(text) - limit, 'more character')})"
 
 
 def truncate_lines(lines: Sequence[str], limit: int) -> tuple[str, ...]:
@@ -119,5 +119,7 @@ def join_within_limit(lines: Iterable[str], limit: int) -> str:
         else:
             included.append(f"{line}\n")
     if omitted:
-        included.append(f"… {omitted} more lines omitted (reports are limited to {limit // 1_000_000} MB)\n")
+        included.append(
+            f"… {format_count(omitted, 'more line')} omitted (reports are limited to {limit // 1_000_000} MB)\n"
+        )
     return "".join(included)

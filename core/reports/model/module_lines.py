@@ -12,6 +12,7 @@ from lockwarden.core.modules.model.resolution import Resolved
 from lockwarden.core.modules.rules.findings import collect_module_findings
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.values import Severity
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.source_redaction import redact_source
 
 _MAX_LENGTH: Final = 200
@@ -38,7 +39,10 @@ def format_module_listings(listings: Sequence[ModuleListing]) -> Iterator[str]:
             yield from _format_call(call)
         if listing.not_installed:
             init, count = f"{listing.client.command} init", listing.not_installed
-            yield f"  Not installed: {count}. Run `{init}` to include their nested module calls."
+            yield (
+                f"  {format_count(count, 'module is', 'modules are')} not installed. Run `{init}` to list nested "
+                "module calls too."
+            )
 
 
 def explain_module_calls(listings: Sequence[ModuleListing], key: str) -> Iterator[str]:

@@ -28,7 +28,7 @@ def describe_context(context: ReviewContext) -> str:
     ]
     proposed = [file for file in (*context.policy_files, *context.approval_files) if file.proposed]
     if proposed:
-        parts.append(f"proposed but not applied: {', '.join(map(_describe_file, proposed))}")
+        parts.append(f"proposed by this change but not applied: {', '.join(map(_describe_file, proposed))}")
     return "; ".join(parts)
 
 
@@ -55,7 +55,11 @@ def _describe_signature(file: ContextFile) -> str:
     if signature.is_accepted:
         return f", serial {signature.serial}, signed by {signature.signer_label}"
     reason = (
-        "superseded file" if signature.replayed else "unknown age" if signature.age_unknown else signature.state.label
+        "superseded approvals file"
+        if signature.replayed
+        else "cannot tell whether these approvals are the latest"
+        if signature.age_unknown
+        else signature.state.label
     )
     return f", signature not accepted: {reason}"
 

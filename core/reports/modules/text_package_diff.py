@@ -8,6 +8,7 @@ from lockwarden.core.modules.model.resolution import Unresolved
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.review.package_diff import FileDiff, PackageDiff, PackageFile
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.source_redaction import redact_source
 
 _MAX_PATH_LENGTH: Final = 200
@@ -30,7 +31,7 @@ def render_module_diffs(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
             yield from render_package_diff(diff.diff)
     if not count:
         yield ""
-        yield "No resolved module source differs from its locked revision"
+        yield "No diff to show: no resolved module source differs from its locked revision"
 
 
 def render_package_diff(diff: PackageDiff) -> Iterator[str]:
@@ -41,7 +42,7 @@ def render_package_diff(diff: PackageDiff) -> Iterator[str]:
     for file in diff.files:
         yield from _render_file(file)
     if diff.omitted:
-        yield f"  … {diff.omitted} more files differ"
+        yield f"  … {format_count(diff.omitted, 'more file differs', 'more files differ')}"
 
 
 def _render_file(file: FileDiff) -> Iterator[str]:

@@ -102,7 +102,9 @@ def _list_drift(result: RunResult, names: ProviderNames, *, verbose: bool) -> It
             for both in result.both_registries
         )
     elif omitted := len(result.drift) - len(drifts) + len(result.both_registries):
-        yield Item(f"{format_count(omitted, 'difference')} in versions, hashes or registries (details with `-v`)")
+        yield Item(
+            f"{format_count(omitted, 'difference')} in provider versions, hashes or registries (details with `-v`)"
+        )
 
 
 def _iter_verbose_sections(result: RunResult, rereleases: Sequence[Rerelease]) -> Iterator[Section]:

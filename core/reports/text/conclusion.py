@@ -46,7 +46,7 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
         yield from _describe_hashes(result, providers)
         yield from _describe_missing_origins(providers)
     elif result.skipped_entries:
-        yield "No entries were added or altered"
+        yield "No providers were added or changed"
     elif result.reviews:
         yield "No providers are locked"
     elif not result.files:
@@ -106,7 +106,10 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
     if partial := [f"{name} confirmed {count:,}" for name, count in confirming.items() if count != confirmed]:
         yield f"Of these, {' and '.join(partial)}"
     if manifests:
-        yield f"{format_count(manifests, 'other hash is', 'other hashes are')} for a standard manifest.json"
+        yield (
+            f"{format_count(manifests, 'other hash is', 'other hashes are')} for a standard manifest.json, not a "
+            "package"
+        )
     if approved := sum(provider.approved_count for provider in providers):
         yield f"{format_count(approved, 'unexplained hash', 'unexplained hashes')} accepted by approval"
     if others := sorted(responding - confirming.keys()):

@@ -10,12 +10,12 @@ _MAX_PATHS: Final = 3
 DRIFT_LABELS: Final = {
     DriftKind.CHECKSUMS: "different zh hashes for the same version",
     DriftKind.VERSION: "different versions",
-    DriftKind.NO_CHECKSUMS: "zh hashes missing from some files",
+    DriftKind.NO_CHECKSUMS: "zh hashes missing from some lock files",
     DriftKind.PLATFORMS: "different h1 hashes, possibly for different platforms",
 }
 
 
-_MARKS: Final = {DriftKind.CHECKSUMS: ", different zh", DriftKind.NO_CHECKSUMS: ", no zh"}
+_MARKS: Final = {DriftKind.CHECKSUMS: ", different zh hashes", DriftKind.NO_CHECKSUMS: ", no zh hashes"}
 
 
 def format_drift_title(drift: Drift, name: str) -> str:
@@ -28,7 +28,7 @@ def format_drift_variant(drift: Drift, variant: DriftVariant) -> str:
     """Describe one variant of a provider's entry and the files that have it."""
     count = len(variant.hashes)
     lacking = len(drift.find_missing_hashes(variant))
-    lacks = f", {lacking} missing" if lacking else ""
+    lacks = f", missing {lacking} that other files have" if lacking else ""
     marks = "".join(_MARKS.get(kind, "") for kind in variant.kinds)
     return (
         f"{variant.version} with {count} "
@@ -45,7 +45,10 @@ def summarize_paths(paths: Sequence[str]) -> str:
 
 def format_both_registries_title(both: BothRegistries) -> str:
     first, *_ = (address for address, _ in both.locations)
-    return f"{first.namespace}/{first.type}: locked under both registries, which serve different packages and keys"
+    return (
+        f"{first.namespace}/{first.type}: locked under both the Terraform and OpenTofu registries, whose "
+        "packages and keys can differ"
+    )
 
 
 def format_both_registries_paths(both: BothRegistries) -> Iterator[str]:

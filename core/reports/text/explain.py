@@ -48,7 +48,7 @@ def _describe_entry(provider: ProviderReview) -> Iterator[str]:
     counts = ", ".join(f"{number} {scheme}" for scheme, number in sorted(schemes.items()))
     yield f"{format_count(len(entry.hash_set), 'hash', 'hashes')}{f': {counts}' if counts else ''}"
     if not entry.protects:
-        yield "no hash uses a known scheme, so `init` accepts any package"
+        yield "no h1 or zh hash is locked, so `init` accepts any package"
 
 
 def _describe_changes(review: Review, provider: ProviderReview) -> Iterator[str]:
@@ -73,7 +73,7 @@ def _describe_changes(review: Review, provider: ProviderReview) -> Iterator[str]
 def _describe_policy(review: Review, provider: ProviderReview) -> Iterator[str]:
     policy = review.context.policy
     for key in policy.keys_for(provider.address):
-        yield f"{key.rule}: signed by {key.fingerprint}{f' ({key.owner})' if key.owner else ''}"
+        yield f"{key.rule}: pins signing key {key.fingerprint}{f' ({key.owner})' if key.owner else ''}"
     for mirror in policy.mirrors_for(provider.address):
         yield f"{mirror.rule}: {mirror.location} is {'trusted' if mirror.trusted else 'not trusted'}"
     for required in policy.requirements_for(provider.address):
@@ -85,9 +85,9 @@ def _describe_requirement(requirement: PolicyRequirement) -> Iterator[str]:
         yield "signatures"
     for label, names in (
         ("platforms", (str(platform) for platform in requirement.platforms)),
-        ("schemes", requirement.schemes),
-        ("a host among", requirement.hosts or ()),
-        ("a namespace among", requirement.namespaces or ()),
+        ("hash types", requirement.schemes),
+        ("one of the registry hosts", requirement.hosts or ()),
+        ("one of the namespaces", requirement.namespaces or ()),
     ):
         if listed := ", ".join(sorted(names)):
             yield f"{label} {listed}"
@@ -102,7 +102,7 @@ def _describe_sources(provider: ProviderReview) -> Iterator[str]:
         for hash_list in result.lists:
             complete = "complete" if hash_list.complete else "not complete"
             signers = ", ".join(sorted(signer[-16:] for signer in hash_list.signers))
-            authentication = f"signed by {signers}" if hash_list.authenticated else "not authenticated"
+            authentication = f"signed by {signers}" if hash_list.authenticated else "no accepted signature"
             hashes = format_count(len(hash_list.hashes), f"{hash_list.scheme} hash", f"{hash_list.scheme} hashes")
             yield f"  list of {hashes}, {complete}, {authentication}"
     if provider.audit.summary is not None:
@@ -120,7 +120,7 @@ def _describe_keys(review: Review, provider: ProviderReview) -> Iterator[str]:
             coverage = (
                 f"covers {format_count(len(signing.hashes), 'hash', 'hashes')}"
                 if signing.is_issuer
-                else "did not sign it"
+                else "not signed by this key"
             )
             detail = f" ({signing.detail})" if signing.detail else ""
             source = format_source(signing.source, provider.address)

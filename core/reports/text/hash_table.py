@@ -57,7 +57,7 @@ def _format_chains(result: SourceResult) -> Iterator[str]:
     if result.token_hosts:
         yield f"token sent to {format_token_hosts(result)}"
     for chain in result.chains:
-        yield "chain" if chain.platform is None else f"chain to {chain.platform}"
+        yield "OCI digests" if chain.platform is None else f"OCI digests for {chain.platform}"
         yield from (f"  {name} {value}" for name, value in describe_chain_steps(result, chain))
 
 

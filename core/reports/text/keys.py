@@ -37,8 +37,8 @@ def format_unknown_issuers(issuers: Iterable[UnknownIssuer]) -> Iterator[str]:
     for issuer in issuers:
         yield ""
         source = format_source(issuer.source, issuer.address)
-        yield f"Unknown issuer: {issuer.document} of {issuer.address} {issuer.version} at {source}"
-        yield from (f"  signed by {format_fingerprint(issuer)}" for issuer in issuer.issuers)
+        yield f"Unknown signing key: {issuer.document} of {issuer.address} {issuer.version} at {source}"
+        yield from (f"  claims to be signed by {format_fingerprint(issuer)}" for issuer in issuer.issuers)
         yield from (f"  published key: {format_fingerprint(offered)}" for offered in issuer.offered)
 
 
@@ -52,7 +52,7 @@ def format_other_signatures(signings: Iterable[OtherSigning]) -> Iterator[str]:
         yield f"  {describe_other_signature(signature)}"
         yield from (f"  {line}" for line in list_signature_evidence(signature))
         hashes = format_count(len(signing.hashes), "hash", "hashes")
-        yield f"  covers {hashes}{'' if signature.counts else ', but is not accepted'}"
+        yield f"  covers {hashes}{'' if signature.counts else ', but the signature is not accepted'}"
         if signature.rule:
             yield f"  {signature.rule} trusts the signer"
 
@@ -76,12 +76,12 @@ def _format_lifetime(key: KeySeen) -> str:
 
 
 def _format_date(time: datetime | None) -> str:
-    return "at an unknown time" if time is None else f"{time.astimezone(UTC):%Y-%m-%d}"
+    return "(date unknown)" if time is None else f"{time.astimezone(UTC):%Y-%m-%d}"
 
 
 def _format_signings(use: KeyUse) -> Iterator[str]:
     if not any(signing.is_issuer for signing in use.signings):
-        yield "signed none of the checked releases"
+        yield "this key signed none of the checked releases"
     for signing in use.signings:
         source = format_source(signing.source, signing.address)
         document = f"{signing.address} {signing.version}: {signing.document} from {source}"

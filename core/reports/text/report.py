@@ -10,6 +10,7 @@ from lockwarden.core.reports.model.report import SEVERITY_MARKS, Report, ReportD
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.styling import PLAIN, SYMBOL_STYLES, Line, Style, StyledText, Table, render_blocks
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
@@ -60,7 +61,9 @@ def _truncate(blocks: Iterator[Line | Table]) -> Iterator[Line | Table]:
         remaining -= len(render_blocks([block], PLAIN).encode())
         if remaining < 0:
             omitted = sum(len(rest.rows) if isinstance(rest, Table) else 1 for rest in (block, *blocks))
-            yield Line(f"… {omitted} more lines omitted (reports are limited to {MAX_SIZE // 1_000_000} MB)")
+            yield Line(
+                f"… {format_count(omitted, 'more line')} omitted (reports are limited to {MAX_SIZE // 1_000_000} MB)"
+            )
             return
         yield block
 

@@ -8,7 +8,7 @@ from lockwarden.core.review.rereleases.download_records import DownloadOutcome, 
 from lockwarden.core.review.rereleases.model import PackageRelation, Rerelease, SameKey
 from lockwarden.core.values import Severity
 
-TITLE = "Previously seen packages that match unconfirmed hashes"
+TITLE = "Packages from earlier runs that match unconfirmed hashes"
 
 
 class DetailLine(NamedTuple):
@@ -29,8 +29,14 @@ def format_rereleases(rereleases: Iterable[Rerelease]) -> Iterator[str]:
 
 def describe_rerelease(rerelease: Rerelease) -> Iterator[DetailLine]:
     """Yield the history of one replaced package and its differences from the current one."""
-    state = "was seen" if rerelease.diff is None and not rerelease.served_by and rerelease.downloads else "is cached"
-    yield DetailLine(f"{rerelease.old} {state}. Locked hashes: {', '.join(map(str, rerelease.locked))}")
+    state = (
+        "is recorded in a backfill journal"
+        if rerelease.diff is None and not rerelease.served_by and rerelease.downloads
+        else "is cached"
+    )
+    yield DetailLine(
+        f"package {rerelease.old} {state}. It matches these locked hashes: {', '.join(map(str, rerelease.locked))}"
+    )
     yield DetailLine(describe_release_history(rerelease), Severity.WARNING)
     for source, last_seen in rerelease.served_by:
         yield DetailLine(f"  seen at {source or 'an unknown source'}, last on {last_seen:%Y-%m-%d}")
@@ -51,7 +57,7 @@ def describe_rerelease(rerelease: Rerelease) -> Iterator[DetailLine]:
 def describe_release_history(rerelease: Rerelease) -> str:
     """Say whether and until when earlier runs saw the package in this release."""
     if rerelease.last_listed_at is None and any(sighting.same_version for sighting in rerelease.downloads):
-        return "▲ registry metadata listed this package for this version"
+        return "▲ the registry's metadata once listed this package for this version"
     if rerelease.last_listed_at is None:
         return "? no earlier run saw this package in this version, so it may belong to another release"
     host = rerelease.address.hostname.display
@@ -66,7 +72,7 @@ def _describe_sighting(sighting: DownloadRecord) -> str:
         DownloadOutcome.MISMATCH: "downloaded a different package from",
         DownloadOutcome.MISSING: "found nothing at",
     }[sighting.outcome]
-    return f"a backfill {outcome} {sighting.url} on {sighting.on:%Y-%m-%d}{instead}"
+    return f"`lockwarden registry backfill` {outcome} {sighting.url} on {sighting.on:%Y-%m-%d}{instead}"
 
 
 def describe_signer_history(rerelease: Rerelease) -> str:
