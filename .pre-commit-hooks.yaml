@@ -11,7 +11,7 @@
   minimum_pre_commit_version: 3.2.0
 - id: lockwarden-modules
   name: lockwarden check --modules
-  description: Verify lock files and check module sources against the module lock.
+  description: Verify lock files and check module sources against .lockwarden/modules.hcl.
   entry: python -I -m lockwarden.cli check --modules --names-follow --base HEAD
   args: [--]
   language: python
@@ -21,7 +21,7 @@
 # A change to a child module can affect any root, so this hook takes no file names.
 - id: lockwarden-fix
   name: lockwarden fix
-  description: Update lock files to match the configuration and remove bad hashes.
+  description: Update lock files to match the configuration and remove hashes that fail verification.
   entry: python -I -m lockwarden.cli fix --recursive
   language: python
   files: \.(hcl|(tf|tofu)(\.json)?)$

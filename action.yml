@@ -2,28 +2,28 @@ name: Lockwarden
 description: Verify the hashes in Terraform and OpenTofu lock files and report how a pull request changes them.
 inputs:
   paths:
-    description: Lock files or their directories, one per line.
+    description: Lock files to check, or their directories, one per line.
     default: "."
   base:
     description: >-
       Git revision to compare with, such as refs/remotes/origin/main or a full commit ID. It must be in the checkout, so
       set fetch-depth to 0 in actions/checkout or fetch it yourself. Default: the base of the pull request or merge queue.
-      Without a base, the policy and approvals are read from the checkout.
+      Without a base, the policy and approvals are read from the checked-out files.
     default: ${{ github.base_ref && format('refs/remotes/origin/{0}', github.base_ref) || github.event.merge_group.base_sha }}
   policy:
-    description: Policy file to use instead of the repository's. Keep it where a pull request cannot modify it.
+    description: Policy file to use instead of .lockwarden.hcl. Keep it where a pull request cannot modify it.
     default: ""
   arguments:
     description: Extra options for `lockwarden check`, one per line, such as --platform=linux_amd64.
     default: ""
   sarif-file:
-    description: Also write a SARIF report to this path. Use runner.temp, which a pull request cannot modify.
+    description: Also write a SARIF report to this path. Choose a path under runner.temp, which a pull request cannot modify.
     default: ""
   modules:
-    description: Also check module sources against the base revision's module lock.
+    description: Also check module sources against .lockwarden/modules.hcl in the base revision.
     default: "false"
   fail-open:
-    description: Pass the step even if verification was incomplete (exit code 3). Findings always fail it.
+    description: Pass the step even if verification was incomplete (exit code 3). Errors still fail the step.
     default: "false"
   python-version:
     description: Python version to run Lockwarden with.

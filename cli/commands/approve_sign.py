@@ -62,18 +62,18 @@ def _format_approval(record: Approval, today: date) -> Iterator[str]:
     )
     yield f"  {record.address} {record.version}{platform}"
     if notes := _describe_lookalikes(record.address):
-        yield f"    check for lookalike characters: {'; '.join(notes)}"
+        yield f"    check the provider address for lookalike characters: {'; '.join(notes)}"
     for hash_ in sorted(record.hashes):
         yield f"    {hash_}"
     yield (
-        f"    {record.verdict}, by {record.by} on {record.at:%Y-%m-%d}, until "
+        f"    {record.verdict}, approved by {record.by} on {record.at:%Y-%m-%d}, until "
         f"{record.expires_on}{status}: {record.reason}"
     )
 
 
 def _describe_lookalikes(address: ProviderAddress) -> tuple[str, ...]:
     """Return the Punycode host and any non-Latin letters, which expose a lookalike address."""
-    ascii_form = (f"the host is {address.hostname.ascii}",) if address.hostname.international else ()
+    ascii_form = (f"the host in Punycode is {address.hostname.ascii}",) if address.hostname.international else ()
     return (*ascii_form, *describe_non_ascii_letters(str(address)))
 
 
@@ -82,7 +82,7 @@ def _format_signed(signed: SigningResult, to_sign: SigningRequest) -> Iterator[s
         f", signer {to_sign.signer}" if to_sign.signer else ""
     )
     yield f"{signed.signature}: signed by {signed.ssh_signature.key.fingerprint}"
-    yield "Commit both files. To trust the signature, the policy in the base revision must list this key:"
+    yield "Commit both files. The signature is trusted only if the policy in the base revision lists this key:"
     yield f'  signing_key "{signed.ssh_signature.key.fingerprint}" {{'
     yield '    scheme    = "sshsig"'
     yield f'    owner     = "{to_sign.signer or "name of the key owner"}"'

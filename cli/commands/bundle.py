@@ -38,7 +38,7 @@ def run_bundle(
     signature_path = Path(f"{output}{SUFFIX}")
     if sign_key is None and signature_path.exists():
         raise InputError(
-            f"{signature_path} already exists and would not match the new bundle",
+            f"the signature {signature_path} already exists and would not match the new bundle",
             hint="sign the new bundle with `--sign-key`, or delete the old signature",
         )
     options = load_options(raw_options, paths, recursive=recursive)
@@ -58,14 +58,14 @@ def run_bundle(
         text, signed = sign(
             data, key=sign_key, namespace=NAMESPACE, environ=runtime.environ, on_terminal=is_interactive()
         )
-    write_output_file(Path(output), data, description="the evidence")
+    write_output_file(Path(output), data, description="the evidence bundle")
     if sign_key is not None:
         write_output_file(signature_path, text.encode("ascii"), description="the bundle signature")
     releases = {
         (provider.address, provider.entry.version) for review in result.reviews for provider in review.providers
     }
     summary = f"{format_count(len(releases), 'release')} for {format_count(len(readable), 'lock file')}"
-    lines = [f"{output}: evidence of {summary}, sha256 {hashlib.sha256(data).hexdigest()}"]
+    lines = [f"{output}: saved the evidence of {summary}, sha256 {hashlib.sha256(data).hexdigest()}"]
     lines.append(f"audit result: exit code {int(result.exit_code)}, {describe_exit_code(result.exit_code)}")
     if sign_key is None:
         lines.append(f"the bundle is not signed. To sign it, run: ssh-keygen -Y sign -n {NAMESPACE} -f KEY {output}")

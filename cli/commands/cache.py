@@ -39,7 +39,7 @@ def _clear_and_show(directory: Path, key_file: Path, *, everything: bool, packag
     remaining = measure_packages(directory).files * (everything or packages) + metadata_files * everything
     if remaining:
         print_diagnostic(
-            f"{remaining} file{'s'[: remaining != 1]} could not be removed",
+            f"{remaining} file{'s'[: remaining != 1]} could not be removed from the cache",
             hint=f"make {directory} writable, then run the command again",
         )
     return 2 if remaining else 0
@@ -50,7 +50,7 @@ def _format_cache(directory: Path, key_file: Path) -> Iterator[str]:
     yield f"  packages  {_format_usage(measure_packages(directory))}"
     yield f"  metadata  {_format_usage(measure_metadata(directory))}"
     yield f"  releases  {_format_usage(measure_releases(directory))}"
-    yield f"Cache authentication key: {key_file}" if key_file.exists() else "Cache authentication key: not created yet"
+    yield f"Key for detecting cache tampering: {key_file if key_file.exists() else 'not created yet'}"
 
 
 def _format_usage(usage: CacheUsage) -> str:

@@ -59,7 +59,9 @@ def run_check_command(
     if explain is not None:
         _check_explainable(explain, output_format, with_modules=with_modules)
     if journals and not verbose and explain is None:
-        raise InputError("`--journal` requires `--verbose` or `--explain`", hint="add `-v`")
+        raise InputError(
+            "`--journal` requires `--verbose` or `--explain`", hint="add `--verbose`, or remove `--journal`"
+        )
     journal = load_journal_files(journals)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
@@ -233,8 +235,12 @@ def _resolve_address(result: RunResult, text: str) -> ProviderAddress:
     if len(matches) == 1:
         return matches[0]
     if matches:
-        raise InputError(f"“{text}” is ambiguous: {' or '.join(map(str, matches))}", hint="use the full address")
+        raise InputError(
+            f"“{text}” is ambiguous: it could mean {' or '.join(map(str, matches))}",
+            hint="use the full address of the provider, including its registry host",
+        )
     listed = ", ".join(map(str, locked))
     raise InputError(
-        f"{full} is not in any lock file", hint=f"choose one of {listed}" if locked else "no providers are locked"
+        f"{full} is not in any lock file",
+        hint=f"choose one of {listed}" if locked else "pass the path of a lock file that contains this provider",
     )

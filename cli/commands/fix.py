@@ -31,7 +31,11 @@ def run_fix(
     for file in changed:
         write_stdout(join_escaped(_format_file(file)))
     count = format_count(len(changed), "lock file", "lock files")
-    status = f"Would change {count}. Nothing was written. The result would be:" if dry_run else f"Changed {count}."
+    status = (
+        f"Would change {count}. Nothing was written. After the changes, the check would report:"
+        if dry_run
+        else f"Changed {count}."
+    )
     write_stdout(f"{status if changed else 'No lock file was changed.'}\n")
     if result.files:
         write_stdout("\n")

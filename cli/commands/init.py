@@ -47,7 +47,7 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, write: bool) ->
         write_stdout(join_escaped(proposed.decode().splitlines()))
     else:
         save_project_file(target, proposed, expected=None)
-        write_stdout(join_escaped([f"{target}: written. Review it before you commit it."]))
+        write_stdout(join_escaped([f"{target}: written. Review the policy before you commit it."]))
     return int(result.exit_code)
 
 

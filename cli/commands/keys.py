@@ -77,14 +77,15 @@ def _export_key(uses: Iterable[KeyUse], fingerprint: str) -> str:
         if use.key.fingerprint == fingerprint:
             return join_escaped(use.key.armor.splitlines())
     raise InputError(
-        f"no source returned the key {fingerprint}", hint="run `lockwarden keys` to list the available keys"
+        f"cannot export key {fingerprint}: no source returned it for the locked providers",
+        hint="run `lockwarden keys` to list the available keys",
     )
 
 
 def _format_keys(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyUse]) -> Iterator[str]:
     for file in result.files:
         if file.review is None:
-            yield f"{file.path}: Cannot be read"
+            yield f"{file.path}: cannot be read"
     if result.reviews and not audits:
         yield "No providers are locked."
     yield from format_keys(uses, partial(get_run_key_trust, result.reviews))
@@ -106,7 +107,7 @@ def _format_missing_keys(audits: Iterable[Audit]) -> Iterator[str]:
     for audit in audits:
         name = f"{audit.address} {audit.version}"
         if audit.origin is None:
-            groups["No key", "the provider's sources do not publish signing keys", ""].append(name)
+            groups["No key", "only origin registries publish signing keys, and none was queried", ""].append(name)
         for result in audit.source_answers:
             if result.source.is_origin and not result.keys:
                 reason, responded = explain_missing_key(result), result.outcome is Outcome.ANSWERED

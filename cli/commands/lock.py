@@ -75,7 +75,16 @@ def _print_update(file: LockedFile, *, diff: bool) -> None:
         if diff:
             write_stdout(join_escaped(_format_diff(file.update.review, file.update.content)))
     elif file.result.review is not None:
-        print_styled(join_escaped([f"{file.result.path}: {'not changed' if file.refused else 'nothing to add'}"]))
+        print_styled(
+            join_escaped(
+                [
+                    (
+                        f"{file.result.path}: "
+                        f"{'not changed because of the problems below' if file.refused else 'nothing to add'}"
+                    )
+                ]
+            )
+        )
 
 
 def _print_missing_platforms(file: LockedFile) -> None:
@@ -93,7 +102,7 @@ def _print_unmatched_mirrors(file: LockedFile) -> None:
     if addresses:
         print_diagnostic(
             f"{file.result.path}: refusing to lock mirror packages that match no locked hash: {', '.join(addresses)}",
-            hint="if you have verified the packages, run again with `--accept-unmatched-mirror`",
+            hint="if you have verified the mirror's packages yourself, run again with `--accept-unmatched-mirror`",
         )
 
 
@@ -124,7 +133,7 @@ def _describe_migration(provider: ProviderReview) -> str:
     old = provider.entry.moved_from
     if old is None:
         return ""
-    warning = ". `init -lockfile=readonly` fails until `init` has removed the old entry"
+    warning = ". `init -lockfile=readonly` fails until a plain `init` removes the old `provider` block"
     return f", migrated for OpenTofu from {old}{'' if provider.entry.beside_old else warning}"
 
 

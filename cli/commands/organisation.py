@@ -126,7 +126,7 @@ def _load_policy(options: AuditOptions, runtime: Runtime, directory: Path) -> Fo
     if runtime.untrusted.locate(path, directory) is not None:
         raise InputError(
             f"{chosen_by}: {text} is inside an audited repository, where contributors could modify it",
-            hint="move the organisation policy outside the clones",
+            hint="move the organisation policy outside the audited repositories",
         )
     policy = read_explicit_policy(path, text, chosen_by, untrusted=False)
     if policy is None:

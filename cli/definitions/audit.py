@@ -25,7 +25,7 @@ from lockwarden.cli.shared.options import (
     "--clones",
     metavar="DIR",
     type=click.Path(),
-    help="Base directory for the repositories in a list file. Default: the list file's directory.",
+    help="Directory that contains the repositories named in a LIST file. Default: the directory of that file.",
 )
 @click.option(
     "--standards-at",
@@ -75,13 +75,17 @@ def organisation(
 @audit_options
 @click.option("-o", "--output", required=True, metavar="FILE", type=click.Path(), help="Write the bundle to this file.")
 @click.option(
-    "--sign-key", metavar="KEY", type=click.Path(), help="Sign the bundle with this SSH key and write FILE.sig."
+    "--sign-key",
+    metavar="KEY",
+    type=click.Path(),
+    help="Sign the bundle with this SSH key. The signature is saved next to the bundle, with the suffix .sig.",
 )
 def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str | None, **raw_options: object) -> int:
-    """Save audit evidence for use without a network.
+    """Save registry responses and hashes for offline checks.
 
-    `lockwarden check --evidence FILE` reproduces the verdicts offline. A bundle contains no secrets or local paths.
-    Sign it, because most of an unsigned bundle cannot be verified.
+    Pass the resulting bundle to `lockwarden check --evidence FILE` to repeat the check without a network. A bundle
+    contains no secrets or local paths. Sign it with `--sign-key`, because an unsigned bundle confirms only hashes
+    signed by keys that your policy pins.
     """
     from lockwarden.cli.commands.bundle import run_bundle
     from lockwarden.core.audit.options import build_raw_options
@@ -95,7 +99,11 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
 @policy_option
 @source_options
 @format_option
-@click.option("--armor", metavar="FINGERPRINT", help="Export this key in ASCII armor, as published by its registry.")
+@click.option(
+    "--armor",
+    metavar="FINGERPRINT",
+    help="Print the ASCII-armored public key with this fingerprint, as published by its registry.",
+)
 def keys(paths: tuple[str, ...], output_format: str, armor: str | None, recursive: bool, **raw_options: object) -> int:
     """Show the signing keys and which hashes they cover."""
     from lockwarden.cli.commands.keys import run_keys
@@ -114,8 +122,8 @@ def keys(paths: tuple[str, ...], output_format: str, armor: str | None, recursiv
     "hosts",
     multiple=True,
     metavar="HOST",
-    help="Origin registry to compare. Pass two, or one to compare with each provider's own registry. Default: "
-    "registry.opentofu.org and registry.terraform.io.",
+    help="Registry host to compare. Repeat to compare two hosts. A single host is compared with each provider's "
+    "own registry. Default: registry.opentofu.org and registry.terraform.io.",
 )
 @registry_options
 @compared_format_option

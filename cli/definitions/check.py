@@ -48,16 +48,28 @@ class _Check(Command):
 @click.option(
     "--changed-only",
     is_flag=True,
-    help="With `--base`, authenticate only the provider entries that the change adds or alters.",
+    help="Verify only the providers that were added or changed since `--base`.",
 )
 @audit_options
 @evidence_options
 @report_options
 @click.option("-q", "--quiet", is_flag=True, help="Print only errors, warnings and the result.")
-@click.option("-v", "--verbose", is_flag=True, help="Also show the evidence and a table of every hash.")
-@click.option("--explain", metavar="ADDRESS", help="Show the evidence for one provider, or for module.NAME.")
 @click.option(
-    "--modules", "with_modules", is_flag=True, help="Also resolve module sources and compare them with the module lock."
+    "-v",
+    "--verbose",
+    is_flag=True,
+    help="Also show each provider's sources and signing keys, and a table of every hash.",
+)
+@click.option(
+    "--explain",
+    metavar="ADDRESS",
+    help="Explain the result for one provider (hashicorp/aws) or, with `--modules`, one module call (module.network).",
+)
+@click.option(
+    "--modules",
+    "with_modules",
+    is_flag=True,
+    help="Also check that module sources still match the module lock (.lockwarden/modules.hcl).",
 )
 @click.option(
     "--journal",
@@ -65,8 +77,8 @@ class _Check(Command):
     multiple=True,
     metavar="FILE",
     type=click.Path(),
-    help="With `-v` or `--explain`, look up unconfirmed hashes in this `lockwarden registry backfill` journal. "
-    "Repeatable.",
+    help="Journal from `lockwarden registry backfill`, used to show whether an unconfirmed hash belongs to an "
+    "older package. Requires `-v` or `--explain`. Repeatable.",
 )
 def check(
     paths: tuple[str, ...],

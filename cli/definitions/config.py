@@ -11,11 +11,13 @@ from lockwarden.cli.shared.options import format_option, host_options
 
 @click.command(cls=Command)
 @click.argument("addresses", metavar="[ADDRESS]...", nargs=-1)
-@click.option("--ask", is_flag=True, help="Query OCI mirrors for their lists of repositories.")
+@click.option(
+    "--ask", is_flag=True, help="Also list the repositories in each configured OCI mirror (uses the network)."
+)
 @click.option(
     "--client",
     type=click.Choice(("opentofu", "terraform")),
-    help="Client whose configuration to show. Default: the one named in the current directory's lock file.",
+    help="Show Terraform's or OpenTofu's configuration. Default: detected from the lock file in the current directory.",
 )
 @host_options
 @format_option
@@ -46,7 +48,7 @@ def config(
 
 
 @click.command(cls=Command)
-@click.option("--path", is_flag=True, help="Print the path of your settings file and validate it.")
+@click.option("--path", is_flag=True, help="Print the path of your settings file and check the file for errors.")
 def settings(path: bool) -> int:
     """Print a template for Lockwarden's settings file.
 

@@ -12,12 +12,14 @@ from lockwarden.cli.shared.options import format_option, host_options
     "-r", "--recursive", is_flag=True, help="Include root modules in subdirectories, except those ignored by Git."
 )
 @click.option("--resolve", is_flag=True, help="Resolve OCI, Git and URL sources to their current digest or commit.")
-@click.option("--lock", is_flag=True, help="Add missing sources to .lockwarden/modules.hcl.")
+@click.option("--lock", is_flag=True, help="Record module sources that are not locked yet in .lockwarden/modules.hcl.")
 @click.option("--compare", is_flag=True, help="Compare installed modules with their upstream packages.")
-@click.option("--diff", is_flag=True, help="Show which files changed in sources that no longer match the module lock.")
-@click.option("--pin", is_flag=True, help="Show a diff that pins each source to its current digest or commit.")
-@click.option("--write", is_flag=True, help="With `--pin`, apply the diff to the configuration files.")
-@click.option("--base", metavar="REV", help="Use the module lock from this Git revision.")
+@click.option("--diff", is_flag=True, help="Show which files changed in modules that no longer match the module lock.")
+@click.option(
+    "--pin", is_flag=True, help="Preview edits that pin each module's `source` to its current digest or commit."
+)
+@click.option("--write", is_flag=True, help="With `--pin`, write the pinned sources to the configuration files.")
+@click.option("--base", metavar="REV", help="Read the module lock (.lockwarden/modules.hcl) from this Git revision.")
 @host_options
 @format_option
 def modules(
@@ -34,9 +36,9 @@ def modules(
 ) -> int:
     """List, lock and pin module sources.
 
-    DIR is a root module. Calls are compared with the module lock if there is one. Only `--resolve`, `--lock`,
-    `--compare`, `--diff` and `--pin` use the network, and module code is never run. `--pin` applies to all calls unless
-    you name some, such as `module.network`.
+    DIR is a root module. Its module calls are compared with the module lock (.lockwarden/modules.hcl), if there is one.
+    Only `--resolve`, `--lock`, `--compare`, `--diff` and `--pin` use the network, and module code is never run. `--pin`
+    applies to all modules unless you name some, such as `module.network`.
     """
     from lockwarden.cli.modules.command import run_modules
     from lockwarden.cli.modules.pin import pin_modules

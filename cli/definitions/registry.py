@@ -24,18 +24,25 @@ _BACKFILL: Final = (
         multiple=True,
         metavar="FILE",
         type=click.Path(),
-        help="Journal file. If repeated, all are read and new results go to the first. Default: "
-        "lockwarden-backfill.jsonl.",
+        help="File that records each download's result, so that a run can resume. If repeated, all files are "
+        "read and new results go to the first. Default: lockwarden-backfill.jsonl.",
     ),
     click.option(
-        "--dry-run", is_flag=True, help="Count packages, bytes, hosts and files without downloading or writing."
+        "--dry-run",
+        is_flag=True,
+        help="Show how much would be downloaded and which files would change, without downloading or writing.",
     ),
-    click.option("--shard", default="1/1", metavar="N/OF", help="Process only one shard of the packages, such as 2/4."),
+    click.option(
+        "--shard",
+        default="1/1",
+        metavar="N/OF",
+        help="Process only part of the packages, to split the work between machines. 2/4 is the second of four parts.",
+    ),
     click.option(
         "--reopen",
         multiple=True,
         type=click.Choice(_FINAL_STATES),
-        help="Retry packages that have this state in the journal. Repeatable.",
+        help="Download packages again if the journal records this result for them. Repeatable.",
     ),
     click.option(
         "--host",
@@ -45,7 +52,9 @@ _BACKFILL: Final = (
     ),
     click.option("--max-packages", type=click.IntRange(min=1), metavar="N", help="Stop after N packages."),
     click.option("--max-bytes", metavar="SIZE", help="Stop after downloading this much, such as 20GB."),
-    click.option("--max-seconds", type=float, metavar="SECONDS", help="Start no new downloads after this time."),
+    click.option(
+        "--max-seconds", type=float, metavar="SECONDS", help="Stop starting new downloads after this many seconds."
+    ),
     click.option(
         "--host-requests",
         type=int,
@@ -63,15 +72,25 @@ _BACKFILL: Final = (
         help="Maximum new requests per second per host, across all workers.",
     ),
     click.option(
-        "--jobs", type=int, default=16, show_default=True, metavar="N", help="Maximum concurrent packages per process."
+        "--jobs",
+        type=int,
+        default=16,
+        show_default=True,
+        metavar="N",
+        help="Number of packages that each process downloads and hashes in parallel.",
     ),
-    click.option("--max-package-size", metavar="SIZE", help="Mark larger packages as too large. Default: 4 GiB."),
+    click.option(
+        "--max-package-size",
+        metavar="SIZE",
+        help="Skip packages above this size and record them as `too-large`. Default: 4 GiB.",
+    ),
     click.option(
         "--mode",
         type=click.Choice(("minimal", "canonical")),
         default="minimal",
         show_default=True,
-        help="Add missing JSON keys only to updated targets (minimal) or to every target in the file (canonical).",
+        help="How to edit a metadata file: `minimal` changes only the platforms with new values, and `canonical` "
+        "also adds empty `h1` and `size` keys to the others.",
     ),
     click.option(
         "--whole-versions",
@@ -89,7 +108,11 @@ _AUDIT: Final = (
         metavar="N",
         help="Download N random packages and verify their recorded hashes. Default: none.",
     ),
-    click.option("--seed", metavar="S", help="Seed for a repeatable `--sample`. Default: random, shown in the report."),
+    click.option(
+        "--seed",
+        metavar="S",
+        help="Random seed, to make `--sample` pick the same packages again. Default: a new seed, shown in the report.",
+    ),
     click.option(
         "--host-requests",
         type=int,

@@ -36,7 +36,8 @@ class _Review(Command):
     multiple=True,
     metavar="FILE",
     type=click.Path(),
-    help="Look up unconfirmed hashes in this `lockwarden registry backfill` journal. Repeatable.",
+    help="Journal from `lockwarden registry backfill`, used to show whether an unconfirmed hash belongs to an "
+    "older package. Repeatable.",
 )
 @click.option("--read-only", is_flag=True, help="Open the TUI with saving disabled.")
 @click.option("--in-browser", is_flag=True, hidden=True)
@@ -61,13 +62,13 @@ def review_(
 @click.command(context_settings={"ignore_unknown_options": True}, cls=Command)
 @click.argument("arguments", nargs=-1, type=click.UNPROCESSED, metavar="[REVIEW OPTIONS] [PATH]...")
 @click.option("--port", type=click.IntRange(0, 65535), default=0, help="Port to listen on. Default: any free port.")
-@click.option("--write", is_flag=True, help="Allow saving changes.")
-@click.option("--demo", "use_demo", is_flag=True, help="Serve the demo.")
+@click.option("--write", is_flag=True, help="Allow saving changes from the browser. Default: read-only.")
+@click.option("--demo", "use_demo", is_flag=True, help="Show the demo's sample providers instead of your lock files.")
 def serve(arguments: tuple[str, ...], port: int, write: bool, use_demo: bool) -> int:
     """Open the TUI in a local browser.
 
-    Listens on 127.0.0.1 only and prints a single-use link. Read-only unless you pass `--write`. Requires the `serve`
-    extra.
+    Listens on 127.0.0.1 only and prints a single-use link. Read-only unless you pass `--write`. Requires optional
+    dependencies: run `pip install '.[serve]'` in your Lockwarden checkout.
     """
     from lockwarden.cli.interactive.serve import DEMO, run_serve
 

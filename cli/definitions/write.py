@@ -20,7 +20,7 @@ from lockwarden.cli.shared.options import (
     "--upgrade",
     multiple=True,
     metavar="PROVIDER",
-    help="Move this provider to the newest version that the configuration allows. Repeatable.",
+    help="Upgrade this provider to the newest version that its constraints allow. Repeatable.",
 )
 @click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
 @policy_option
@@ -28,9 +28,9 @@ from lockwarden.cli.shared.options import (
 def fix(paths: tuple[str, ...], recursive: bool, upgrade: tuple[str, ...], dry_run: bool, **raw_options: object) -> int:
     """Repair, create or upgrade lock files.
 
-    Makes each lock file match its configuration and removes bad hashes, without running `init`. If a release may have
-    been replaced or its signer changed, the entry is left alone and the exit code is 1. The exit code describes the
-    fixed files, also with `--dry-run`.
+    Updates each lock file to match its configuration and removes hashes that fail verification, without running `init`.
+    If a release may have been replaced or its signing key changed, that provider is left unchanged and the exit code is
+    1. Even with `--dry-run`, the exit code reports on the files as they would be after the fix.
     """
     from lockwarden.cli.commands.fix import run_fix
     from lockwarden.core.audit.options import build_raw_options
@@ -48,7 +48,8 @@ def fix(paths: tuple[str, ...], recursive: bool, upgrade: tuple[str, ...], dry_r
 @click.option(
     "--accept-unmatched-mirror",
     is_flag=True,
-    help="Also lock packages from an untrusted mirror that match no locked hash. The policy still applies.",
+    help="Add a mirror package's hashes even if the mirror is not trusted and the package matches no locked "
+    "hash. The policy still applies.",
 )
 def lock(
     paths: tuple[str, ...],
@@ -60,8 +61,8 @@ def lock(
 ) -> int:
     """Add missing hashes to lock files.
 
-    Adds the hashes that Terraform or OpenTofu would record, if they pass the audit and your policy. Never prompts or
-    removes hashes. The exit code is that of `check` on the updated files, also with `--dry-run`.
+    Adds the hashes that Terraform or OpenTofu would record, if they pass verification and your policy. Never prompts or
+    removes hashes. Exits as `lockwarden check` would on the updated files, even with `--dry-run`.
     """
     from lockwarden.cli.commands.lock import run_lock
     from lockwarden.core.audit.options import build_raw_options
@@ -83,8 +84,9 @@ def lock(
     "--take",
     multiple=True,
     metavar="WHICH",
-    help="Version to keep: higher, lower, ours or theirs. For one provider, use ADDRESS=WHICH or "
-    "ADDRESS=VERSION. Repeatable. Default: follow the configuration and the merge base, then take the higher.",
+    help="Provider version to keep: higher, lower, ours or theirs. For one provider, use ADDRESS=WHICH or "
+    "ADDRESS=VERSION. Repeatable. Default: the version that the constraints allow, then the one that "
+    "changed since the merge base, then the higher one.",
 )
 @click.option("--write", is_flag=True, help="Write the resolved file instead of only showing the diff.")
 @policy_option
@@ -100,8 +102,8 @@ def resolve(
 ) -> int:
     """Resolve merge conflicts in lock files.
 
-    Handles conflict markers and duplicate provider blocks. Audits both sides, picks one version of each provider and
-    keeps only its confirmed hashes from either side. The exit code is that of `check` on the resolved files.
+    Handles conflict markers and duplicate `provider` blocks. Picks one version of each provider, verifies its hashes
+    from both branches and keeps only the confirmed ones. Exits as `lockwarden check` would on the resolved files.
     """
     from lockwarden.cli.commands.resolve import run_resolve
     from lockwarden.core.audit.options import build_raw_options
@@ -115,12 +117,16 @@ def resolve(
 @lock_file_arguments
 @audit_options
 @click.option(
-    "--write", is_flag=True, help="Write .lockwarden.hcl to the repository root (outside Git, next to the lock file)."
+    "--write",
+    is_flag=True,
+    help="Save the policy as .lockwarden.hcl in the repository root, or next to the lock file if there is no "
+    "repository.",
 )
 def init(paths: tuple[str, ...], write: bool, **raw_options: object) -> int:
     """Generate a starter policy from your lock files.
 
-    Prints the policy, or saves it with `--write`. An existing policy is never replaced.
+    The policy pins the keys that currently sign your providers. It is printed, or saved with `--write`. An existing
+    policy is never replaced.
     """
     from lockwarden.cli.commands.init import run_init
     from lockwarden.core.audit.options import build_raw_options
@@ -138,13 +144,21 @@ def init(paths: tuple[str, ...], write: bool, **raw_options: object) -> int:
     help="SSH key to sign with. Default: Git's `user.signingkey`.",
 )
 @click.option("--signer", metavar="NAME", default="", help="Signer identity, as listed in an SSH allowed signers file.")
-@click.option("--serial", metavar="N", default=1, type=click.IntRange(1, 10**15 - 1), help="Minimum serial number.")
+@click.option(
+    "--serial",
+    metavar="N",
+    default=1,
+    type=click.IntRange(1, 10**15 - 1),
+    help="Use at least this serial number. Serial numbers stop an older signed file from being reused. Default: the "
+    "previous number plus one.",
+)
 @click.option("-y", "--yes", is_flag=True, help="Sign without prompting.")
 def approve_sign(path: str, key: str, signer: str, serial: int, yes: bool) -> int:
     """Sign the approvals file with an SSH key.
 
-    PATH is a lock file or its directory. The signature covers every approval, so all are shown first. `lockwarden check
-    --base REV` accepts newly signed approvals if the base revision's policy lists the key.
+    The approvals file records the hashes that reviewers have approved. The signature covers every approval, so all are
+    shown first. `lockwarden check --base REV` accepts newly signed approvals if the base revision's policy lists the
+    key. PATH is a lock file or its directory.
     """
     from lockwarden.cli.commands.approve_sign import approve_sign
 

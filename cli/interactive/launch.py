@@ -70,10 +70,11 @@ def _report_abnormal_exit(app: LockwardenApp) -> None:
     with contextlib.suppress(OSError):  # The terminal may have closed.
         if app.crash_reason:
             print_diagnostic(
-                f"the TUI exited unexpectedly: {app.crash_reason}", hint="if this is a bug, please report it"
+                f"the TUI exited unexpectedly: {app.crash_reason}",
+                hint="use `lockwarden check` for a report without the TUI, and report this error as a bug",
             )
         if lost := tuple(describe_lost_decisions(app.files)):
-            print_diagnostic("these decisions were not saved:")
+            print_diagnostic("these review decisions were not saved:")
             for decision in lost:
                 print_diagnostic(decision, prefix="  ")
 

@@ -63,7 +63,9 @@ def run_review(
             journals=journals,
         )
         print_diagnostic(
-            "no terminal detected, so a report was printed instead", hint="use `lockwarden check` in scripts", prefix=""
+            "no terminal detected, so a report was printed instead of opening the TUI",
+            hint="use `lockwarden check` in scripts",
+            prefix="",
         )
         return code
     settings = load_settings(paths, recursive=recursive, insecure_http=raw_options.insecure_http)

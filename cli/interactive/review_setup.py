@@ -208,6 +208,6 @@ class LocalPrograms:
         if entered is not None:
             raise ToolError(
                 f"refusing to run {command[0]}: it is inside the working tree under review",
-                hint="use a program outside the repository",
+                hint="use an editor or browser that is installed outside the repository",
             )
         return command

@@ -22,7 +22,7 @@ def run_serve(arguments: Sequence[str], *, port: int, write: bool) -> int:
     """
     if importlib.util.find_spec("textual_serve") is None:
         raise ToolError(
-            "`lockwarden serve` requires the `serve` extra",
+            "`lockwarden serve` needs optional dependencies that are not installed (the `serve` extra)",
             hint="run `pip install '.[serve]'` in your Lockwarden checkout",
         )
     with open_listener(port) as listener:

@@ -36,11 +36,12 @@ def pin_modules(
     The code is nonzero if a requested or mutable call could not be pinned. Raises InputError for invalid options or an
     unreadable module lock.
     """
-    if not pin or has_other_actions or output_format == "json":
+    if not pin:
+        raise InputError("`--write` requires `--pin`", hint="add `--pin`, or remove `--write`")
+    if has_other_actions or output_format == "json":
         raise InputError(
-            "`--write` requires `--pin`, and `--pin` cannot be combined with `--lock`, `--compare`, "
-            "`--diff` or JSON output",
-            hint="run `lockwarden modules --pin --write`, then `lockwarden modules --lock`",
+            "`--pin` cannot be combined with `--lock`, `--compare`, `--diff` or `--format json`",
+            hint="run `lockwarden modules --pin` as a separate command",
         )
     options = load_options(raw_options, arguments)
     addresses = tuple(filter(is_module_address, arguments))
@@ -82,7 +83,12 @@ def _try_save(pinned: PinnedFile) -> bool:
         return False
     summary = f"{pinned.path}: written, {format_count(len(pinned.calls), 'source')} pinned"
     write_stdout(
-        join_escaped([summary, "  reinstall the modules, then run `lockwarden modules --lock` to lock the new sources"])
+        join_escaped(
+            [
+                summary,
+                "  run `terraform init` or `tofu init` to reinstall the modules, then `lockwarden modules --lock`",
+            ]
+        )
     )
     return True
 

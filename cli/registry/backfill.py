@@ -75,7 +75,10 @@ class BackfillOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     def settings(self) -> WorkSettings:
         """The validated worker settings. Raises InputError."""
         if not 1 <= self.jobs <= _MAX_JOBS:
-            raise InputError(f"--jobs: {self.jobs} is not a number from 1 to {_MAX_JOBS}", hint="the default is 16")
+            raise InputError(
+                f"--jobs: {self.jobs} is not a number from 1 to {_MAX_JOBS}",
+                hint="omit `--jobs` to use the default of 16",
+            )
         default_limit = WorkSettings(run_id="").max_package
         return WorkSettings(
             run_id=f"{get_utc_now():%Y%m%dT%H%M%SZ}-{secrets.token_hex(4)}",
@@ -188,7 +191,8 @@ def _run(plan: Plan, options: BackfillOptions) -> ExitCode:
         )
         if journal.dropped:
             print_diagnostic(
-                f"discarded an incomplete last line in {journal.path}. That package will be processed again",
+                f"discarded an incomplete last line in {journal.path}. The package on that line will be "
+                "processed again",
                 prefix="lockwarden: note: ",
             )
         try:

@@ -11,26 +11,27 @@ from lockwarden.core.registry_metadata.plan import FillCounts, Plan
 from lockwarden.core.values.amounts import format_count, format_size
 
 _MAX_LISTED: Final = 20
+_LIMIT_OPTIONS: Final = {"packages": "--max-packages", "bytes": "--max-bytes", "time": "--max-seconds"}
 
 
 def format_plan_summary(plan: Plan) -> Iterator[str]:
     counts = plan.counts
     yield (
-        f"Plan: {format_count(counts.files, 'file')}, {format_count(counts.versions, 'version')},"
-        f" {format_count(counts.targets, 'target')}: {counts.filled:,} filled, {counts.half_filled:,} half filled,"
-        f" {counts.unfilled:,} not filled"
+        f"Plan: {format_count(counts.files, 'file')}, {format_count(counts.versions, 'version')}, "
+        f"{format_count(counts.targets, 'target')}: {counts.filled:,} with h1 and size, "
+        f"{counts.half_filled:,} with only one, {counts.unfilled:,} with neither"
     )
     yield f"  {_format_coverage(counts)}"
-    size = f", {format_size(plan.known_bytes)} known" if plan.known_bytes else ""
+    size = f", at least {format_size(plan.known_bytes)}" if plan.known_bytes else ""
     estimate = f", about {format_size(plan.estimated_bytes)} in total" if plan.estimated_bytes else ""
     yield f"  to fetch: {format_count(len(plan.packages), 'package')}{size}{estimate}"
     yield from (
         f"  from {host}: {format_count(number, 'package')}" for host, number in [*plan.hosts.items()][:_MAX_LISTED]
     )
     if len(plan.hosts) > _MAX_LISTED:
-        yield f"  and from {len(plan.hosts) - _MAX_LISTED:,} more hosts"
+        yield f"  and from {format_count(len(plan.hosts) - _MAX_LISTED, 'more host')}"
     for state, number in plan.settled.items():
-        yield f"  already recorded as {state}: {format_count(number, 'package')}"
+        yield f"  already recorded as {state} in the journal: {format_count(number, 'package')}"
     for reason, number in plan.skipped.items():
         yield f"  skipped because {reason}: {format_count(number, 'target')}"
     if plan.in_other_shards:
@@ -39,8 +40,8 @@ def format_plan_summary(plan: Plan) -> Iterator[str]:
 
 def _format_coverage(counts: FillCounts) -> str:
     return (
-        f"versions: {counts.filled_versions:,} filled, {counts.partial_versions:,} partly filled,"
-        f" {counts.unfilled_versions:,} not filled"
+        f"versions: {counts.filled_versions:,} complete, "
+        f"{counts.partial_versions:,} partly complete, {counts.unfilled_versions:,} with no h1 or size"
     )
 
 
@@ -56,13 +57,13 @@ def format_run_summary(progress: BackfillProgress) -> Iterator[str]:
             more = f" (and {progress.states[state] - 1:,} more)" if progress.states[state] > 1 else ""
             yield f"  {state}: {reason}{more}"
     if progress.exhausted_budget:
-        yield f"  stopped at the limit of {progress.exhausted_budget}. Run again to continue."
+        yield f"  stopped at the `{_LIMIT_OPTIONS[progress.exhausted_budget]}` limit. Run again to continue."
 
 
 def format_apply_summary(applied: ApplyResult, counts: FillCounts, *, dry_run: bool) -> Iterator[str]:
     would = "would be " if dry_run else ""
     yield (
-        f"Apply: {format_count(applied.targets, 'target')} {would}filled in "
+        f"Apply: {format_count(applied.targets, 'target')} {would}updated in "
         f"{format_count(len(applied.updated_files), 'file')}"
     )
     yield from (f"  {path}" for path in applied.updated_files[:_MAX_LISTED])
@@ -70,6 +71,9 @@ def format_apply_summary(applied: ApplyResult, counts: FillCounts, *, dry_run: b
         yield f"  and {format_count(len(applied.updated_files) - _MAX_LISTED, 'more file')}"
     yield from (f"  conflict: {conflict}" for conflict in applied.conflicts)
     if applied.withheld:
-        yield f"  skipped because the version would still be incomplete: {format_count(applied.withheld, 'target')}"
+        yield (
+            "  skipped by `--whole-versions` because another platform lacks an h1 or size: "
+            f"{format_count(applied.withheld, 'target')}"
+        )
     if not dry_run:
-        yield f"  now {_format_coverage(counts)}"
+        yield f"  after the update, {_format_coverage(counts)}"

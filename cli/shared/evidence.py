@@ -28,7 +28,9 @@ def apply_evidence(
     mirrors = options.sources if raw_options.source else ()
     kinds = {spec.kind for spec in mirrors}
     if options.offline and kinds & {SourceKind.NETWORK_MIRROR, SourceKind.OCI_MIRROR}:
-        raise InputError("cannot query the mirror in `--source` with `--offline`", hint="remove `--offline`")
+        raise InputError(
+            "cannot query the mirror in `--source` because `--offline` disables the network", hint="remove `--offline`"
+        )
     network_options = (
         ("--source direct", SourceKind.DIRECT in kinds),
         ("--with-origin", raw_options.with_origin),
@@ -40,7 +42,7 @@ def apply_evidence(
     for name, is_set in network_options:
         if is_set:
             raise InputError(
-                f"`{name}` cannot be combined with `--evidence`, which only replays the requests in the bundle",
+                f"`{name}` cannot be combined with `--evidence`, which uses saved responses instead of the network",
                 hint=f"remove `{name}` or `--evidence`",
             )
     trust = EvidenceTrust(signers=raw_options.evidence_signers, max_age=parse_max_age(raw_options.evidence_max_age))

@@ -56,7 +56,7 @@ def _report_error(error: Exception) -> int:
     else:
         print_diagnostic(
             f"internal error: {_locate_error(first)}{type(first).__name__}: {first}",
-            hint="this is a bug; please report it",
+            hint="this is a bug; please report it with this message and the output of `lockwarden --version`",
         )
     return int(ExitCode.UNUSABLE_INPUT)
 

@@ -31,7 +31,8 @@ _TOKEN_HOST: Final = click.option(
     "--token-host",
     multiple=True,
     metavar="HOST",
-    help="Allow sending OCI registry credentials to this token server on another host. Repeatable.",
+    help="Allow sending OCI registry credentials to this host, for a registry that uses a separate login server. "
+    "Repeatable.",
 )
 _SOURCES: Final = (
     click.option(
@@ -46,9 +47,14 @@ _SOURCES: Final = (
     click.option(
         "--with-origin",
         is_flag=True,
-        help="Also check the origin registry's checksums and signatures. Packages come from your mirror if possible.",
+        help="When using a mirror, also check the origin registry's checksums and signatures. Packages are still "
+        "downloaded from the mirror if possible.",
     ),
-    click.option("--offline", is_flag=True, help="Do not use the network. Hashes that need it remain unchecked."),
+    click.option(
+        "--offline",
+        is_flag=True,
+        help="Do not use the network. Hashes that cannot be verified locally are reported as unchecked.",
+    ),
     click.option("--no-cache", is_flag=True, help="Do not read or write the package cache."),
     click.option("--fresh", is_flag=True, help="Download and hash packages again, even if cached."),
     _INSECURE,
@@ -68,15 +74,16 @@ _PACKAGES: Final = (
         multiple=True,
         metavar="FILE",
         shell_complete=complete_files,
-        help="Sigstore bundle for a package or checksum file. Trusted only if a policy rule matches it. Repeatable.",
+        help="Sigstore bundle to verify for a package or checksum file. Trusted only if the policy lists its "
+        "signer. Repeatable.",
     ),
     click.option("--jobs", type=int, metavar="N", help="Number of parallel package downloads. Default: 8."),
     click.option(
         "--timeout",
         type=int,
         metavar="SECONDS",
-        help="Time limit for auditing one release, not counting delays caused by other downloads. "
-        "Hashes not verified by then remain unchecked. Default: 600.",
+        help="Time limit for verifying one provider version, not counting time spent waiting for other "
+        "downloads. Hashes not verified by then remain unchecked. Default: 600.",
     ),
 )
 
@@ -105,7 +112,7 @@ def organisation_policy_option(command: _Command) -> _Command:
         "--policy",
         metavar="FILE",
         type=click.Path(),
-        help="Policy to enforce in addition to each repository's own. Default: $LOCKWARDEN_POLICY.",
+        help="Policy file to enforce in addition to each repository's own policy. Default: $LOCKWARDEN_POLICY.",
     )
     return option(command)
 
@@ -131,21 +138,23 @@ _EVIDENCE: Final = (
         "--evidence",
         metavar="FILE",
         type=click.Path(),
-        help="Use this file from `lockwarden bundle` instead of the network. Add `--source` to check a "
-        "mirror against it. Unless a key in "
-        "`--evidence-signers` signed it, only signatures by keys pinned in the policy are trusted.",
+        help="Verify against this file from `lockwarden bundle` instead of the network. Add `--source` to check "
+        "a mirror against the bundle. If the bundle is not signed by a key in `--evidence-signers`, it "
+        "confirms only hashes signed by keys that your policy pins.",
     ),
     click.option(
         "--evidence-signers",
         metavar="FILE",
         type=click.Path(),
-        help="SSH allowed signers file with the keys trusted to sign bundles. Default: $LOCKWARDEN_EVIDENCE_SIGNERS.",
+        help="SSH allowed signers file with the keys trusted to sign `--evidence` bundles. Default: "
+        "$LOCKWARDEN_EVIDENCE_SIGNERS.",
     ),
     click.option(
         "--evidence-max-age",
         type=int,
         metavar="DAYS",
-        help="Treat bundles older than this as unsigned. Default: no limit.",
+        help="Do not trust the signature of an `--evidence` bundle that is older than this many days. Default: "
+        "no limit.",
     ),
 )
 
@@ -163,14 +172,16 @@ def change_options(command: _Command) -> _Command:
 
 
 def configuration_options(command: _Command) -> _Command:
-    no_config = click.option("--no-config", is_flag=True, help="Do not check lock files against their configuration.")
+    no_config = click.option(
+        "--no-config", is_flag=True, help="Do not compare lock files with the provider requirements in .tf files."
+    )
     allow_removal = click.option(
         "--allow-removal",
         multiple=True,
         metavar="PROVIDER",
         envvar="LOCKWARDEN_ALLOW_REMOVAL",
-        help="With `--base`, accept this provider's removal even if part of the configuration "
-        "cannot be read. Repeatable.",
+        help="With `--base`, allow removing this provider from the lock file when Lockwarden cannot tell whether "
+        "the configuration still needs it. Repeatable.",
     )
     return no_config(allow_removal(command))
 

@@ -8,6 +8,7 @@ from msgspec import Struct
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.reports.model.limits import MAX_JSON_SIZE
 from lockwarden.core.system.output_files import write_output_file
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
 
 
@@ -48,8 +49,8 @@ def _join_names(names: Iterable[str]) -> str:
 def warn_truncated(omitted: int) -> None:
     """Warn on stderr that a JSON report is incomplete."""
     print_diagnostic(
-        f"the JSON report is incomplete: {omitted} items were omitted to fit the "
-        f"{MAX_JSON_SIZE // 1_000_000} MB limit. The exit code still covers them",
+        f"the JSON report is incomplete: {format_count(omitted, 'item was', 'items were')} omitted to fit "
+        f"the {MAX_JSON_SIZE // 1_000_000} MB limit. Omitted items still affect the exit code",
         hint="check fewer paths per run to get complete reports",
         prefix="lockwarden: warning: ",
     )

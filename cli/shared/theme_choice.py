@@ -33,14 +33,17 @@ def remember_theme(name: str, settings: UserSettings) -> str:
     """Save the theme for future sessions and return a status message."""
     origin, _ = select_theme(settings)
     if origin:
-        return f"for this session only (the theme is set by {settings.path if origin == SETTING else origin})"
+        return (
+            f"theme applied for this session only, because {settings.path if origin == SETTING else origin} sets "
+            "the default"
+        )
     try:
         directory = get_state_dir()
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         (directory / _STATE_FILE).write_text(f"{name}\n", encoding="utf-8")
     except OSError as error:
-        return f"for this session only (could not save it: {error.strerror})"
-    return "saved for future sessions"
+        return f"theme applied for this session only (could not save it: {error.strerror})"
+    return "theme saved for future sessions"
 
 
 def _read_saved_theme() -> str:

@@ -136,4 +136,7 @@ def _read_local(package: PackageFacts) -> PackageTree:
 
 
 def _build_changed_error(package: PackageFacts) -> LockwardenError:
-    return LockwardenError(f"{package.location} has changed or is no longer available", hint="compare the mirror again")
+    return LockwardenError(
+        f"the package {package.location} has changed or is no longer available",
+        hint="run the mirror comparison again to use the current package",
+    )

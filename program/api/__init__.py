@@ -121,7 +121,7 @@ def hash_package(path: _StrPath) -> PackageHashes:
         with snapshot:
             archive = inspect_open_archive(snapshot.file)
     except (OSError, ValueError) as error:
-        raise ArchiveError(f"Cannot read the package: {error}", code=ArchiveFault.UNREADABLE) from error
+        raise ArchiveError(f"cannot read the package: {error}", code=ArchiveFault.UNREADABLE) from error
     return PackageHashes(h1=archive.h1_directory, zh=zh_of_digest(snapshot.digest), anomalies=archive.oddities)
 
 
@@ -201,7 +201,7 @@ def _prepare(
 ) -> tuple[AuditOptions, Runtime, tuple[str, ...]]:
     """Return the parsed options, the runtime, and the notices that the CLI would print on stderr."""
     if not paths:
-        raise InputError("The list of paths is empty", hint='Pass "." for the current directory.')
+        raise InputError("the list of paths is empty", hint='pass "." for the current directory')
     flags = RawOptions(
         source=_to_strings(options.sources),
         platform=_to_strings(options.platforms),
@@ -239,4 +239,4 @@ def _parse_client(name: str | None) -> Client | None:
     try:
         return None if name is None else Client(name)
     except ValueError as error:
-        raise InputError(f"Unknown client {name!r}", hint=f"Use {' or '.join(Client)}.") from error
+        raise InputError(f"unknown client {name!r}", hint=f"set `client` to {' or '.join(Client)}") from error
