@@ -103,7 +103,7 @@ def test_skipped_entries_are_counted_and_not_confirmed(
     root: Path, lockwarden: Lockwarden, https_server: HttpsServer, output_format: str
 ) -> None:
     output = lockwarden.run(*CHECK, "-v", f"--format={output_format}", folder=root, expected=0).out
-    assert "20 unchanged entries skipped" in output
+    assert "20 unchanged providers skipped" in output
     assert "confirmed" not in output
     assert not https_server.journal.requests
     if output_format == "junit":

@@ -89,10 +89,10 @@ def test_whoever_signs_is_told_of_letters_that_look_like_others(desk: Desk) -> N
     desk.approvals.write_text(host + namespace + hostile)
     code, out, err = desk.sign("--key", str(desk.key))
     assert code == 0, err
-    told = "    check for lookalike characters: "
-    # Python's own codec says what the host is called in the DNS.
+    told = "    check the provider address for lookalike characters: "
+    # Python's own codec says what the host in Punycode is called in the DNS.
     in_ascii = b"xn--" + "r\u0435gistry".encode("punycode")
-    assert f"{told}the host is {in_ascii.decode()}.example.test; \u0435 is CYRILLIC SMALL LETTER IE" in out
+    assert f"{told}the host in Punycode is {in_ascii.decode()}.example.test; \u0435 is CYRILLIC SMALL LETTER IE" in out
     assert f"{told}\u0430 is CYRILLIC SMALL LETTER A\n" in out
     assert out.count(told) == 2, "the honest one needs no such look"
     assert "\n  registry.example.test/acme/other" not in out, "no reason looks like a record"

@@ -101,7 +101,7 @@ def test_crash_prints_the_error_and_unsaved_decisions(lockwarden: Lockwarden, lo
         terminal.press(b"\x1b")
         assert terminal.process.wait(timeout=PATIENCE) == 2
         terminal.wait_for(b"ValueError: a fault", seconds=PATIENCE)
-        terminal.wait_for(b"these decisions were not saved", seconds=PATIENCE)
+        terminal.wait_for(b"these review decisions were not saved", seconds=PATIENCE)
         terminal.wait_for(b"  drop ", seconds=PATIENCE)
     assert b"Traceback" not in terminal.shown
     assert b"s3cr3t" not in terminal.shown
@@ -116,7 +116,7 @@ def test_sighup_after_sigcont_prints_unsaved_decisions(lockwarden: Lockwarden, l
         drop_one(terminal)
         terminal.process.send_signal(signal.SIGHUP)
         assert terminal.process.wait(timeout=PATIENCE) == 128 + signal.SIGHUP
-        terminal.wait_for(b"these decisions were not saved", seconds=PATIENCE)
+        terminal.wait_for(b"these review decisions were not saved", seconds=PATIENCE)
     assert lockwarden.leftovers() == []
 
 

@@ -45,7 +45,7 @@ def test_names_of_changes_are_those_that_the_review_has_but_for_near_names() -> 
 
 def test_a_text_is_cut_only_beyond_its_limit() -> None:
     assert truncate_text("abc", 3) == "abc"
-    assert truncate_text("abcd", 3) == "abc… (1 more characters)"
+    assert truncate_text("abcd", 3) == "abc… (1 more character)"
 
 
 def test_lines_are_cut_only_beyond_their_limit() -> None:

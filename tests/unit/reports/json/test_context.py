@@ -195,7 +195,7 @@ def test_a_signed_approval_says_whose_key_has_signed_it_and_by_which_rule_that_c
         ),
         (
             DocumentVerdict(state=EvidenceState.GOOD, replayed="it is older"),
-            "signature not accepted: superseded file",
+            "signature not accepted: superseded approvals file",
         ),
         (DocumentVerdict(state=EvidenceState.BAD, detail="changed"), "signature not accepted: bad signature"),
     ],

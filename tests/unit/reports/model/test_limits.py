@@ -87,7 +87,7 @@ def test_what_has_no_room_is_counted_by_its_name() -> None:
 def test_a_text_says_how_many_lines_are_left_out() -> None:
     assert join_within_limit(["one", "two"], 8) == "one\ntwo\n"
     assert join_within_limit(["é" * 500_000, "two", "three"], 1_000_010) == (
-        "é" * 500_000 + "\ntwo\n… 1 more lines omitted (reports are limited to 1 MB)\n"
+        "é" * 500_000 + "\ntwo\n… 1 more line omitted (reports are limited to 1 MB)\n"
     )
 
 
@@ -106,4 +106,4 @@ def test_a_sarif_log_has_so_many_notifications_and_counts_the_others(monkeypatch
     (run,) = json.loads(sarif.render_sarif(waiting, version="1"))["runs"]
     told = [each["message"]["text"] for each in run["invocations"][0]["toolExecutionNotifications"]]
     assert len(told) == 2
-    assert told[1] == "1 more notifications omitted"
+    assert told[1] == "1 more notification omitted"

@@ -128,7 +128,7 @@ def test_sarif_has_one_result_for_a_dead_host_with_all_that_waits() -> None:
     assert "? registry.example.test/acme/two 1.2.3: 2 hashes unchecked, lines 15-16" in text
     log = json.loads(render_sarif(run(*[silent()] * 3), version="1"))["runs"][0]["invocations"][0]
     (notification,) = log["toolExecutionNotifications"]
-    assert notification["message"]["text"].endswith("for acme/one 1.2.3, acme/two 1.2.3, acme/three 1.2.3")
+    assert notification["message"]["text"].endswith("(affects acme/one 1.2.3, acme/two 1.2.3, acme/three 1.2.3)")
 
 
 def test_sarif_tells_it_once_for_several_files() -> None:
@@ -178,7 +178,7 @@ def test_junit_tells_it_once_and_skips_each_provider_that_waits(result: RunResul
         skipped = case.find("skipped")
         assert skipped is not None
         assert "no result from the origin registry" in str(skipped.get("message"))
-        assert f"“{FILE_CASE}” test case" in str(skipped.get("message"))
+        assert f"“{FILE_CASE}” of the first affected lock file" in str(skipped.get("message"))
 
 
 def test_several_files_that_wait_for_one_host_are_told_once_in_text_and_markdown() -> None:

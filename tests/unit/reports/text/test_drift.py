@@ -43,7 +43,7 @@ def test_each_way_is_a_line_with_what_it_lacks_and_the_first_files() -> None:
     at = lines.index("Drift between lock files")
     assert lines[at + 1 : -2] == [
         f"  {ADDRESS}: different zh hashes for the same version and different versions",
-        "    1.2.3 with 1 hash, 1 missing: part0, part1, part2 and 2 more files",
+        "    1.2.3 with 1 hash, missing 1 that other files have: part0, part1, part2 and 2 more files",
         "    1.2.3 with 2 hashes, different zh: whole",
         "    1.0.0 with 1 hash: old",
     ]
@@ -100,9 +100,9 @@ def test_a_file_without_zh_hashes_is_said_to_have_none_and_not_others() -> None:
         review_of([locked(zh("a"), h1("a"))], path="two"),
     )
     text = render_text_report(files)
-    assert f"  {ADDRESS}: zh hashes missing from some files\n" in text
+    assert f"  {ADDRESS}: zh hashes missing from some lock files\n" in text
     assert "different zh hashes" not in text
-    assert "    1.2.3 with 1 hash, no zh, 1 missing: one\n" in text
+    assert "    1.2.3 with 1 hash, no zh hashes, missing 1 that other files have: one\n" in text
     assert "    1.2.3 with 2 hashes: two\n" in text
     report = json.loads(render_json_report(files))
     assert list(violations(report, SCHEMA)) == []
@@ -116,9 +116,9 @@ def test_a_provider_under_both_registries_is_told_with_the_files_of_each() -> No
         review_of([locked(zh("a"), address=here)], path="older"),
         review_of([locked(zh("a"), address=there)], path="new"),
     )
-    assert "  acme/one: locked under both registries" in render_text_report(files)
+    assert "  acme/one: locked under both the Terraform and OpenTofu registries" in render_text_report(files)
     assert f"    {there}: new\n    {here}: old, older\n" in render_text_report(files)
-    assert "locked under both registries" in markdown_report(files)
+    assert "locked under both the Terraform and OpenTofu registries" in markdown_report(files)
     report = json.loads(render_json_report(files))
     assert list(violations(report, SCHEMA)) == []
     (both,) = report["both_registries"]

@@ -70,7 +70,7 @@ def test_the_entry_is_told_with_its_line_and_its_hashes() -> None:
     assert section(review_of([entry], audit(origin())), "Entry") == [
         "line 8, version 1.2.3, constraints none",
         "1 hash: 1 x9",
-        "no hash uses a known scheme, so `init` accepts any package",
+        "no h1 or zh hash is locked, so `init` accepts any package",
     ]
     assert section(review_of([locked()], audit(origin())), "Entry")[1] == "0 hashes"
 
@@ -104,10 +104,10 @@ def test_the_rules_of_the_policy_that_speak_of_it_are_named() -> None:
         ),
     )
     policy = replace(trusting(), mirrors=mirrors, requirements=requirements)
-    needs = "signatures; platforms darwin_arm64, linux_amd64; schemes h1"
-    places = "a host among registry.example.test; a namespace among acme"
+    needs = "signatures; platforms darwin_arm64, linux_amd64; hash types h1"
+    places = "one of the registry hosts registry.example.test; one of the namespaces acme"
     assert section(well(standards(policy=policy)), "Policy") == [
-        f".lockwarden.hcl line 3: signed by {FINGERPRINT} (Example Releases)",
+        f".lockwarden.hcl line 3: pins signing key {FINGERPRINT} (Example Releases)",
         ".lockwarden.hcl line 9: https://good.example.test/ is trusted",
         ".lockwarden.hcl line 9: https://bad.example.test/ is not trusted",
         ".lockwarden.hcl line 9: requires nothing",
@@ -126,7 +126,7 @@ def test_each_source_says_what_it_answered() -> None:
     assert lines[2] == "mirror (network mirror) available"
     assert lines[-1] == "overall: signed"
     unsigned = section(review_of([locked(*RIGHT)], audit(origin_with(LINUX, authenticated=False))), "Sources")
-    assert unsigned[1] == "  list of 1 zh hash, complete, not authenticated"
+    assert unsigned[1] == "  list of 1 zh hash, complete, no accepted signature"
     (signed_list,) = origin().lists
     partly = replace(origin(), lists=(replace(signed_list, complete=False),))
     assert ", not complete, " in section(review_of([locked(*RIGHT)], audit(partly)), "Sources")[1]
@@ -158,7 +158,7 @@ def test_a_signature_that_is_no_keys_is_told_with_its_issuer() -> None:
     )
     said = replace(origin(), signatures=(replace(SIGNATURE, judgements=(bad,)), unknown))
     lines = section(review_of([locked(*RIGHT)], audit(said)), "Keys")
-    assert "  SHA256SUMS from registry.example.test: bad signature (no), did not sign it" in lines
+    assert "  SHA256SUMS from registry.example.test: bad signature (no), not signed by this key" in lines
     assert lines[-1] == f"other from registry.example.test claims to be signed by unknown key {'F' * 40}"
 
 

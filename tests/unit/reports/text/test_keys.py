@@ -102,7 +102,7 @@ def test_several_keys_stand_apart_and_what_is_unknown_is_said() -> None:
     stranger = replace(OTHER, created=None)
     lines = list(format_keys(used(SIGNATURE, KEY, stranger)))
     assert lines[lines.index("") + 1].startswith("Key 9999")
-    assert "created at an unknown time" in "\n".join(lines)
+    assert "created (date unknown)" in "\n".join(lines)
 
 
 def test_a_block_that_cannot_be_decoded_belongs_to_no_key() -> None:
@@ -148,8 +148,8 @@ def test_a_signature_by_a_key_that_nobody_offered_stands_beside_the_keys_that_we
     assert (found.issuers, found.offered) == ((SUBKEY,), (KEY.fingerprint, OTHER.fingerprint))
     assert list(format_unknown_issuers([found])) == [
         "",
-        "Unknown issuer: SHA256SUMS of registry.example.test/acme/widget 1.2.3 at registry.example.test",
-        "  signed by " + " ".join(["FFFF"] * 10),
+        "Unknown signing key: SHA256SUMS of registry.example.test/acme/widget 1.2.3 at registry.example.test",
+        "  claims to be signed by " + " ".join(["FFFF"] * 10),
         "  published key: 0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567",
         "  published key: " + " ".join(["9999"] * 10),
     ]

@@ -187,11 +187,11 @@ def test_journal_dates_a_package_change() -> None:
     ]
     assert {each.url for each in found} == {"https://dl.example.test/w.zip"}
     told = "\n".join(format_rereleases([replace(FOUND, downloads=found)]))
-    assert f"{OLD} was seen. Locked hashes" in told
-    assert "▲ registry metadata listed this package for this version" in told
+    assert f"{OLD} is recorded in a backfill journal. It matches these locked hashes" in told
+    assert "▲ the registry's metadata once listed this package for this version" in told
     assert f"downloaded a different package from https://dl.example.test/w.zip on 2026-06-01: {NEW}" in told
     assert "downloaded this package from https://dl.example.test/w.zip on 2026-05-01" in told
-    assert "a backfill found nothing at https://dl.example.test/w.zip on 2026-07-01" in told
+    assert "backfill` found nothing at https://dl.example.test/w.zip on 2026-07-01" in told
     assert "? no earlier run saw" in "\n".join(format_rereleases([replace(FOUND, downloads=found[:1])]))
     # A key that is in two places stands for both; only what was seen whole has an h1.
     assert find_journaled_packages(lines, frozenset({h1("a"), h1("x")})) == {h1("a"): (OLD,)}
