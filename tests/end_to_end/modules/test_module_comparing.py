@@ -216,7 +216,7 @@ def test_a_sub_directory_that_is_a_link_out_of_the_package_is_not_read(
 
 def test_what_is_new_in_a_package_is_shown_file_by_file(sources: Sources, tree: PullRequest) -> None:
     said = tree.lockwarden.run("modules", "--lock", "--diff", folder=tree.folder, expected=0).out
-    assert said.splitlines()[-1].startswith("No resolved module source differs")
+    assert said.splitlines()[-1].startswith("No diff to show")
 
     before = sources.shelf.tags["1.0.0"]
     after = sources.push({"main.tf": b"# one\n# \x1b[2Jtwo\n", "new.bin": b"\0\1", ".hidden": b"hidden\n"})

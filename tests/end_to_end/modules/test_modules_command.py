@@ -42,7 +42,7 @@ def test_it_lists_every_call_and_objects_to_none_that_is_known(lockwarden: Lockw
         "  ▲ local/main.tf.json:3  a.c  floating, registry",
         "      acme/vpc/aws",
         "      no `version` is set, so `init` installs the latest version",
-        "  Not installed: 2. Run `tofu init` to include their nested module calls.",
+        "  2 modules are not installed. Run `tofu init` to list nested module calls too.",
     ]
     assert done.err == ""
 

@@ -48,7 +48,7 @@ def test_the_sample_is_filled_to_the_right_hash_and_size_and_nothing_else_change
     dry = backfilled.backfill("--dry-run", expected=0)
     assert backfilled.asked == 0
     assert planned.out in dry.out
-    assert "2 targets: 1 filled, 0 half filled, 1 not filled" in planned.out
+    assert "2 targets: 1 with h1 and size, 0 with only one, 1 with neither" in planned.out
     assert f"from {HOST}: 1 package" in planned.out
     assert not (backfilled.journal).exists()
 
@@ -65,13 +65,13 @@ def test_the_sample_is_filled_to_the_right_hash_and_size_and_nothing_else_change
     assert asked.user_agent.startswith("lockwarden/")
 
     applied = backfilled.backfill("--step", "apply", expected=0)
-    assert "1 target filled in 1 file" in applied.out
+    assert "1 target updated in 1 file" in applied.out
     right = SAMPLE.replace('"h1": ""', f'"h1": "{SAMPLE_H1}"').replace('"size": 0', f'"size": {SAMPLE_SIZE}')
     assert path.read_text() == right
     again = backfilled.backfill(expected=0)
     assert path.read_text() == right
     assert backfilled.asked == 1
-    assert "0 targets filled in 0 files" in again.out
+    assert "0 targets updated in 0 files" in again.out
 
 
 class Troubles:
@@ -253,7 +253,7 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
         "plainredirect"
     }
     assert backfilled.files == after
-    assert "recorded as missing: 2 packages" in again.out
+    assert "recorded as missing in the journal: 2 packages" in again.out
     assert backfilled.lockwarden.leftovers() == []
 
 
@@ -263,7 +263,7 @@ def test_budgets_shards_and_hosts_bound_a_run_and_several_journals_are_applied_t
     made = Registry([target(f"p{number}") for number in range(6)])
     backfilled.serve(made)
     limited = backfilled.backfill("--step", "run", "--max-packages", "2", expected=3)
-    assert "limit of packages" in limited.out
+    assert "`--max-packages` limit" in limited.out
     assert backfilled.asked == 2
     refused = backfilled.backfill("--step", "run", "--host", "elsewhere.example.test", expected=0)
     assert "not allowed by `--host`: 4 targets" in refused.out
@@ -273,7 +273,7 @@ def test_budgets_shards_and_hosts_bound_a_run_and_several_journals_are_applied_t
     assert backfilled.asked == 6
     together = ("--journal", "1.jsonl", "--journal", "2.jsonl", "--journal", JOURNAL)
     applied = backfilled.backfill("--step", "apply", *together, expected=0)
-    assert "6 targets filled in 6 files" in applied.out
+    assert "6 targets updated in 6 files" in applied.out
     assert len(without_times(backfilled.journal)) == 2
 
     # Journals that contradict each other, and damaged ones, stop everything before a byte is written.

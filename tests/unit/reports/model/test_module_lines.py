@@ -82,7 +82,7 @@ def test_as_text_every_call_has_its_place_its_class_and_what_speaks_against_it()
     assert "      ✗ the module source may contain a secret: a user name or password, “sshkey”\n" in text
     assert "      ? cannot determine which module will be installed: `source` depends on var.where" in text
     assert "  run.r  floating" in text
-    assert "  Not installed: 1. Run `tofu init`" in text
+    assert "  1 module is not installed. Run `tofu init`" in text
     assert text.endswith("\n\nb: 0 module calls")
     assert "s3cret" not in text
 
