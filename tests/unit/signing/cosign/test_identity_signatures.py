@@ -115,8 +115,8 @@ def test_another_identity_is_a_note_that_shows_it(named: dict[str, str], differs
     """S30, S33."""
     seen = judged(BUNDLE, naming_another(named))
     assert seen.state is MISMATCH
-    assert seen.detail.startswith("policy.hcl line 1 ")
-    assert seen.detail.endswith(f"different {differs}")
+    assert "policy.hcl line 1 " in seen.detail
+    assert f"the {differs} that" in seen.detail
     assert seen.signer.subject == SUBJECT
     assert not seen.counts
 
