@@ -58,6 +58,9 @@ def explain_missing_package(case: InstallCase) -> CoverageReason:
         text = case.result.detail or "this registry or mirror does not have the locked version"
     else:
         text = (case.package and case.package.detail) or "the locked version has no package for this platform"
+    name = case.result.source.id
+    if not case.result.source.is_origin and text.startswith(f"{name} "):
+        text = f"the mirror{text.removeprefix(name)}"  # The reason is shown next to the mirror's name.
     if case.result.source.is_origin and case.result.ended_at in _NO_PROVIDER:
         return CoverageReason(text, join_hints(("install the provider from a mirror that has it", case.result.hint)))
     suggestion = suggest_platform(case.platform, case.evidence.audit)

@@ -157,7 +157,13 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
         failed = [package for _, package in likely if package is not None and package.outcome is not Outcome.NOT_ASKED]
         if not failed:
             hint = f"check {target} to verify this hash"
-            return f"{hint}, or " + suggest_origin(hash_) if evidence.origin is None and not claimed else hint
+            if any(package is None for _, package in likely):
+                hint = Hint(
+                    f"add `--platform auto` to check {target}, which may match this hash",
+                    Action.CHECK_PLATFORM,
+                    platform=target,
+                )
+            return hint + ", or " + suggest_origin(hash_) if evidence.origin is None and not claimed else hint
         return join_hints((f"check {target}, which may verify this hash", _collect_hints(failed)))
     return _suggest_download_fix(tuple(package for _, package in likely if package is not None))
 

@@ -181,8 +181,13 @@ def test_rejected_package_does_not_identify_the_platform() -> None:
 def test_unknown_hashes_do_not_suggest_relocking() -> None:
     said = cell(both(), zh("x"), h1("y"), UNKNOWN_SCHEME)
     assert "none of the 2" in said.reason
-    assert "compare the package" in said.hint
+    assert "republished" in said.hint
     assert "lockwarden lock" not in said.hint
+
+
+def test_reason_does_not_repeat_the_mirror_name() -> None:
+    result = answer(MIRROR, outcome=Outcome.NOT_THERE, detail=f"{MIRROR.id} does not have 1.2.3")
+    assert cell(result, zh("x")).reason == "the mirror does not have 1.2.3"
 
 
 def test_archive_mismatch_suggests_investigating() -> None:
