@@ -164,7 +164,7 @@ class FilesScreen(BaseScreen):
             case "drift":
                 session = self.files.session
                 drift = self.files.get_drifts(session) or self.files.get_registry_duplicates(session)
-                return "" if drift else "no drift: the other lock files do not lock these providers differently"
+                return "" if drift else "this lock file has no drift: no other file locks its providers differently"
             case _:
                 return ""
 

@@ -23,7 +23,7 @@ _INDICATORS: Final = {
     MirrorStatus.MISSING: Indicator(DASH, ColorRole.MUTED),
 }
 _PLATFORM_WIDTH: Final = 13
-_FIXED_COLUMNS_WIDTH: Final = 44
+_FIXED_COLUMNS_WIDTH: Final = 46
 _INTRODUCTION: Final = (
     "Enter the mirror's URL or directory, and press enter.",
     "Review how its packages compare with the origin registry.",

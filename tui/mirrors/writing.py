@@ -140,7 +140,7 @@ def _list_consequences(
     if recorded and (needs_signature or review.context.editable_approvals.serial):
         yield "▲ Sign the approvals afterwards with the `approve-sign` command"
     if recorded or (save_source and review.context.has_base):
-        yield "▲ Checks against a base revision use new approvals and rules only once merged"
+        yield "▲ Checks against a base revision ignore new approvals and rules until merged"
 
 
 def _save(edits: Sequence[_Edit]) -> None:

@@ -268,7 +268,7 @@ def _build_acceptance_notes(
     replaced = sum(module is not None for module in locked_entries)
     headline = f"Accepts {format_count(len(acceptance.entries), 'module source')}"
     base_notes = (
-        (f"Checks against {state.base} use its module lock file until this change is merged",) if state.base else ()
+        (f"Until this change is merged, checks still use the module lock file from {state.base}",) if state.base else ()
     )
     return (
         f"{headline}{', replacing earlier entries in the module lock file' if replaced else ''}",

@@ -151,7 +151,9 @@ class ModulesScreen(BaseScreen):
                 return "packages are being downloaded; press ⟨modules back⟩ to cancel"
             case "diff":
                 moved = state.call is not None and get_outdated_entry(state.call) is not None
-                return "" if moved else "no diff to show: no change from an accepted revision has been detected"
+                return (
+                    "" if moved else "no diff to show: this module is not known to have changed since it was accepted"
+                )
             case "accept":
                 return "select a module call first" if state.call is None else find_acceptance_blocker(state.call)
             case "accept_all":

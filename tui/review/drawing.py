@@ -111,14 +111,12 @@ class ReviewRenderer:
     def draw_providers(self, session: Session, review: Review, state: ReviewState) -> None:
         listed = transitions.get_visible_providers(state, review)
         failing_count = sum(provider.has_failed for provider in listed)
-        title = (
-            f"{failing_count} of {format_count(len(listed), 'provider')} failed"
-            if failing_count
-            else format_count(len(listed), "provider")
-        )
-        hidden = transitions.count_hidden_providers(state, review)
-        hidden_hint = expand_keys(f"press ⟨changes⟩ for {hidden} more") if hidden else ""
         wide = self._width >= 100
+        title = format_count(len(listed), "provider")
+        if failing_count:  # The wide layout's sidebar has no room for the noun.
+            title = f"{failing_count} of {len(listed) if wide else title} failed"
+        hidden = transitions.count_hidden_providers(state, review)
+        hidden_hint = expand_keys(f"{hidden} hidden (press ⟨changes⟩)") if hidden else ""
         listing = ProviderListing(
             providers=listed,
             removed=() if state.filter.active else review.removed,

@@ -105,7 +105,7 @@ def _summarize_results(results: list[SourceResult]) -> tuple[Indicator, str]:
         return OUTCOMES[worst], f"responded for {format_count(len(results), 'provider')}"
     parts = [f"{outcomes[outcome]} {outcome.label}" for outcome in Outcome if outcomes[outcome]]
     detail = next((result.detail for result in results if result.outcome is worst and result.detail), "")
-    return OUTCOMES[worst], ", ".join(parts) + (f": {render_hint_text(detail)}" if detail else "")
+    return OUTCOMES[worst], f"providers: {', '.join(parts)}" + (f" ({render_hint_text(detail)})" if detail else "")
 
 
 def render_source_line(line: SourceLine, width: int, selected: str) -> Content:
