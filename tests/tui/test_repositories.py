@@ -183,7 +183,7 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
         await d.press("j")
         await d.settle()
         assert "· r does not offer a list" in d.text
-        assert "does not affect the audit" in d.text
+        assert "the audit does not need this list" in d.text
         assert "to retry" not in d.text
         await d.press("enter")
         await d.settle()

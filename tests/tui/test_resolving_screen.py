@@ -29,7 +29,7 @@ def test_it_opens_with_both_sides_and_writes_what_is_confirmed_after_a_look() ->
         assert "✗ 1 unexplained" in d.prose
         assert "Omitted hashes" in d.prose
         await d.press("space")
-        assert "all sides lock the same version" in d.lines[-1]
+        assert "no version to switch to" in d.lines[-1]
         await d.press("j")
         assert "2.3.0, the higher version" in d.prose
         await d.press("question_mark")
@@ -90,7 +90,7 @@ def test_what_nobody_confirms_cannot_be_written() -> None:
         await d.settle()
         assert "cannot write the lock file: no confirmed hashes for acme/gauge, acme/kiln" in d.prose
         await d.press("w")
-        assert "a provider has no confirmed hashes" in d.lines[-1]
+        assert "a provider has no acceptable hashes" in d.lines[-1]
         assert disk.saved == []
 
     drive(app, scenario, size=(120, 40))
@@ -119,7 +119,7 @@ def test_a_file_that_changed_meanwhile_is_not_written_and_one_without_conflict_s
         disk.data = CONFLICT.replace(b"=======\n", b"")
         await d.press("r")
         await d.settle()
-        assert "cannot be resolved" in d.prose
+        assert "Cannot resolve the conflict" in d.prose
 
     drive(app, scenario, size=(120, 40))
 

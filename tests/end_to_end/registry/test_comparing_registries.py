@@ -50,7 +50,7 @@ def test_what_is_the_same_at_both_and_what_is_not(
     assert told.out.splitlines() == [
         f"{LOCK}: the registries match",
         f"  registry.example.test/acme/one 1.4.0: registry.example.test and {OTHER}",
-        "    ✓ the same 3 platforms",
+        "    ✓ both registries list the same 3 platforms",
         f"    ✓ the same signers at both registries: {three_providers.key.fingerprint}",
         "    ✓ 3 packages, identical",
         "    ✓ 4 locked hashes, identical at both registries",

@@ -138,10 +138,10 @@ def test_esc_in_a_review_leads_back_and_only_in_the_list_it_cancels_the_audit() 
 
 async def drift_is_told_in_sentences_below_the_list(d: Driver) -> None:
     assert "registry.opentofu.org/acme/time is locked here at 0.12.1" in d.prose
-    assert "the same version without 1 hash that this file has (h1:" in d.prose
+    assert "the same version, but without 1 hash that this file has (h1:" in d.prose
     assert "0.11.0 in 1 other file: infra/old/" in d.prose
     await d.press("j")
-    assert "the same version with 1 hash that this file lacks (h1:" in d.prose
+    assert "the same version, but with 1 hash that this file lacks (h1:" in d.prose
     await d.press("D")
     assert d.screen.focused is d.screen.query_one("#file-detail")
     await d.press("escape")
@@ -209,7 +209,7 @@ def test_many_files_are_listed_decided_and_written_together(count: int) -> None:
         await d.press("pageup", "g", "j", "enter")
         assert "stack-0001" in d.lines[0]
         await drop_the_planted_hash(d)
-        assert f"also applied to {count - 1} other files" in d.lines[-1]
+        assert f"also applied to {count - 1} other lock files" in d.lines[-1]
         await d.press("q")
         assert f"● {count:,} unsaved decisions" in d.text
         await d.press("z", "enter", "z", "q")

@@ -150,7 +150,7 @@ def test_without_an_origin_there_are_no_keys_and_the_screen_says_what_changes_th
     async def scenario(d: Driver) -> None:
         await d.press("K")
         assert "No keys found. Only origin registries publish GPG keys." in d.prose
-        assert "press s to choose sources" in d.text
+        assert "press s and make sure that `direct` is a source" in d.text
         await d.press("q")
         assert d.shows(ReviewScreen)
 

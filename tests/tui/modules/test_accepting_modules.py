@@ -45,7 +45,7 @@ def test_a_moved_source_is_accepted_alone_after_a_look_at_the_difference(tmp_pat
         d.hit("A")
         await d.reach(FileDiffScreen)
         assert "Accepts 1 module source" in d.prose
-        assert "network" not in d.prose[: d.prose.index("have not been compared")]
+        assert "network" not in d.prose[: d.prose.index("without being compared")]
         await d.press("enter")
         await d.settle()
         assert lock_in(folder).read_text() == LOCK
@@ -181,9 +181,9 @@ def test_what_a_change_writes_into_the_module_lock_is_told_and_advice_names_keys
         await opened_modules(d)
         assert "module relocked" in d.prose
         assert f"Accepted            {SECOND}" in d.text
-        assert "in the module lock at main~1" in d.prose
+        assert "in the module lock file at main~1" in d.prose
         assert f"was {SECOND}, now {FIRST}" in d.prose
-        assert "press d to see the changes. Accepting them requires a maintainer" in d.prose
+        assert "press d to see the changes. To accept them, a maintainer" in d.prose
         await d.press("j")
         assert key_of(d) == "cluster"
         assert "the new module lock entry was not verified" in d.prose

@@ -76,11 +76,11 @@ def test_the_title_the_answer_and_the_list_tell_the_change_and_what_is_gone() ->
 
 async def only_what_the_change_touches_is_listed_until_v_shows_the_rest(d: Driver) -> None:
     assert "acme/null" not in d.text
-    assert "press v for 1 more" in d.text
+    assert "1 hidden (press v)" in d.text
     assert "tools/anvil" in d.text, "what is not changed and yet a finding is listed"
     await d.press("v")
     assert "acme/null" in d.text
-    assert "v shows" not in d.text
+    assert "hidden (press v)" not in d.text
     await d.press("v")
     assert "acme/null" not in d.text
 

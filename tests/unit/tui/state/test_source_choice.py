@@ -91,7 +91,7 @@ def test_each_source_shows_its_last_status() -> None:
     assert direct.status == "responded for 6 providers"
     assert (
         mirror.status
-        == "package mismatch: corp/edge; 3 available, 2 not found, 1 unavailable: the connection was reset"
+        == "package mismatch: corp/edge; providers: 3 available, 2 not found, 1 unavailable (the connection was reset)"
     )
     assert folder.status == "not queried yet"
     assert {line.status for line in build_source_lines(draft, SOURCES, None)} == {"not queried yet"}
