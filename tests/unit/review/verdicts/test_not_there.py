@@ -129,7 +129,7 @@ def test_a_situation(
 @table(
     ("outcome", "hint", "expected"),
     [
-        (Outcome.NOT_ASKED, "", "darwin_arm64, which may match"),
+        (Outcome.NOT_ASKED, "", "darwin_arm64 to verify"),
         (Outcome.NO_ANSWER, "try later", "try later"),
         (Outcome.NO_ANSWER, "", "package can be downloaded"),
         (Outcome.NOT_THERE, "", "package can be downloaded"),
