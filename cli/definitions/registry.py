@@ -30,7 +30,7 @@ _BACKFILL: Final = (
     click.option(
         "--dry-run",
         is_flag=True,
-        help="Show how much would be downloaded and which files would change, without downloading or writing.",
+        help="Show how much would be downloaded from each host, without downloading or writing.",
     ),
     click.option(
         "--shard",

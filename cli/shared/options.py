@@ -139,7 +139,7 @@ _EVIDENCE: Final = (
         metavar="FILE",
         type=click.Path(),
         help="Verify against this file from `lockwarden bundle` instead of the network. Add `--source` to check "
-        "a mirror against the bundle. If the bundle is not signed by a key in `--evidence-signers`, it "
+        "a mirror against the bundle. A bundle without a trusted signature (see `--evidence-signers`) "
         "confirms only hashes signed by keys that your policy pins.",
     ),
     click.option(

@@ -22,7 +22,8 @@ def truncate_text(text: str, limit: int) -> str:
     """Cut the text at `limit` characters and append the number omitted."""
     if len(text) <= limit:
         return text
-    return f"{text[:limit]}… ({format_count(len(text) - limit, 'more character')})"
+    omitted = len(text) - limit
+    return f"{text[:limit]}… ({omitted} more {'character' if omitted == 1 else 'characters'})"
 
 
 def truncate_lines(lines: Sequence[str], limit: int) -> tuple[str, ...]:

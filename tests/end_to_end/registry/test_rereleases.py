@@ -58,7 +58,7 @@ def replaced(
 
 def test_cached_package_is_compared_with_the_current_one(lockwarden: Lockwarden, replaced: Replaced) -> None:
     told = lockwarden.run("check", *ASKED, "--explain", "acme/one", folder=replaced.folder, expected=1).out
-    assert f"    {replaced.old.zh} is cached. It matches these locked hashes: " in told
+    assert f"    package {replaced.old.zh} is cached. It matches these locked hashes: " in told
     assert replaced.old.h1 in told.partition("is cached. It matches these locked hashes: ")[2].splitlines()[0]
     assert "republished: registry.example.test" in told
     assert f"signed by the same key as before: {replaced.fingerprint}" in told

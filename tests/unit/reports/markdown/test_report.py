@@ -289,7 +289,7 @@ def test_sentences_stay_readable() -> None:
 
 
 def test_long_text_is_cut_with_the_number_of_what_is_left_out() -> None:
-    assert escape_markdown("a " * 1000).endswith("… (1,000 more characters)")
+    assert escape_markdown("a " * 1000).endswith("… (1000 more characters)")
     assert format_code_span("a" * 400) == f"`{'a' * 300}… (100 more characters)`"
 
 

@@ -44,7 +44,7 @@ def test_each_way_is_a_line_with_what_it_lacks_and_the_first_files() -> None:
     assert lines[at + 1 : -2] == [
         f"  {ADDRESS}: different zh hashes for the same version and different versions",
         "    1.2.3 with 1 hash, missing 1 that other files have: part0, part1, part2 and 2 more files",
-        "    1.2.3 with 2 hashes, different zh: whole",
+        "    1.2.3 with 2 hashes, different zh hashes: whole",
         "    1.0.0 with 1 hash: old",
     ]
     assert "part0, part1, part2 and 1 more file\n" in render_text_report(run(4))
