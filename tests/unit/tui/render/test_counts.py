@@ -112,3 +112,8 @@ def test_several_providers_that_are_gone_are_told_in_the_plural() -> None:
     )
 
     assert "− 2 providers removed" in texts(build_counts(review))
+
+
+def test_repeated_problem_shows_its_count_after_the_title() -> None:
+    count = replace(build_counts(held())[0], number=2)
+    assert count.text == f"✗ {count.label} (2)"

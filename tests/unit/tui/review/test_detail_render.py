@@ -29,7 +29,12 @@ from lockwarden.core.values.signing_keys import KeyState, SignatureState
 from lockwarden.tui.render import provider_lines as found
 from lockwarden.tui.render import styles as looks
 from lockwarden.tui.render.prose import render_field, wrap_hanging
-from lockwarden.tui.render.reasons import FileNote, render_hash_explanation, render_provider_explanation
+from lockwarden.tui.render.reasons import (
+    FileNote,
+    render_hash_explanation,
+    render_provider_explanation,
+    render_source_results,
+)
 from lockwarden.tui.render.styles import ColorRole
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
@@ -346,3 +351,11 @@ def test_states_of_signatures_are_told_in_their_own_words() -> None:
 
     assert "SHA256SUMS: bad signature" in render_provider_detail(provider, WAITING, (), 200).plain
     assert Platform("linux", "amd64") in {facts.platform for facts in edge().audit.source_answers[0].packages}  # type: ignore[union-attr]
+
+
+@pytest.mark.parametrize("detail", [f"{MIRROR.id} does not have the provider", "HTTP 404"])
+def test_source_result_names_the_host_once(detail: str) -> None:
+    provider = reviewed(audit(EDGE, replace(absent(MIRROR), detail=detail)))
+    (line,) = render_source_results(provider, 200)
+    assert detail in line.plain
+    assert line.plain.count(MIRROR.id) == 1
