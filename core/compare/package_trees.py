@@ -78,7 +78,7 @@ def _deduplicate_path(path: str, files: dict[str, PackageFile]) -> str:
     candidate, number = path, 1
     while candidate in files:
         number += 1
-        candidate = f"{path} (duplicate name, entry {number})"
+        candidate = f"{path} (member {number} of this name)"
     return candidate
 
 

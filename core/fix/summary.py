@@ -8,7 +8,7 @@ from lockwarden.core.values.amounts import format_count
 
 def describe_fixes(file: FixedFile) -> Iterator[str]:
     if file.after is not None and not file.fixes:
-        yield "normalised the format of `constraints`"
+        yield "reformatted the lock file; no versions or hashes changed"
     for fix in file.fixes:
         yield f"{fix.after.address}: {', '.join(_list_changes(fix))}"
         yield from (f"  removed {hash_} ({reason})" for hash_, reason in fix.removed.items())

@@ -163,7 +163,7 @@ def _report_undecodable_signature(
         ProblemCode.SIGNATURE_UNDECODABLE,
         severity,
         f"the signature of {checksums.document.name} cannot be decoded{detail}",
-        "ask the publisher to sign SHA256SUMS with `gpg --detach-sign`, without `--armor`",
+        "ask the publisher for a binary (not ASCII-armored) detached signature of SHA256SUMS",
     )
 
 

@@ -72,8 +72,8 @@ def test_members_of_one_name_are_all_there(tmp_path: Path) -> None:
     files = inspect_package_path(tmp_path / "a.zip", "a").tree.files
     assert {name: file.content for name, file in files.items()} == {
         "same": b"1",
-        "same (duplicate name, entry 2)": b"2",
-        "same (duplicate name, entry 3)": b"3",
+        "same (member 2 of this name)": b"2",
+        "same (member 3 of this name)": b"3",
     }
 
 
