@@ -90,16 +90,19 @@ def _resolve_zip64_record(
         raise ArchiveError("multi-part zip archives are not supported", code=ArchiveFault.SEVERAL_DISKS)
     record = os.pread(file, _END64_STRUCT.size, record_offset) if record_offset < locator_offset else b""
     if len(record) != _END64_STRUCT.size or record[:4] != _END64:
-        raise ArchiveError("invalid zip archive: the Zip64 end record is missing", code=ArchiveFault.END_RECORD)
+        raise ArchiveError(
+            "invalid zip archive: its Zip64 end-of-archive record is missing", code=ArchiveFault.END_RECORD
+        )
     length, _, _, _, _, *numbers = _END64_STRUCT.unpack(record)
     if record_offset + 12 + length != locator_offset:
         raise ArchiveError(
-            "invalid zip archive: the Zip64 end record has the wrong length", code=ArchiveFault.END_RECORD
+            "invalid zip archive: its Zip64 end-of-archive record has the wrong length", code=ArchiveFault.END_RECORD
         )
     for short, long, sentinel in zip(declared, numbers, (0xFFFF, 0xFFFF, 0xFFFFFFFF, 0xFFFFFFFF), strict=True):
         if short not in (long, sentinel):
             raise ArchiveError(
-                "invalid zip archive: the zip and Zip64 end records contradict each other", code=ArchiveFault.END_RECORD
+                "invalid zip archive: its two end-of-archive records (zip and Zip64) contradict each other",
+                code=ArchiveFault.END_RECORD,
             )
     _, count, length, start = declared
     if length == 0xFFFFFFFF and count != 0xFFFF and start != 0xFFFFFFFF:
@@ -116,8 +119,7 @@ def _locate_shifted_directory(file: int, start: int, offset: int, log: AnomalyLo
     if os.pread(file, 4, offset) == _CENTRAL:
         log.add(
             OddityCode.UNLISTED_BYTES,
-            f"the archive has {format_count(start - offset, 'unexpected byte')} after its file list (central "
-            "directory)",
+            f"the archive has {format_count(start - offset, 'unexpected byte')} after its file list",
             fatal=True,
         )
         return offset

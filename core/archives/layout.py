@@ -122,9 +122,7 @@ def _check_ranges(file: int, locations: Iterable[LocatedMember], directory_start
         offset = max(offset, location.data_end)
         previous = location.member
     if offset > directory_start:
-        log.add(
-            OddityCode.OVERLAP, "invalid zip archive: an entry overlaps its file list (central directory)", fatal=True
-        )
+        log.add(OddityCode.OVERLAP, "invalid zip archive: an entry overlaps the archive's file list", fatal=True)
     else:
         _check_gap(file, offset, directory_start, previous, None, log)
 

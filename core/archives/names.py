@@ -40,7 +40,7 @@ def check_members(members: Iterable[ArchiveMember], log: AnomalyLog) -> None:
         if other != member.name:
             log.add(
                 OddityCode.CASE_COLLISION,
-                f"“{format_member_name(other)}” and “{format_member_name(member.name)}” "
+                f"archive entries “{format_member_name(other)}” and “{format_member_name(member.name)}” "
                 "collide on case-insensitive file systems",
             )
 

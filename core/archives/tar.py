@@ -101,7 +101,7 @@ def read_tar_entries(source: TarSource) -> Iterator[tuple[TarEntry, Iterator[byt
                 pass  # skip unread content
             extension = _Extension()
     if extension != _Extension():
-        raise _build_error("the last file is missing after its extended header")
+        raise _build_error("the archive ends with a header that belongs to no file")
 
 
 def _read_header(source: TarSource) -> bytes | None:

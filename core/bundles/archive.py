@@ -99,7 +99,7 @@ def _read_members(data: bytes) -> dict[str, bytes]:
         if entry.kind is not MemberKind.FILE or (name != _RECORD_NAME and not _DOCUMENT.match(name)) or name in members:
             raise _InvalidBundleError("the bundle contains an unexpected or duplicate file")
         if len(members) > MAX_DOCUMENTS:
-            raise _InvalidBundleError(f"the bundle exceeds the limit of {MAX_DOCUMENTS} saved responses")
+            raise _InvalidBundleError(f"the bundle exceeds the limit of {MAX_DOCUMENTS} saved server responses")
         members[name] = b"".join(content)
         if name == _RECORD_NAME and len(members[name]) > MAX_RECORD_BYTES:
             raise _InvalidBundleError(f"{_RECORD_NAME} exceeds the limit of {MAX_RECORD_BYTES} bytes")
@@ -111,7 +111,7 @@ def _check_documents(record: BundleRecord, documents: Mapping[str, bytes]) -> No
     for digest, content in documents.items():
         if hashlib.sha256(content).hexdigest() != digest:
             raise _InvalidBundleError(
-                f"a saved response is corrupt or was modified (digest mismatch for {digest[:12]}…)"
+                f"a server response saved in the bundle is corrupt or was modified (digest mismatch for {digest[:12]}…)"
             )
     referenced = set(iter_body_digests(record))
     if referenced != set(documents):

@@ -207,7 +207,7 @@ def _describe_recipients(host: str, config: CliConfig) -> str:
         _parse_authority(url) for url in (*block.services.values(), *block.terraform_services.values()) if url
     }
     others = sorted(service_hosts - {"", host})
-    return f", sent to the host{''.join(f' and to {other}' for other in others)}, according to its `host` block"
+    return f", sent to this host{''.join(f' and to {other}' for other in others)}, according to its `host` block"
 
 
 def _parse_authority(url: str) -> str:

@@ -101,20 +101,12 @@ class _Loader:
         except (FileNotFoundError, NotADirectoryError):
             return []
         except OSError as error:
-            self._report_unreadable(
-                directory,
-                SyntaxProblem(
-                    0, f"cannot read the CLI configuration directory{_format_reason(error)}", hint=_PERMISSIONS_HINT
-                ),
-            )
+            message = f"cannot read the CLI configuration directory{_format_reason(error)}"
+            self._report_unreadable(directory, SyntaxProblem(0, message, hint=_PERMISSIONS_HINT))
             return []
         if len(names) > MAX_FILES:
-            self._report_unreadable(
-                directory,
-                SyntaxProblem(
-                    0, f"the CLI configuration directory exceeds the limit of {MAX_FILES} configuration files"
-                ),
-            )
+            message = f"the CLI configuration directory exceeds the limit of {MAX_FILES} configuration files"
+            self._report_unreadable(directory, SyntaxProblem(0, message))
             return []
         results = (self._read(directory / name) for name in names)
         return [settings for settings in results if settings is not None]
@@ -125,12 +117,8 @@ class _Loader:
         except OSError as error:
             if isinstance(error, FileNotFoundError) and self._files.get_revision(path):
                 return None  # The file exists only in the working tree, not in the base revision.
-            self._report_unreadable(
-                path,
-                SyntaxProblem(
-                    0, f"cannot read the CLI configuration file{_format_reason(error)}", hint=_PERMISSIONS_HINT
-                ),
-            )
+            message = f"cannot read the CLI configuration file{_format_reason(error)}"
+            self._report_unreadable(path, SyntaxProblem(0, message, hint=_PERMISSIONS_HINT))
         except SyntaxProblem as problem:
             self._report_unreadable(path, problem)
         else:
@@ -222,14 +210,15 @@ def _check_plugin_cache(cache: Setting[str]) -> Diagnostic | None:
     try:
         os.stat(cache.value)  # noqa: PTH116 - the value may not be a valid path
     except (OSError, ValueError) as error:
-        from_file = cache.origin.kind is OriginKind.FILE
+        if cache.origin.kind is OriginKind.FILE:
+            expansion = "In `plugin_cache_dir`, `$HOME` is expanded but `~` is not"
+        else:
+            expansion = "In TF_PLUGIN_CACHE_DIR, `~` and `$HOME` are not expanded"
         return Diagnostic(
             severity=Severity.ERROR,
             summary="The specified plugin cache dir cannot be opened",
             message=f"cannot open the plugin cache {cache.value}{_format_reason(error)}",
             origin=cache.origin,
-            hint="create the plugin cache directory. In `plugin_cache_dir`, `$HOME` is expanded but `~` is not"
-            if from_file
-            else "create the plugin cache directory. In TF_PLUGIN_CACHE_DIR, `~` and `$HOME` are not expanded",
+            hint=f"create the plugin cache directory. {expansion}",
         )
     return None

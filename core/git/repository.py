@@ -68,7 +68,7 @@ def open_repository(directory: Path, environ: Mapping[str, str], *, limits: GitL
             f"{display_path} contains .git, but Git reports the working tree as "
             f"{escape_controls(os.fsdecode(toplevel))}",
             code="not-a-repository",
-            hint="run `git config core.worktree` and unset it if it points elsewhere, or clone the repository again",
+            hint="run `git config --unset core.worktree` if that setting is wrong, or clone the repository again",
         )
     return Repository(root=git.directory, git=git)
 

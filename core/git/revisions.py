@@ -178,7 +178,7 @@ def _build_not_commit_error(git: Git, name: str, id_: str, result: GitOutput) ->
     if header[0] == "commit":
         return build_git_error(result, operation=operation, directory=git.directory)
     return UnknownRevisionError(
-        f"the revision {escape_controls(name)} is a {header[0]} that does not resolve to a commit",
+        f"the revision {escape_controls(name)} is a Git {header[0]} object that does not resolve to a commit",
         code="not-a-commit",
         hint="specify a branch, tag or commit",
     )

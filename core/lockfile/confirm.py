@@ -71,7 +71,7 @@ def cross_check_parse(text: str, tree: SyntaxTree, second_reader: SecondReader) 
         return _build_diagnostic(line, f"the `module` blocks exceed the limit of {MAX_MODULE_SIZE} characters")
     reference = _parse_with_hcl2(variants, second_reader)
     if reference is None:
-        return _build_diagnostic(1, "that parser (python-hcl2) rejects the syntax")
+        return _build_diagnostic(1, "the python-hcl2 parser rejects the syntax")
     return _compare_parses(text, stripped, tree, stripped_tree, reference)
 
 

@@ -103,7 +103,7 @@ class _Splitter:
         elif size != self._marker_size:
             raise BrokenMarkersError(number, "this conflict marker is not the same length as the opening `<<<<<<<`")
         elif marker == _OURS:
-            raise BrokenMarkersError(number, "a conflict starts inside another conflict")
+            raise BrokenMarkersError(number, "a merge conflict starts inside another conflict")
         elif marker == _END:
             self._close(number, label)
         else:

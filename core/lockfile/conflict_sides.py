@@ -252,7 +252,8 @@ def _split_layers(first: LockFile, repeated: Iterable[LockedProvider]) -> Iterat
                 message=f"{provider.address} has more than {_MAX_DUPLICATE_BLOCKS} duplicate `provider` blocks, too "
                 "many to resolve as a merge conflict",
                 line=provider.line,
-                hint="delete the lock file and regenerate it with `terraform init` or `tofu init`",
+                hint="delete the lock file and regenerate it with `terraform init` or `tofu init`, which may "
+                "select newer provider versions",
             )
             raise LockFileInvalidError(path=first.path, diagnostics=(diagnostic,))
         layers.setdefault(counts[provider.address], []).append(provider)

@@ -165,12 +165,8 @@ def _collect_format_notes(text: str) -> list[Diagnostic]:
     """Report formatting that `init` silently accepts and eventually rewrites."""
     notes = []
     if text.startswith(_BYTE_ORDER_MARK):
-        notes.append(
-            (
-                LockFileSummary.BYTE_ORDER_MARK,
-                "the lock file begins with a byte order mark (BOM), which some tools cannot read",
-            )
-        )
+        message = "the lock file begins with a byte order mark (BOM), which some tools cannot read"
+        notes.append((LockFileSummary.BYTE_ORDER_MARK, message))
     crlf = text.count("\r\n")
     if crlf and crlf != text.count("\n"):
         notes.append((LockFileSummary.MIXED_LINE_ENDS, "the lock file mixes CRLF and LF line endings"))

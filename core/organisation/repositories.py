@@ -217,7 +217,9 @@ def _walk_clones(top: Path, argument: str) -> Iterator[RepositoryRef]:
                 children = sorted(entries, key=lambda entry: entry.name)
         except OSError as error:
             message = f"cannot list {directory}: {error.strerror or error}"
-            yield _attach_problem(ref, ProblemCode.REPOSITORY_UNREADABLE, message, "check the directory's permissions")
+            yield _attach_problem(
+                ref, ProblemCode.REPOSITORY_UNREADABLE, message, "make the directory readable by the current user"
+            )
             continue
         subdirectories = []
         for entry in children:

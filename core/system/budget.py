@@ -16,7 +16,7 @@ from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.amounts import format_count, format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
-_HINT: Final = "report this to the operator of the registry or mirror. Normal releases are far below this limit"
+_HINT: Final = "report this to the registry or mirror administrator. Normal releases are far below this limit"
 _MIB: Final = 1024 * 1024
 
 

@@ -60,13 +60,12 @@ def _split_command(command: str) -> list[str]:
     except ValueError as error:
         raise ToolError(
             f"invalid editor or browser command “{command}”: {error}",
-            hint="fix the command's quoting in the `editor` setting, or in the VISUAL, EDITOR or BROWSER "
-            "environment variable",
+            hint="fix the command's quoting in the `editor` setting, $VISUAL, $EDITOR or $BROWSER",
         ) from error
     if not argv:
         raise ToolError(
-            f"the editor or browser command “{command}” names no program",
-            hint="name a program in the `editor` setting, or in the VISUAL, EDITOR or BROWSER environment variable",
+            f"the editor or browser command “{command}” is empty",
+            hint="specify a program in the `editor` setting, $VISUAL, $EDITOR or $BROWSER",
         )
     return argv
 
@@ -110,8 +109,8 @@ def build_browser_command(environ: Mapping[str, str], url: str) -> list[str]:
     """Return the command that opens a URL. Raises ToolError for a non-web URL or if no browser is available."""
     if not web_link(url):
         raise ToolError(
-            "refusing to open this URL because it is not a plain web address",
-            hint="use a plain https:// or http:// URL",
+            "refusing to open this URL because it may be unsafe to pass to a browser",
+            hint="use an https:// or http:// URL without credentials, spaces or unusual characters",
         )
     browser = environ.get("BROWSER", "").split(os.pathsep)[0]
     if browser.strip():
@@ -133,7 +132,7 @@ def run_in_foreground(command: Sequence[str], environ: Mapping[str, str]) -> int
     except (OSError, ValueError) as error:
         raise ToolError(
             _describe_start_failure(command, error),
-            hint="name a working editor in the `editor` setting, or in the VISUAL or EDITOR environment variable",
+            hint="specify an installed editor in the `editor` setting, $VISUAL or $EDITOR",
         ) from error
 
 

@@ -163,10 +163,10 @@ class _ModuleWalker:
                 directory, source_entries = self._list_entries(local, gaps)
                 self._directories.add(directory)
             if unit.source.value is None:
-                gaps.append("the Terragrunt module `source` is known only when Terragrunt runs")
+                gaps.append("Lockwarden cannot evaluate the Terragrunt module `source`")
             elif not source_entries:
                 source = self._format_path(local) if local else redact_source(unit.source.value)
-                gaps.append(f"the Terragrunt source {source} is not in the repository")
+                gaps.append(f"the Terragrunt source {source} is not in the repository, so it was not read")
         self._is_unit = bool(unit.source or unit.gaps) or any(map(is_configuration, entries))
         if not self._is_unit and not unit.includes and self._has_subdirectories(entries):
             return root, entries  # A parent configuration generates files in the units that include it.

@@ -61,9 +61,7 @@ def mirror_location(text: str, *, directory: Path, folder_of: FolderOf = resolve
             f"a mirror location must have 1 to {MAX_LENGTH} characters and no NUL bytes", hint=_MIRROR_HINT
         )
     if text == "direct" or text.startswith(_LOCAL_PREFIXES):
-        raise InputError(
-            f"expected a mirror's URL or directory, but “{text.partition(':')[0]}” is not a mirror", hint=_MIRROR_HINT
-        )
+        raise InputError(f"“{text.partition(':')[0]}” is not a mirror URL or directory", hint=_MIRROR_HINT)
     if match := SCHEME.match(text):
         scheme = match["scheme"].lower()
         if scheme == "oci":

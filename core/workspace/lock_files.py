@@ -30,7 +30,8 @@ if TYPE_CHECKING:
 MAX_HASHES: Final = 40_000
 """Limit on distinct hashes per run. An entry without hashes counts as one. Large repositories have about 4,000."""
 _REGENERATE_HINT: Final = (
-    "correct the lock file by hand, or delete it and run `terraform init` or `tofu init` to regenerate it"
+    "correct the lock file, or delete it and run `terraform init` or `tofu init`, which may select newer "
+    "provider versions"
 )
 
 

@@ -64,7 +64,7 @@ class RemovalKind(StrEnum):
 _DESCRIPTIONS: Final[Mapping[RemovalKind, str]] = {
     RemovalKind.DELETED: "has been deleted",
     RemovalKind.UNTRACKED: "is no longer tracked by Git, so other checkouts will not have it",
-    RemovalKind.REDIRECTED: "now leads to a different lock file through a symlink or submodule",
+    RemovalKind.REDIRECTED: "now goes through a symlink or submodule",
     RemovalKind.OUTSIDE: "now goes through a symlink that is broken or points outside the repository",
     RemovalKind.SUBMODULE: "is now inside a submodule that is not checked out",
     RemovalKind.NOT_CHECKED_OUT: "has changed in the Git index and is not checked out, so it was not verified",

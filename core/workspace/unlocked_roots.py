@@ -109,14 +109,16 @@ def _report_root(root: UnlockedRoot, finder: ContextFinder, base: str) -> FileRe
     init_command = "`terragrunt init`" if root.required.is_unit else "`terraform init` or `tofu init`"
     next_step = f"in the root module and commit {LOCK_FILE_NAME}. Make sure that .gitignore does not exclude it"
     fix_hint = Hint(f"run `lockwarden fix` {next_step}", Action.CREATE_LOCK_FILE)
+    message = (
+        f"the lock file of this root module {state}, so `init` in a fresh checkout cannot check "
+        "providers against locked hashes"
+    )
+    if rule is not None:
+        message += f" (a lock file is required by {rule})"
     problem = FileProblem(
         code=ProblemCode.LOCK_FILE_MISSING,
         severity=Severity.WARNING if rule is None else Severity.ERROR,
-        message=(
-            f"the lock file of this root module {state}, so `init` in a fresh checkout has no locked hashes to "
-            "check provider packages against"
-        )
-        + ("" if rule is None else f" (a lock file is required by {rule})"),
+        message=message,
         hint=fix_hint if root.required.is_complete else f"run {init_command} {next_step}",
     )
     return FileResult(path=str(root.file), problems=(problem,), checked="no lock file")

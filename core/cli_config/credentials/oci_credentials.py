@@ -129,8 +129,7 @@ class OciCredentialStore:
             raise _build_credentials_error(
                 domain,
                 error,
-                "list only valid Docker configuration files in `docker_style_config_files` (in the "
-                "`oci_default_credentials` block)",
+                "list only valid Docker configuration files in the `docker_style_config_files` setting",
             )
         try:
             chosen = select_candidate(self.list_candidates(domain, repository))

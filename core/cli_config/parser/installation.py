@@ -37,8 +37,8 @@ def _read_block(
         diagnostics.warning(
             item.line,
             _BLOCK_SUMMARY,
-            "Terraform and OpenTofu ignore `provider_installation` methods in this JSON layout, so no "
-            "providers can be installed",
+            "the JSON `provider_installation` block is not nested the way Terraform and OpenTofu expect, so "
+            "no providers can be installed",
             hint=_JSON_HINT,
         )
     elif item.labels:

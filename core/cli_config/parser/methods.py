@@ -132,8 +132,7 @@ def _check_mirror_url(method: NetworkMirror, line: int, diagnostics: Configurati
         diagnostics.warning(
             line,
             "Trailing space in URL",
-            f"the URL “{redacted_url}” ends with a space, so Terraform and OpenTofu drop its last path "
-            f"segment and use {base} instead",
+            f"the mirror URL “{redacted_url}” ends with a space, so Terraform and OpenTofu use {base} instead",
             hint=f"change the URL to {intended_url}{'' if intended_url.endswith('/') else '/'}",
         )
     else:

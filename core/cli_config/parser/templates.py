@@ -133,4 +133,4 @@ def _explain_unsupported(text: str, start: int) -> str:
         _validate_symbol(root["name"])
     if "}" not in text[start:]:
         raise TemplateProblem("unclosed ${ or %{ expression")
-    return "Lockwarden supports only ${hostname}, ${namespace} and ${type}"
+    return "Lockwarden supports only ${hostname}, ${namespace} and ${type} as placeholders"

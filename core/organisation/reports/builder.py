@@ -82,7 +82,7 @@ def _build_diagnostic(shared: SharedFinding, names: ProviderNames) -> ReportDiag
     message = shared.message
     if shared.subject and finding.reasons:
         message = finding.reasons[0].text
-        notes.insert(0, f"the hash is {shared.subject}")
+        notes.insert(0, f"affected hash: {shared.subject}")
     if releases := [f"{names[address]} {version}" for address, version in shared.releases]:
         notes.append(f"affects {len(releases)} releases: {summarize_names(releases, _MAX_NAMES)}")
     notes.append(

@@ -116,9 +116,9 @@ def render_repositories_table(tables: OrganisationTables, anchors: Anchors, budg
         ),
     )
     caption = (
-        "The result for each repository. Disowned, Unexplained, Unchecked and Approved are numbers of "
-        "hashes. Unsigned and Drifting are numbers of provider blocks. Errors excludes disowned and "
-        "unexplained hashes."
+        "The result for each repository. The Disowned, Unexplained, Unchecked and Approved columns count "
+        "hashes. The Unsigned and Drifting columns count providers in each lock file. The Errors column "
+        "counts all other errors."
     )
     choices = {status.name.lower(): status.label for status in RepositoryStatus if status in tables.counts}
     rows = (_build_repository_row(repository, anchors) for repository in tables.repositories)

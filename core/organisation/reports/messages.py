@@ -54,11 +54,7 @@ def format_repository_counts(row: RepositoryRow) -> Iterator[str]:
         (row.errors, "other error", "other errors"),
         (row.unchecked, "unchecked hash", "unchecked hashes"),
         (row.unsigned, "unsigned provider block", "unsigned provider blocks"),
-        (
-            row.drifting,
-            "provider block with drift",
-            "provider blocks with drift",
-        ),
+        (row.drifting, "provider block with drift", "provider blocks with drift"),
         (row.approved, "approved hash", "approved hashes"),
     ):
         if number:
@@ -72,7 +68,7 @@ def describe_drift_variant(variant: DriftVariant) -> str:
 
 def describe_key_policy(usage: InventoryKey) -> str:
     if usage.trusted is False:
-        return "not trusted: the policies pin other keys for the providers that this key signs"
+        return "not trusted: a policy pins other keys for a provider that this key signs"
     return describe_key_trust(usage.trusted) or "not pinned by any policy"
 
 

@@ -73,8 +73,7 @@ def prepare_signing(path: str, *, serial: int, signer: str, environ: Mapping[str
         raise InputError(
             f"{approvals_file} or its committed version has the unusually high serial number {next_serial - 1}, "
             "which may be an attempt to block future signatures",
-            hint="restore `serial` in the approvals file to its last signed value, or sign anyway with `--serial "
-            f"{number}`",
+            hint=f"restore the approvals file's last signed `serial`, or sign anyway with `--serial {number}`",
         )
     name = signer or before.signer or _extract_email(read_git_identity(approvals_file.parent.parent, environ))
     signature = approvals_file.with_name(Path(SIGNATURE_FILES[0]).name)

@@ -149,10 +149,8 @@ def read_explicit_policy(path: Path, text: str, chosen_by: str, *, untrusted: bo
 
 def build_missing_policy_error(text: str, chosen_by: str, where: str = "") -> PolicyError:
     message = f"the policy file set by {chosen_by} does not exist{where}"
-    return PolicyError(
-        path=text,
-        diagnostics=(Diagnostic(line=0, message=message, hint=f"set {chosen_by} to a policy file that exists{where}"),),
-    )
+    hint = f"set {chosen_by} to a policy file that exists{where}"
+    return PolicyError(path=text, diagnostics=(Diagnostic(line=0, message=message, hint=hint),))
 
 
 def load_policy(policy_file: FoundPolicy, *, known: Iterable[str] = ()) -> Policy:

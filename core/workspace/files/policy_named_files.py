@@ -62,7 +62,8 @@ def create_commit_reader(policy: str, read_blob: Callable[[bytes], bytes | None]
             raise InputError(f"cannot read “{name}” from the same commit as the policy: {error.message}") from error
         if data is None:
             raise InputError(
-                f"the policy refers to “{name}”, which does not exist in the same commit", hint=_COMMIT_HINT
+                f"the policy refers to “{name}”, which is missing from the commit that the policy was read from",
+                hint=_COMMIT_HINT,
             )
         return _check_size(data, name)
 

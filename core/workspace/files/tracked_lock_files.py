@@ -181,8 +181,7 @@ class _Search:
             return filter_ignored_paths(repository, paths)
         except GitError as error:
             self._add_note(
-                "including lock files that Git may ignore, because the ignore rules could not be applied: "
-                f"{error.message}"
+                f"Git-ignored lock files are included because the ignore rules could not be applied: {error.message}"
             )
             return frozenset()
 

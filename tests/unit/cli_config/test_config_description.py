@@ -126,7 +126,7 @@ def test_everything_is_shown_with_its_line_and_without_secrets(read_config: Read
     assert shown(lines, Section.TOKENS) == [
         f"c.test: token (secret), {SENT} [0]",
         f"d.test: empty token, {SENT} [0]",
-        "a.test: token (secret), sent to the host and to b.test, according to its `host` block [12]",
+        "a.test: token (secret), sent to this host and to b.test, according to its `host` block [12]",
         "b.test: no usable token, so requests to this host are anonymous [15]",
         "c.test: overridden by a TF_TOKEN_* environment variable [16]",
         (
