@@ -9,7 +9,8 @@ from lockwarden.core.values import ProblemCode, Severity
 ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ARCHIVE_ABSOLUTE_NAME: ProblemDescription(
         "absolute path",
-        "An entry in the package's zip archive has an absolute path instead of a relative one.",
+        "A file in the package's zip archive has an absolute path, so some tools may extract it outside the "
+        "target directory.",
         "Ask the publisher to rebuild the archive with relative paths.",
     ),
     ProblemCode.ARCHIVE_BACKSLASH_NAME: ProblemDescription(
@@ -33,8 +34,8 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.ARCHIVE_CLIMBING_NAME: ProblemDescription(
         "path traversal",
-        "A path in the package's zip archive uses `..` to escape the extraction directory.",
-        "Do not extract the package. Report it to the publisher or mirror operator.",
+        "A path in the package's zip archive contains `..`, which can escape the extraction directory.",
+        "Do not extract the package. Report it to the publisher or mirror administrator.",
     ),
     ProblemCode.ARCHIVE_CONFLICTING_NAMES: ProblemDescription(
         "conflicting paths",
@@ -50,7 +51,7 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ARCHIVE_EMPTY_ARCHIVE: ProblemDescription(
         "empty archive",
         "The package's zip archive is empty, so there is nothing to install.",
-        "Ask the publisher or mirror operator to upload the package again.",
+        "Ask the publisher or mirror administrator to upload the package again.",
     ),
     ProblemCode.ARCHIVE_ENCRYPTED: ProblemDescription(
         "encrypted archive",
@@ -98,18 +99,19 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ARCHIVE_NUL_IN_NAME: ProblemDescription(
         "NUL byte in path",
         "A path in the package's zip archive contains a NUL byte, which is not valid in a file name.",
-        "Do not extract the package. Report it to the publisher or mirror operator.",
+        "Do not extract the package. Report it to the publisher or mirror administrator.",
     ),
     ProblemCode.ARCHIVE_OVERLAP: ProblemDescription(
         "overlapping entries",
-        "Several files in the package's zip archive share the same compressed data, a technique used in zip bombs.",
-        "Do not extract the package. Report it to the publisher or mirror operator.",
+        "A file in the package's zip archive overlaps another file or the archive's file list. Zip bombs "
+        "use this technique.",
+        "Do not extract the package. Report it to the publisher or mirror administrator.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ARCHIVE_RATIO: ProblemDescription(
         "zip bomb",
         "The package's compression ratio exceeds Lockwarden's limit, which is typical of a zip bomb.",
-        "Do not extract the package. Report it to the publisher or mirror operator.",
+        "Do not extract the package. Report it to the publisher or mirror administrator.",
     ),
     ProblemCode.ARCHIVE_SEVERAL_END_RECORDS: ProblemDescription(
         "multiple end records",
@@ -120,7 +122,8 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.ARCHIVE_SEVERAL_EXECUTABLES: ProblemDescription(
         "multiple executables",
-        "Several files in the package are named like the provider executable, but only one of them will run.",
+        "Several files in the package are named `terraform-provider-*`. Only the first one that matches the "
+        "provider's name will run.",
         "Inspect each `terraform-provider-*` file, and ask the publisher to ship only one.",
     ),
     ProblemCode.ARCHIVE_SPECIAL_FILE: ProblemDescription(
@@ -135,7 +138,7 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.ARCHIVE_TOO_LARGE: ProblemDescription(
         "archive too large",
-        "The package's extracted size exceeds Lockwarden's limit.",
+        "Lockwarden did not compute the package's h1 hash because its extracted size exceeds the limit.",
         "List the file sizes with `unzip -l`, and ask the publisher why the package is so large.",
     ),
     ProblemCode.ARCHIVE_TOO_LONG_NAME: ProblemDescription(
@@ -145,7 +148,7 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.ARCHIVE_TOO_MANY_MEMBERS: ProblemDescription(
         "too many entries",
-        "The package's zip archive has more files and directories than Lockwarden allows.",
+        "Lockwarden did not compute the package's h1 hash because its zip archive has too many files and directories.",
         "List the package's files with `unzip -l`, and ask the publisher why there are so many.",
     ),
     ProblemCode.ARCHIVE_TRAILING_BYTES: ProblemDescription(
@@ -170,7 +173,7 @@ ARCHIVES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.ARCHIVE_UNNAMED_FILE: ProblemDescription(
         "unnamed file",
-        "A file in the package's zip archive has an empty name.",
+        "A file in the package's zip archive has no usable name, so the package cannot be extracted.",
         "Ask the publisher to remove the unnamed file from the package.",
     ),
     ProblemCode.ARCHIVE_UNREADABLE_MODE: ProblemDescription(

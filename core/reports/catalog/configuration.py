@@ -15,8 +15,8 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PROVIDER_NOT_LOCKED: ProblemDescription(
         "provider not locked",
-        "A required provider is missing from the lock file. `init -lockfile=readonly` fails, and plain `init` accepts "
-        "any package.",
+        "A required provider is missing from the lock file. `init -lockfile=readonly` fails, and plain "
+        "`init` installs the provider with no locked hash to check.",
         "Run `lockwarden fix` to lock the provider. If you switched between Terraform and OpenTofu, set "
         "`--client` to the tool that you now use.",
         severity=Severity.ERROR,
@@ -42,8 +42,8 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.LOCK_FILE_MISSING: ProblemDescription(
         "lock file missing or ignored",
-        "A root module or Terragrunt unit has no lock file, or Git ignores its lock file. In a fresh checkout, "
-        "`init` will accept any package.",
+        "A root module or Terragrunt unit has no lock file, or Git ignores its lock file. In a fresh "
+        "checkout, `init` has no locked hashes to check packages against.",
         "Create the lock file with `lockwarden fix` and commit it.",
         severity_note="This warning becomes an error if the policy requires a lock file with `lock_file = true`.",
     ),

@@ -9,7 +9,8 @@ from lockwarden.core.values import ProblemCode
 CREDENTIALS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.ACCESS_REFUSED: ProblemDescription(
         "access denied",
-        "The registry denied the request, although it does not require credentials.",
+        "The registry denied the request even though it needs no credentials. A proxy or firewall may be "
+        "blocking access.",
         "Check whether a proxy or firewall is blocking the registry, or try from another network.",
     ),
     ProblemCode.CREDENTIALS_REQUIRED: ProblemDescription(
@@ -44,7 +45,7 @@ CREDENTIALS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "unsafe token server",
         "Lockwarden did not log in to the OCI registry because the URL of the registry's token server is invalid "
         "or insecure.",
-        "Ask the registry operator to configure a valid HTTPS URL for the token server (the `realm` setting).",
+        "Ask the registry administrator to configure a valid HTTPS URL for the token server (the `realm` setting).",
     ),
     ProblemCode.TOKEN_UNUSABLE: ProblemDescription(
         "invalid token",

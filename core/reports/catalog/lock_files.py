@@ -69,8 +69,8 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.ERROR,
     ),
     ProblemCode.INVALID_PROVIDER_HASH_SET: ProblemDescription(
-        "invalid hash list",
-        "A provider's `hashes` list is empty or contains an invalid value.",
+        "empty hash list",
+        "A provider's `hashes` list is empty, which `init` rejects.",
         "Remove the provider's `hashes` list, then run `lockwarden lock` to regenerate it.",
         severity=Severity.ERROR,
     ),
@@ -82,8 +82,8 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MISSING_REQUIRED_ARGUMENT: ProblemDescription(
         "missing argument",
-        "A `provider` block has no value for a required argument, such as `version`.",
-        "Add the missing argument to the `provider` block, or restore a valid lock file from Git.",
+        "A `provider` block in the lock file has no `version`.",
+        "Add `version` to the `provider` block, or restore a valid lock file from Git.",
         severity=Severity.ERROR,
     ),
     ProblemCode.UNSUPPORTED_ARGUMENT: ProblemDescription(
@@ -112,14 +112,14 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Expressions
     ProblemCode.INVALID_EXPRESSION: ProblemDescription(
         "invalid expression",
-        "The lock file has an invalid expression where a string or list is expected.",
-        "Replace the expression with a literal value.",
+        "A value in the lock file is missing or invalid, or `hashes` is not a list.",
+        "Write `version` and `constraints` as quoted strings, and `hashes` as a list of quoted strings.",
         severity=Severity.ERROR,
     ),
     ProblemCode.UNSUPPORTED_EXPRESSION: ProblemDescription(
         "computed expression",
         "A value in the lock file is an expression, which Lockwarden does not evaluate.",
-        "Replace the expression with a literal value.",
+        "Replace the expression in the lock file with a quoted string or a list of quoted strings.",
         severity=Severity.ERROR,
     ),
     ProblemCode.VARIABLES_NOT_ALLOWED: ProblemDescription(
@@ -142,8 +142,8 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MISSING_ITEM_SEPARATOR: ProblemDescription(
         "missing comma",
-        "Two list items in the lock file have no comma between them.",
-        "Add the missing comma between the list items.",
+        "An item in a lock file's list is not followed by a comma or a closing bracket.",
+        "Add the missing comma or `]` after the list item.",
         severity=Severity.ERROR,
     ),
     ProblemCode.UNBALANCED_BRACKETS: ProblemDescription(
@@ -166,8 +166,8 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.UNTERMINATED_TEMPLATE: ProblemDescription(
         "unterminated template",
-        "A string in the lock file starts a template, such as an interpolation, but never closes it.",
-        "Replace the template with a plain quoted string.",
+        "A string in the lock file has a `${` or `%{` that is never closed.",
+        "Remove the `${` or `%{` from the string.",
         severity=Severity.ERROR,
     ),
     ProblemCode.STRING_TOO_LONG: ProblemDescription(
@@ -209,7 +209,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.INVALID_STRING_LITERAL: ProblemDescription(
         "template in a label",
-        "A block label in the lock file contains a template, but labels must be plain strings.",
+        "A block label in the lock file contains `${...}` or `%{...}`, but labels must be plain strings.",
         "Replace the block's label with the provider address in double quotes.",
         severity=Severity.ERROR,
     ),
@@ -246,7 +246,8 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.FILE_TOO_LARGE: ProblemDescription(
         "lock file too large",
         "The lock file is too large for Lockwarden to parse, so it was not checked.",
-        "Run `git log -p` on the lock file to find the change that broke it, then restore the previous version.",
+        "Run `git log -p` on the lock file to find the change that made it so large, then restore the "
+        "previous version.",
         severity=Severity.ERROR,
     ),
     ProblemCode.TOO_MANY_ERRORS: ProblemDescription(
@@ -275,8 +276,8 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.CANNOT_BE_CONFIRMED: ProblemDescription(
         "ambiguous lock file syntax",
-        "Lockwarden's two HCL parsers read the lock file differently, so Lockwarden cannot be sure what `init` "
-        "would read.",
+        "Lockwarden could not cross-check the lock file with a second HCL parser, so it cannot be sure what "
+        "`init` would read. The file's syntax or formatting is unusual.",
         "Rewrite the lock file in the format that `terraform init` or `tofu init` produces.",
         severity=Severity.ERROR,
     ),

@@ -38,20 +38,20 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "malformed mirror hash",
         "The mirror lists hashes without a prefix such as `h1:` or `zh:`, so Terraform and OpenTofu reject the "
         "package.",
-        "Ask the mirror operator to list `h1:` or `zh:` hashes.",
+        "Ask the mirror administrator to list `h1:` or `zh:` hashes.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MIRROR_HASH_MISMATCH: ProblemDescription(
         "mirror hash mismatch",
         "A hash listed by the mirror does not match the package that it serves.",
-        "Do not approve the hash. Ask the mirror operator where it came from.",
+        "Do not approve the hash. Ask the mirror administrator where it came from.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MIRROR_HASH_OF_FOLDER: ProblemDescription(
         "mirror lists the directory h1",
         "The mirror lists the h1 hash of the extracted package. Terraform and OpenTofu check the h1 hash of the "
         "zip archive, which is different for this package.",
-        "Ask the mirror operator to list the h1 hash of the zip archive instead of the extracted directory.",
+        "Ask the mirror administrator to list the h1 hash of the zip archive instead of the extracted directory.",
     ),
     ProblemCode.MIRROR_HASH_SCHEME: ProblemDescription(
         "unknown mirror hash scheme",
@@ -62,13 +62,14 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MIRROR_HASH_UNCHECKED: ProblemDescription(
         "mirror hash not checked",
         "A hash listed by the mirror was not checked because Lockwarden could not hash the mirror's package.",
-        "Ask the mirror operator to replace the package that could not be hashed, then run the check again.",
+        "Check the report for why the mirror's package could not be hashed. If the package is corrupt, ask "
+        "the mirror administrator to replace it.",
     ),
     ProblemCode.MIRROR_HASHES_UNSUPPORTED: ProblemDescription(
         "no supported mirror hash",
         "The mirror lists hashes for the package, but none is an `h1:` or `zh:` hash. Terraform and OpenTofu "
         "reject the package.",
-        "Ask the mirror operator to list `h1:` or `zh:` hashes.",
+        "Ask the mirror administrator to list `h1:` or `zh:` hashes.",
     ),
     ProblemCode.MIRROR_OFFERS_NO_HASH: ProblemDescription(
         "mirror lists no hashes",
@@ -95,13 +96,13 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MIRROR_CONTRADICTS_ITSELF: ProblemDescription(
         "incomplete mirror",
         "The mirror's index lists the version, but the matching `VERSION.json` file is missing, so `init` fails.",
-        "Ask the mirror operator to sync this version again.",
+        "Ask the mirror administrator to sync this version again.",
     ),
     ProblemCode.REGISTRY_INSTEAD_OF_MIRROR: ProblemDescription(
         "registry configured as a mirror",
         "The URL is configured as a network mirror but points to a provider registry, which uses a different protocol.",
-        "Pass `--source direct` to query the provider's own registry. To use another registry in its place, add a "
-        "`host` block to the CLI configuration.",
+        "Pass `--source direct` to query the origin registry. To redirect those queries to another "
+        "registry, add a `host` block to the CLI configuration.",
     ),
     ProblemCode.HTML: ProblemDescription(
         "web page instead of JSON",
@@ -136,8 +137,8 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.FOLDER_TOO_LARGE: ProblemDescription(
         "directory too large",
-        "Lockwarden stopped searching the filesystem mirror for the provider because it contains too many files "
-        "and directories.",
+        "The filesystem mirror has too many files and directories, so Lockwarden stopped searching it for "
+        "the provider.",
         "Set the mirror path to the mirror's root directory, which has subdirectories such as `registry.terraform.io`.",
     ),
 }

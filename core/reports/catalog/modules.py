@@ -31,8 +31,8 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Lockwarden cannot tell which module will be installed because its `source` or `version` is only known at "
         "run time.",
         "Use literal strings for the module's `source` and `version`.",
-        severity_note="This warning becomes a note if Lockwarden knows the variable's value, but `-var` or "
-        "`-var-file` could override it.",
+        severity_note="This warning becomes a note if the module's `source` or `version` comes from a variable with a "
+        "known value, which `-var` or `-var-file` could override.",
     ),
     ProblemCode.MODULE_MISSING: ProblemDescription(
         "module directory missing",
@@ -82,8 +82,8 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MODULE_CHANGED: ProblemDescription(
         "installed module changed",
         "The module's installed files differ from the hashes in the module lock, or from the upstream package.",
-        "Delete the installed copy of the module and run `init` again. If the files still do not match, they were "
-        "changed upstream.",
+        "Delete the installed copy of the module and run `init` again. If the files still do not match, the "
+        "upstream module may have changed.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_NOT_COMPARED: ProblemDescription(
@@ -95,8 +95,8 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MODULE_RELOCKED: ProblemDescription(
         "module relocked",
-        "The module's `source` is the same, but its locked revision or file hashes were edited. This can hide a moved "
-        "tag.",
+        "The module's `source` is unchanged, but its revision or file hashes in `.lockwarden/modules.hcl` "
+        "were edited. Such an edit can hide that a Git tag was moved.",
         "Review the module with `lockwarden modules --diff`. If the new content is expected, a maintainer must "
         "merge the change despite the failing check.",
         severity=Severity.ERROR,

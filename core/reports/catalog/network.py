@@ -55,15 +55,15 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.HOST_PAUSED: ProblemDescription(
         "rate limited",
-        "Lockwarden paused its requests to a server after rate limiting or repeated errors. The pause is too long "
-        "to wait for in this run.",
+        "Lockwarden stopped querying a server because of rate limiting or repeated errors. Waiting to retry "
+        "would take too long.",
         "Wait for the server's rate limit to reset, then run the command again.",
     ),
     ProblemCode.TLS_CERTIFICATE: ProblemDescription(
         "certificate not trusted",
         "The host's TLS certificate could not be verified.",
-        "If you use a private certificate authority (CA) or an intercepting proxy, set `SSL_CERT_FILE` to its CA "
-        "bundle. Otherwise, ask the server operator to fix the certificate.",
+        "If you use a private certificate authority (CA) or an intercepting proxy, set `SSL_CERT_FILE` to "
+        "its CA bundle. Otherwise, ask the server administrator to fix the certificate.",
     ),
     ProblemCode.TLS_CLIENT_CERTIFICATE: ProblemDescription(
         "client certificate rejected",
@@ -91,7 +91,7 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "HTTP error",
         "The server returned an HTTP error status.",
         "For HTTP 429 or 5xx errors, run the command again later. For other errors, check the URL and your "
-        "credentials, or contact the server operator.",
+        "credentials, or contact the server administrator.",
     ),
     ProblemCode.SHORT_BODY: ProblemDescription(
         "truncated response",
@@ -106,7 +106,7 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.CONTENT_ENCODING: ProblemDescription(
         "invalid content encoding",
         "The server's gzip-compressed response is corrupt, or expands more than Lockwarden allows.",
-        "Check whether a proxy is altering responses, or contact the server operator.",
+        "Check whether a proxy is altering responses, or contact the server administrator.",
     ),
     ProblemCode.UNUSABLE_JSON: ProblemDescription(
         "invalid JSON",
@@ -127,27 +127,28 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "redirect blocked",
         "Lockwarden did not follow a redirect because the target URL is invalid, insecure or on a host that is "
         "not allowed.",
-        "Correct the registry or mirror URL in your configuration, or ask the server operator to fix the redirect.",
+        "Correct the registry or mirror URL in your configuration, or ask the server administrator to fix "
+        "the redirect.",
     ),
     ProblemCode.REDIRECT_BROKEN: ProblemDescription(
         "broken redirect",
         "The server sent a redirect without a target URL in the `Location` header.",
-        "Ask the server operator to fix the redirect.",
+        "Ask the server administrator to fix the redirect.",
     ),
     ProblemCode.TOO_MANY_REDIRECTS: ProblemDescription(
         "too many redirects",
         "Lockwarden gave up on a request because the server redirected it too many times.",
-        "Ask the server operator to check for a redirect loop.",
+        "Ask the server administrator to check for a redirect loop.",
     ),
     ProblemCode.URL_REFUSED: ProblemDescription(
         "URL blocked",
         "A registry or mirror returned an invalid or unsafe URL, which Lockwarden did not request. A URL that "
         "points to this machine may indicate an attack.",
-        "Report the blocked URL to the registry or mirror operator.",
+        "Report the blocked URL to the registry or mirror administrator.",
     ),
     ProblemCode.NO_ANSWER: ProblemDescription(
         "no response",
-        "The registry did not return a usable response for part of the release.",
+        "A request to the registry for one of the release's files failed.",
         "Check that the registry is reachable from this machine, then run the check again.",
     ),
     ProblemCode.SOURCE_FAILED: ProblemDescription(
@@ -159,16 +160,16 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.TOO_LARGE: ProblemDescription(
         "response too large",
         "Lockwarden rejected a server response because it is too large or too deeply nested.",
-        "Ask the registry or mirror operator whether the reported URL serves the right file.",
+        "Ask the registry or mirror administrator whether the reported URL serves the right file.",
     ),
     ProblemCode.DOCUMENTS_TOO_LARGE: ProblemDescription(
         "release metadata too large",
         "The release's metadata exceeds Lockwarden's size limit, so some of it was not read.",
-        "Ask the registry or mirror operator why the release's metadata is so large.",
+        "Ask the registry or mirror administrator why the release's metadata is so large.",
     ),
     ProblemCode.TOO_MANY_HASHES: ProblemDescription(
         "too many hashes",
         "The release lists more hashes than Lockwarden allows, so some were ignored.",
-        "Ask the registry or mirror operator why the release has so many hashes.",
+        "Ask the registry or mirror administrator why the release has so many hashes.",
     ),
 }

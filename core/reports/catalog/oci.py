@@ -37,7 +37,7 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.OCI_TAG_MISSING: ProblemDescription(
         "tag missing",
         "The OCI registry lists the version, but does not serve it under the exact tag that OpenTofu requests.",
-        "Ask the registry operator to add the missing version tag to the existing release.",
+        "Ask the registry administrator to add the missing version tag to the existing release.",
     ),
     ProblemCode.OCI_TAGS_ALIKE: ProblemDescription(
         "duplicate version tags",
@@ -49,20 +49,20 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "tag not resolved",
         "`tofu init` cannot look up the version's tag because the registry's response does not follow the OCI "
         "distribution protocol.",
-        "Ask the registry operator to make tag lookups follow the OCI distribution protocol.",
+        "Ask the registry administrator to make tag lookups follow the OCI distribution protocol.",
     ),
     ProblemCode.OCI_TAG_GONE: ProblemDescription(
         "tag deleted",
         "The version's tag was deleted from the OCI registry during the audit, so `init` can no longer install it "
         "from there.",
-        "Ask the registry operator why the version's tag was deleted, then run the check again.",
+        "Ask the registry administrator why the version's tag was deleted, then run the check again.",
         severity=Severity.ERROR,
     ),
     ProblemCode.OCI_TAG_MOVED: ProblemDescription(
         "tag moved",
         "The version's tag in the OCI registry was moved during the audit, so `init` would install content that "
         "was not checked.",
-        "Ask the registry operator why the version's tag was moved, then run the check again.",
+        "Ask the registry administrator why the version's tag was moved, then run the check again.",
         severity=Severity.ERROR,
     ),
     ProblemCode.OCI_TAG_UNREAD: ProblemDescription(
@@ -75,8 +75,8 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "digest mismatch",
         "A package or metadata file from the OCI registry does not match its digest (checksum), so it is corrupt "
         "or was altered.",
-        "Report the digest mismatch to the OCI registry's operator. Do not install from that registry until they "
-        "have found the cause.",
+        "Report the digest mismatch to the registry administrator, and do not install from that registry "
+        "until the cause is known.",
         severity=Severity.ERROR,
         severity_note="This error becomes a warning if only metadata has the wrong digest and no package was "
         "downloaded.",
@@ -85,33 +85,33 @@ OCI: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "unsupported digest",
         "Lockwarden cannot verify a file in the OCI registry because its digest (checksum) is malformed or uses "
         "an unsupported algorithm.",
-        "Ask the registry operator to use SHA-256 digests.",
+        "Ask the registry administrator to use SHA-256 digests.",
     ),
     ProblemCode.WRONG_SIZE: ProblemDescription(
         "manifest size mismatch",
         "An OCI manifest does not have the size that the registry declared, so it may have been truncated or altered.",
-        "Check whether a proxy is altering responses, or contact the registry operator.",
+        "Check whether a proxy is altering responses, or contact the registry administrator.",
     ),
     ProblemCode.LINK_ELSEWHERE: ProblemDescription(
         "external pagination link",
         "The OCI registry's list of tags or repositories is incomplete. Lockwarden did not follow the link to the "
         "next page because it leaves the registry or contains credentials.",
-        "Ask the registry operator to fix the next-page URL in the `Link` response header.",
+        "Ask the registry administrator to fix the next-page URL in the `Link` response header.",
     ),
     ProblemCode.LINK_LOOP: ProblemDescription(
         "pagination loop",
         "The OCI registry's list of tags or repositories never ends, because one page links back to an earlier page.",
-        "Ask the registry operator to fix the next-page URL in the `Link` response header.",
+        "Ask the registry administrator to fix the next-page URL in the `Link` response header.",
     ),
     ProblemCode.TOO_MANY_PAGES: ProblemDescription(
         "too many pages",
         "The OCI registry's list of tags or repositories has more pages than Lockwarden will read.",
-        "Ask the registry operator to return more results per page, or to remove old tags and repositories.",
+        "Ask the registry administrator to return more results per page, or to remove old tags and repositories.",
     ),
     ProblemCode.TOO_MANY_TAGS: ProblemDescription(
         "too many tags",
         "The OCI repository has more tags than Lockwarden allows, so its versions could not be listed.",
-        "Ask the registry operator to remove old tags.",
+        "Ask the registry administrator to remove old tags.",
     ),
     ProblemCode.TOO_MANY_REPOSITORIES: ProblemDescription(
         "too many repositories",

@@ -44,7 +44,7 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.URL_MISSING: ProblemDescription(
         "missing download URL",
         "The registry or mirror did not provide a download URL for a package, checksum file or signature.",
-        "Ask the registry or mirror operator to add the missing download URL to the release.",
+        "Ask the registry or mirror administrator to add the missing download URL to the release.",
     ),
     # Local packages
     ProblemCode.PACKAGE_BROKEN_LINK: ProblemDescription(
@@ -99,26 +99,27 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PACKAGE_UNREADABLE: ProblemDescription(
         "unreadable package",
-        "The local package cannot be read.",
-        "Check that you have permission to read the package's files.",
+        "Lockwarden cannot read a local package, or cannot make a temporary copy of it.",
+        "Check that you have permission to read the package's files, and that the disk is not full.",
     ),
     # Container images
     ProblemCode.IMAGE_UNUSABLE: ProblemDescription(
         "invalid image",
-        "The provider's container image was not checked because its metadata is invalid or does not match its layers.",
+        "The provider's container image was not checked because its metadata is invalid, it has too many "
+        "layers, or a layer's format is unsupported.",
         "Ask the publisher to rebuild and push the provider's container image.",
     ),
     ProblemCode.IMAGE_DIGEST_MISMATCH: ProblemDescription(
         "layer digest mismatch",
         "A layer of the provider's container image does not match its digest (checksum), so it is corrupt or was "
         "altered.",
-        "Report the mismatched image layer to the OCI registry's operator. Do not install from that registry "
-        "until they have found the cause.",
+        "Report the mismatched image layer to the registry administrator. Do not install from that registry "
+        "until the cause is known.",
         severity=Severity.ERROR,
     ),
     ProblemCode.IMAGE_BROKEN_LINK: ProblemDescription(
         "broken link in image",
-        "The provider's container image has a file link that points to a missing file or forms a loop.",
+        "The provider's container image has a symlink or hard link that points to a missing file or forms a loop.",
         "Ask the publisher to replace the broken link in the container image with a regular file.",
     ),
     ProblemCode.IMAGE_BROKEN_TAR: ProblemDescription(
@@ -128,7 +129,7 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.IMAGE_CLIMBING_NAME: ProblemDescription(
         "path traversal in image",
-        "A path in the provider's container image escapes the extraction directory.",
+        "A path in the provider's container image contains `..`, which can escape the extraction directory.",
         "Do not use the provider's container image. Report it to the publisher.",
     ),
     ProblemCode.IMAGE_CONFLICTING_NAMES: ProblemDescription(
@@ -138,7 +139,7 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.IMAGE_LEAVING_LINK: ProblemDescription(
         "escaping link in image",
-        "A file link in the provider's container image points outside the extraction directory.",
+        "A symlink in the provider's container image has an absolute target or points outside the image.",
         "Do not use the provider's container image. Report it to the publisher.",
     ),
     ProblemCode.IMAGE_LINE_FEED_IN_NAME: ProblemDescription(
@@ -194,8 +195,8 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.IMAGE_TOO_MANY_MEMBERS: ProblemDescription(
         "too many image entries",
-        "The provider's container image exceeds Lockwarden's limit on the number of files or the total length of "
-        "their paths.",
+        "The provider's container image is too complex to hash. It exceeds one of Lockwarden's limits, such "
+        "as the number of files or symlinks.",
         "Ask the publisher for a smaller container image that has only the provider's files.",
     ),
     ProblemCode.IMAGE_UNREADABLE: ProblemDescription(
@@ -211,7 +212,8 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.WRONG_PLATFORM: ProblemDescription(
         "image platform mismatch",
-        "The provider's container image is listed for one platform, but its own metadata names another.",
+        "The provider's container image is listed for one platform, but its own metadata names a different "
+        "platform or none.",
         "Ask the publisher to push the container image under the correct platform.",
     ),
 }

@@ -19,7 +19,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "pinned key missing",
         "The policy pins a signing key for this provider, but no signature by that key was found. If a registry "
         "stops listing a provider's keys, `init` may skip signature verification.",
-        "Ask the registry or mirror operator why the release has no signature from the pinned key.",
+        "Ask the registry or mirror administrator why the release has no signature from the pinned key.",
         severity=Severity.ERROR,
     ),
     ProblemCode.HASHES_WITHHELD: ProblemDescription(
@@ -157,8 +157,8 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.APPROVALS_REPLAYED: ProblemDescription(
         "outdated approvals",
-        "The signed approvals file may be an old copy that someone is reusing. Its serial number must be higher "
-        "than the one on the base branch.",
+        "The signed approvals file may be a reused old copy, because its serial number is not higher than "
+        "the one on the base branch.",
         "Merge the base branch into your branch, then sign the approvals again with `lockwarden approve-sign`.",
         severity=Severity.ERROR,
     ),

@@ -12,26 +12,26 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "response for the wrong release",
         "The registry returned a file for a different provider or version than requested, so Lockwarden ignored "
         "the response.",
-        "Ask the registry operator to link this version to its own packages.",
+        "Ask the registry administrator to serve the correct files for this provider version.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ANSWER_FOR_OTHER_PLATFORM: ProblemDescription(
         "response for the wrong platform",
         "The registry returned a package for a different platform than requested, so Lockwarden did not trust the "
         "response.",
-        "Ask the registry operator to serve the correct package for the requested platform.",
+        "Ask the registry administrator to serve the correct package for the requested platform.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ANSWER_WITHOUT_DIGEST: ProblemDescription(
         "missing package checksum",
         "The registry's response has no SHA-256 checksum for the package, so `init` rejects it.",
-        "Ask the registry operator to provide the package's SHA-256 checksum in the `shasum` field.",
+        "Ask the registry administrator to provide the package's SHA-256 checksum in the `shasum` field.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ANSWER_MALFORMED: ProblemDescription(
         "malformed response",
         "Lockwarden cannot use the registry's response because it does not follow the registry protocol.",
-        "Check whether a proxy or login page is intercepting the request, or contact the registry operator.",
+        "Check whether a proxy or login page is intercepting the request, or contact the registry administrator.",
     ),
     ProblemCode.PROTOCOL_UNSUPPORTED: ProblemDescription(
         "unsupported plugin protocol",
@@ -41,48 +41,49 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.TOO_MANY_SIGNING_KEYS: ProblemDescription(
         "too many signing keys",
         "The registry lists more signing keys than Lockwarden allows, so some were ignored.",
-        "Ask the registry operator to remove the provider's unused signing keys.",
+        "Ask the registry administrator to remove the provider's unused signing keys.",
     ),
     ProblemCode.PACKAGES_INCOMPLETE: ProblemDescription(
         "platform missing from package list",
         "The `packages` field in the registry's response omits the requested platform, so OpenTofu rejects the "
         "package.",
-        "Ask the registry operator to add the missing platform to the release's `packages` field.",
+        "Ask the registry administrator to add the missing platform to the release's `packages` field.",
     ),
     ProblemCode.PACKAGE_SIZE_INVALID: ProblemDescription(
         "invalid package size",
         "The registry reports an invalid size for the package, so OpenTofu rejects the package.",
-        "Ask the registry operator to correct the package size in the release's metadata.",
+        "Ask the registry administrator to correct the package size in the release's metadata.",
     ),
     ProblemCode.PACKAGE_SIZE_DIFFERS: ProblemDescription(
         "package size mismatch",
         "The downloaded package does not have the size that the registry reports, so OpenTofu rejects it.",
-        "Ask the registry operator to check the package and correct its size in the release's metadata.",
+        "Ask the registry administrator to check the package and correct its size in the release's metadata.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PACKAGE_NOT_LISTED: ProblemDescription(
         "package not listed",
         "SHA256SUMS has no entry for the package, so no signature covers it and `init` rejects it.",
-        "Ask the registry operator for a SHA256SUMS file that includes the package.",
+        "Ask the registry administrator for a SHA256SUMS file that includes the package.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PACKAGE_LISTED_OTHERWISE: ProblemDescription(
         "package file name mismatch",
         "The registry and SHA256SUMS use different file names for the package, so `init` rejects it.",
-        "Ask the registry operator to use the package's file name exactly as it appears in SHA256SUMS.",
+        "Ask the registry administrator to use the package's file name exactly as it appears in SHA256SUMS.",
     ),
     ProblemCode.SHASUM_CONTRADICTS_SUMS: ProblemDescription(
         "registry checksum differs from SHA256SUMS",
         "The registry's response and SHA256SUMS list different checksums for the package. One is stale or "
         "has been altered.",
-        "Report the conflicting checksums to the registry operator, and do not use the release until they have "
-        "found the cause.",
+        "Report the conflicting checksums to the registry administrator, and do not use the release until "
+        "the cause is known.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PACKAGE_CONTRADICTS_SHASUM: ProblemDescription(
         "package checksum mismatch",
         "The downloaded package does not match the registry's checksum.",
-        "Do not use the package. Check whether a proxy altered the download, and report it to the registry operator.",
+        "Do not use the package. Check whether a proxy altered the download, and report it to the registry "
+        "administrator.",
         severity=Severity.ERROR,
     ),
     ProblemCode.REPORTED_HASHES_CONTRADICT_SUMS: ProblemDescription(
@@ -94,7 +95,7 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.REPORTED_HASHES_UNREADABLE: ProblemDescription(
         "invalid registry hashes",
         "Some hashes reported by the registry cannot be parsed and were ignored.",
-        "Ask the registry operator to correct the malformed hashes.",
+        "Ask the registry administrator to correct the malformed hashes.",
     ),
     ProblemCode.REGISTRY_WARNING: ProblemDescription(
         "registry warning",
@@ -105,11 +106,12 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.VERSIONS_INVALID: ProblemDescription(
         "invalid version list",
         "The registry's version list is invalid, so `init` cannot install the provider.",
-        "Ask the registry operator to correct the version list.",
+        "Ask the registry administrator to correct the version list.",
     ),
     ProblemCode.VERSION_WITHDRAWN: ProblemDescription(
         "version not listed",
-        "The registry does not list the locked version. It was withdrawn, or came from another registry.",
+        "The registry does not list the locked version. The version may have been withdrawn, or locked from "
+        "another registry.",
         "Set the provider's version constraint to a version that the registry lists, then run `init -upgrade`.",
         severity=Severity.ERROR,
     ),
@@ -131,7 +133,7 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.REGISTRY_PROTOCOL_UNKNOWN: ProblemDescription(
         "unsupported registry protocol",
         "The host offers only an unsupported version of the provider registry protocol.",
-        "Ask the registry operator to enable the `providers.v1` protocol, which Terraform and OpenTofu require.",
+        "Ask the registry administrator to enable the `providers.v1` protocol, which Terraform and OpenTofu require.",
     ),
     ProblemCode.HOST_BLOCK_UNUSABLE: ProblemDescription(
         "invalid host block",
@@ -143,15 +145,15 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.SUMS_CONFLICT: ProblemDescription(
         "conflicting checksums",
         "SHA256SUMS lists several checksums for one file. Lockwarden trusts none of them, but `init` uses the first.",
-        "Ask the registry operator which checksum is correct.",
+        "Ask the registry administrator which checksum is correct.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SUMS_OF_ANOTHER_RELEASE: ProblemDescription(
         "SHA256SUMS for the wrong release",
         "The SHA256SUMS file that the registry serves for this release lists only packages of another provider or "
         "version.",
-        "Do not use this release. Ask the registry operator to point `shasums_url` to the release's own "
-        "SHA256SUMS file.",
+        "Do not use this release. Ask the registry administrator to point `shasums_url` to the release's "
+        "own SHA256SUMS file.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SUMS_OF_NO_RELEASE: ProblemDescription(
@@ -173,7 +175,8 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.SUMS_RELEASE_AMBIGUOUS: ProblemDescription(
         "ambiguous release names",
-        "The file names in SHA256SUMS could belong to another version, because some Git hosts replace `+` with `.`.",
+        "The version contains `+`, which some Git hosts replace with `.` in file names. The names in "
+        "SHA256SUMS could therefore belong to another version.",
         "Compare the registry's SHA256SUMS file with the one on the publisher's release page.",
     ),
     ProblemCode.SUMS_BAD_LINE: ProblemDescription(
@@ -207,17 +210,17 @@ REGISTRY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "extra unsigned SHA256SUMS",
         "The registry serves both a signed and an unsigned SHA256SUMS. The unsigned file has extra hashes, which "
         "Lockwarden does not trust but `init` may accept.",
-        "Ask the registry operator where the unsigned SHA256SUMS file came from.",
+        "Ask the registry administrator where the unsigned SHA256SUMS file came from.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SUMS_TOO_LARGE: ProblemDescription(
         "SHA256SUMS too large",
         "Lockwarden ignored the release's SHA256SUMS file because it is too large or has too many lines.",
-        "Ask the registry operator whether `shasums_url` points to the release's SHA256SUMS file.",
+        "Ask the registry administrator whether `shasums_url` points to the release's SHA256SUMS file.",
     ),
     ProblemCode.TOO_MANY_SIGNERS: ProblemDescription(
         "too many signers",
         "The report omits some signers of each hash because the release has too many checksums and signing keys.",
-        "Run `lockwarden keys` to see every signer, and ask the registry operator why there are so many.",
+        "Run `lockwarden keys` to see every signer, and ask the registry administrator why there are so many.",
     ),
 }

@@ -124,8 +124,8 @@ REGISTRY_METADATA: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.METADATA_SAMPLED: ProblemDescription(
         "sample result",
-        "This note shows how many packages in the `--sample` spot check matched the registry metadata. It also "
-        "estimates the highest likely error rate across all packages.",
+        "This note shows how many packages in the `--sample` spot check matched the registry metadata, and "
+        "estimates how much of all the metadata could be wrong.",
         "Increase `--sample` to check more packages and get a more precise estimate of how much metadata is wrong.",
         severity=Severity.NOTE,
     ),

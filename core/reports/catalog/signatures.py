@@ -16,7 +16,7 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.SIGNING_KEY_MISSING: ProblemDescription(
         "signing key missing",
         "The registry has no signing key for the provider, so `init` rejects it.",
-        "Ask the registry operator to add the publisher's public key.",
+        "Ask the registry administrator to add the publisher's public key.",
         severity=Severity.ERROR,
     ),
     ProblemCode.SIGNATURE_BAD: ProblemDescription(
@@ -62,7 +62,7 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "malformed signing key",
         "One of the signing keys that the registry lists is malformed. `init` fails unless an earlier key in the "
         "list verifies the signature.",
-        "Ask the registry operator to replace the malformed signing key.",
+        "Ask the registry administrator to replace the malformed signing key.",
         severity_note="This warning becomes an error if the malformed key would make `init` fail.",
     ),
     ProblemCode.SIGNATURE_UNKNOWN_ISSUER: ProblemDescription(
@@ -81,7 +81,7 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "signature rejected by init",
         "One of the registry's keys verifies the release's signature, but `init` fails on another listed key and "
         "rejects the release.",
-        "Ask the registry operator to remove the signing key that makes `init` fail.",
+        "Ask the registry administrator to remove the signing key that makes `init` fail.",
     ),
     ProblemCode.SIGNATURE_NOT_CHECKED: ProblemDescription(
         "signature not checked",
@@ -91,6 +91,6 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.GPG_TIME_SPENT: ProblemDescription(
         "gpg timed out",
         "`gpg` reached the time limit for this release, so some keys and signatures were not checked.",
-        "Ask the registry operator why the release has so many keys or signatures.",
+        "Ask the registry administrator why the release has so many keys or signatures.",
     ),
 }

@@ -53,8 +53,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "The h1 or zh hashes were replaced without a version change. A published release should never change.",
         "Before merging, find out who changed the hashes and why.",
         severity=Severity.ERROR,
-        severity_note="This error becomes a warning if the change restores hashes that the base branch locked for "
-        "this version before. It is also a warning if the removed hashes belonged to another version.",
+        severity_note="This error becomes a warning if the change restores this version's earlier hashes from the base "
+        "branch's history, or if the removed hashes belonged to another version.",
     ),
     ProblemCode.CHANGE_PROTECTION_REMOVED: ProblemDescription(
         "protection removed",
@@ -130,8 +130,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.ENTRY_REMOVED: ProblemDescription(
         "required provider unlocked",
-        "The change removes a provider's entry or the whole lock file, but the configuration still requires the "
-        "provider. `init` will accept any package for it.",
+        "The change removes a provider's entry or the whole lock file, but the configuration still requires "
+        "the provider. `init` will install it with no locked hash to check.",
         "Restore the provider's lock file entry, or remove the provider from the configuration too.",
         severity=Severity.ERROR,
     ),
@@ -199,8 +199,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.OTHER_BYTES: ProblemDescription(
         "package mismatch",
         "A mirror serves a different package than the origin registry for the same version and platform.",
-        "Before approving the mirror's hash, ask the mirror operator why the package differs from the origin "
-        "registry's.",
+        "Before approving the mirror's hash, ask the mirror administrator why the package differs from the "
+        "origin registry's.",
         severity=Severity.ERROR,
         severity_note="This error becomes a warning if the policy trusts the mirror, or if someone approved this "
         "exact package.",
@@ -208,14 +208,14 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.REGISTRY_H1_DIFFERS: ProblemDescription(
         "registry h1 mismatch",
         "The registry reports an h1 hash that does not match its own package.",
-        "Do not lock this hash. Report it to the registry operator.",
+        "Do not lock this hash. Report it to the registry administrator.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MIRROR_LISTS_OTHER: ProblemDescription(
         "trusted mirror lists different hashes",
         "A trusted mirror lists hashes that the origin registry does not have.",
-        "Run the check with `--platform all` to verify the mirror's packages, and ask the mirror operator why the "
-        "hashes differ.",
+        "Run the check with `--platform all` to verify the mirror's packages, and ask the mirror "
+        "administrator why the hashes differ.",
     ),
     ProblemCode.NOT_AT_ORIGIN: ProblemDescription(
         "release not at the origin",
@@ -269,7 +269,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Run `lockwarden lock` to add the hashes from registry.opentofu.org. Then run `tofu init` to remove the "
         "unused registry.terraform.io entry.",
         severity=Severity.ERROR,
-        severity_note="The old registry.terraform.io entry gets a warning instead, because it makes "
+        severity_note="The finding on the old registry.terraform.io entry is a warning, because that entry makes "
         "`tofu init -lockfile=readonly` fail.",
     ),
     ProblemCode.REFUSES_EVERY_ARCHIVE: ProblemDescription(
