@@ -13,6 +13,7 @@ from lockwarden.core.reports.html_text import compute_csp_hash
 from lockwarden.core.reports.model.report import SEVERITY_MARKS, Mark, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.printable import escape_controls
 
 MAX_ROWS: Final = 20_000
@@ -88,7 +89,7 @@ def _render_table(table: Iterable[Iterable[str]], limit: int) -> Iterator[str]:
         yield f'<tr><td class="{verdict}">{verdict}</td><td>{"</td><td>".join(cells)}</td></tr>'
     yield "</table>"
     if len(rows) > limit:
-        yield f"<p>{len(rows) - limit} more omitted.</p>"
+        yield f"<p>{format_count(len(rows) - limit, 'more row')} omitted.</p>"
 
 
 def _render_diagnostic(diagnostic: ReportDiagnostic) -> Iterator[str]:

@@ -221,7 +221,8 @@ def _truncate_results(findings: Sequence[Located]) -> Sequence[Located]:
     notice = Finding(
         code=ProblemCode.MORE_RESULTS,
         severity=omitted[0].finding.severity,
-        message=f"{len(omitted)} more results omitted (highest severity: {omitted[0].finding.severity})",
+        message=f"{format_count(len(omitted), 'more result')} omitted (highest severity: "
+        f"{omitted[0].finding.severity})",
         lines=("→ run `lockwarden check --format json` for all results",),
     )
     return (*included, LocatedModuleFinding(path=omitted[0].path, finding=notice))

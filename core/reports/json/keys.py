@@ -28,7 +28,7 @@ from lockwarden.core.values.signing_keys import KeyState, SignatureState
 
 
 class KeyJson(Struct, frozen=True, kw_only=True):
-    """A signing key published by a source. Its user IDs are unverified."""
+    """A signing key that a registry publishes. Its user IDs are unverified."""
 
     fingerprint: HexDigits
     """The primary key's fingerprint."""
@@ -72,11 +72,11 @@ class SigningJson(Struct, frozen=True, kw_only=True):
     document: str
     state: SignatureState
     signing_fingerprint: HexDigits
-    """The fingerprint of the key or subkey that made the signature. Empty if another key made it."""
+    """The fingerprint of the key or subkey that made the signature. Empty if this key did not make it."""
     signed_at: Time | None
     valid_when_signed: bool
     detail: str
-    """More about `state`, such as why the key was revoked. May be empty."""
+    """Details of the signature check, such as why the key was revoked. May be empty."""
     signed_hashes: list[str]
 
     @classmethod
@@ -96,7 +96,7 @@ class SigningJson(Struct, frozen=True, kw_only=True):
 
 
 class OfferedKeyJson(KeyJson, frozen=True, kw_only=True):
-    """A signing key published by a source. Its user IDs are unverified."""
+    """A signing key that a registry publishes. Its user IDs are unverified."""
 
     signings: list[SigningJson]
 
@@ -155,7 +155,10 @@ class KeysJson(Struct, frozen=True, kw_only=True):
 
     schema: Literal["lockwarden.keys/1"] = "lockwarden.keys/1"
     exit_code: ExitCode
-    """0 passed, 1 `init` would reject a signature, 2 unreadable lock file, 3 source unavailable or not configured."""
+    """The exit code.
+
+    0 passed, 1 `init` would reject a signature, 2 unreadable lock file, 3 source unavailable or not configured.
+    """
     sources: list[SourceJson]
     lock_files: list[KeysLockFileJson]
     keys: list[OfferedKeyJson]

@@ -184,7 +184,7 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
     findings: list[FindingJson]
     hashes: list[HashJson]
     moved_from: str | UnsetType = UNSET
-    """The locked address that OpenTofu migrates to this address. Absent if the provider has its own block."""
+    """The registry.terraform.io address in the lock file, if OpenTofu migrates that entry. Otherwise absent."""
     omitted: OmittedJson | UnsetType = UNSET
     """Counts of the items omitted to keep the report within its size limit. Absent if nothing was omitted."""
 

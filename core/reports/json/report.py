@@ -68,11 +68,11 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
 
 
 class DriftFormJson(Struct, frozen=True, kw_only=True):
-    """One way in which a provider is locked: a version, its hashes, and the lock files that contain them."""
+    """A provider version and set of hashes, with the lock files that contain them."""
 
     version: str
     kinds: list[DriftKind]
-    """How these lock files differ from the way the provider is most often locked."""
+    """How these lock files differ from the provider's most common version and hashes."""
     hashes: list[str]
     lacking: list[str]
     """Hashes that these lock files lack but others have for the same version."""
@@ -151,7 +151,7 @@ class ReportJson(Struct, frozen=True, kw_only=True):
     loudest: LoudestJson | None
     """The most severe finding. Null if there are no errors and no warnings about changes to a lock file."""
     exit_code: ExitCode
-    """0 passed, 1 findings, 2 unreadable lock file, 3 verification incomplete with no other failure."""
+    """The exit code: 0 passed, 1 findings, 2 unreadable lock file, 3 verification incomplete with no other failure."""
     sources: list[SourceJson]
     configuration: ConfigurationJson | None
     """The Terraform or OpenTofu CLI configuration that was used. Null if the run did not load it."""
@@ -164,7 +164,7 @@ class ReportJson(Struct, frozen=True, kw_only=True):
     """Notices from the search for lock files, for example that files ignored by Git were skipped."""
     tool: ToolJson
     evidence: EvidenceJson | UnsetType = UNSET
-    """The bundle that was used instead of the network. Absent without --evidence."""
+    """The evidence bundle whose recorded responses were used. Absent without --evidence."""
     modules: ModuleCheckJson | UnsetType = UNSET
     """The results of checking module sources. Absent without --modules."""
     unlocked_roots: list[ProblemJson] | UnsetType = UNSET

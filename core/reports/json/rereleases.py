@@ -62,9 +62,9 @@ class RereleaseJson(Struct, frozen=True, kw_only=True):
     """Why the packages could not be compared. Otherwise null."""
     given_out: list[GivenOutJson]
     had_until: str | None
-    """A date when the origin registry still listed the old package.
+    """A date when the origin registry still listed the old package. Null if Lockwarden never saw it listed.
 
-    It is the day on which Lockwarden first saw the last such listing. Null if it never saw one.
+    The package may have stayed listed after this date.
     """
     gone_since: str | None
     """The date when the origin registry was first seen without the package, if ever."""

@@ -52,7 +52,7 @@ class OtherSignatureJson(Struct, frozen=True, kw_only=True):
     """The digest of the signed file or manifest, as `sha256:` and 64 hex digits."""
     state: EvidenceState
     detail: str
-    """More about `state`, such as why verification failed. May be empty."""
+    """Details of the signature check, such as why verification failed. May be empty."""
     signed_at: Time | None
     """The verified signing time, if any."""
     log: LogState

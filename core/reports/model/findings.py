@@ -266,17 +266,11 @@ def _report_incomplete(provider: ProviderReview) -> Iterator[Finding]:
     )
     if not provider.incomplete or (already_reported and not requests):
         return
-    first = (
-        requests[0]
-        if requests
-        else "the audit has not finished"
-        if provider.is_pending
-        else "a registry or mirror could not be queried"
-    )
+    fallback = "the audit has not finished" if provider.is_pending else "a registry or mirror could not be queried"
     yield Finding(
         code=ProblemCode.INCOMPLETE,
         severity=Severity.WARNING,
-        message=f"verification is incomplete: {first}",
+        message=f"verification is incomplete: {requests[0] if requests else fallback}",
         lines=tuple(f"? {request}" for request in requests),
         line=provider.entry.line,
     )

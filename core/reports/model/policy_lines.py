@@ -54,13 +54,12 @@ def _describe_signature(file: ContextFile) -> str:
         return ""
     if signature.is_accepted:
         return f", serial {signature.serial}, signed by {signature.signer_label}"
-    reason = (
-        "superseded approvals file"
-        if signature.replayed
-        else "cannot tell whether these approvals are the latest"
-        if signature.age_unknown
-        else signature.state.label
-    )
+    if signature.replayed:
+        reason = "superseded approvals file"
+    elif signature.age_unknown:
+        reason = "cannot tell whether these approvals are the latest"
+    else:
+        reason = signature.state.label
     return f", signature not accepted: {reason}"
 
 

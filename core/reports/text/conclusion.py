@@ -106,10 +106,8 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
     if partial := [f"{name} confirmed {count:,}" for name, count in confirming.items() if count != confirmed]:
         yield f"Of these, {' and '.join(partial)}"
     if manifests:
-        yield (
-            f"{format_count(manifests, 'other hash is', 'other hashes are')} for a standard manifest.json, not a "
-            "package"
-        )
+        other_hashes = format_count(manifests, "other hash is", "other hashes are")
+        yield f"{other_hashes} for a standard manifest.json, not a package"
     if approved := sum(provider.approved_count for provider in providers):
         yield f"{format_count(approved, 'unexplained hash', 'unexplained hashes')} accepted by approval"
     if others := sorted(responding - confirming.keys()):

@@ -83,9 +83,16 @@ def _describe_policy(review: Review, provider: ProviderReview) -> Iterator[str]:
 def _describe_requirement(requirement: PolicyRequirement) -> Iterator[str]:
     if requirement.signed:
         yield "signatures"
+    if requirement.unexpired_keys:
+        yield "unexpired signing keys"
+    if requirement.origin:
+        yield "confirmation by the origin registry or a trusted mirror"
+    if requirement.lock_file:
+        yield "a lock file"
     for label, names in (
         ("platforms", (str(platform) for platform in requirement.platforms)),
         ("hash types", requirement.schemes),
+        ("signature types", requirement.signatures),
         ("one of the registry hosts", requirement.hosts or ()),
         ("one of the namespaces", requirement.namespaces or ()),
     ):

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.core.evidence.dispositions import HashDisposition
-from lockwarden.core.evidence.source_answers import SourceResult, format_source
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult, format_source
 from lockwarden.core.reports.model.report import Item
 from lockwarden.core.reports.text.keys import summarize_key, summarize_other_signature
 from lockwarden.core.review.provider_review import ProviderReview
@@ -48,9 +48,11 @@ def format_source_result(result: SourceResult, address: ProviderAddress) -> Iter
 def _format_outcome(result: SourceResult, address: ProviderAddress) -> str:
     detail = f": {result.detail}" if result.detail else ""
     packages = ", ".join(f"{package.platform} {package.outcome.label}" for package in result.packages)
-    source = result.source
-    name = f"{format_source(source.id, address)} ({source.kind.label})"
-    return f"{name} {result.outcome.label}{detail}{f'; {packages}' if packages else ''}"
+    name, kind = format_source(result.source.id, address), result.source.kind.label
+    # Most error messages already name the source.
+    subject = kind if name in result.detail else f"{name} ({kind})"
+    outcome = "" if detail and result.outcome is Outcome.NOT_THERE else f" {result.outcome.label}"
+    return f"{subject}{outcome}{detail}{f'; {packages}' if packages else ''}"
 
 
 def _format_chains(result: SourceResult) -> Iterator[str]:

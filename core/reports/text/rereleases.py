@@ -29,14 +29,10 @@ def format_rereleases(rereleases: Iterable[Rerelease]) -> Iterator[str]:
 
 def describe_rerelease(rerelease: Rerelease) -> Iterator[DetailLine]:
     """Yield the history of one replaced package and its differences from the current one."""
-    state = (
-        "is recorded in a backfill journal"
-        if rerelease.diff is None and not rerelease.served_by and rerelease.downloads
-        else "is cached"
-    )
-    yield DetailLine(
-        f"package {rerelease.old} {state}. It matches these locked hashes: {', '.join(map(str, rerelease.locked))}"
-    )
+    is_journal_only = rerelease.diff is None and not rerelease.served_by and rerelease.downloads
+    state = "is recorded in a backfill journal" if is_journal_only else "is cached"
+    hashes = ", ".join(map(str, rerelease.locked))
+    yield DetailLine(f"package {rerelease.old} {state}. It matches these locked hashes: {hashes}")
     yield DetailLine(describe_release_history(rerelease), Severity.WARNING)
     for source, last_seen in rerelease.served_by:
         yield DetailLine(f"  seen at {source or 'an unknown source'}, last on {last_seen:%Y-%m-%d}")
@@ -59,7 +55,7 @@ def describe_release_history(rerelease: Rerelease) -> str:
     if rerelease.last_listed_at is None and any(sighting.same_version for sighting in rerelease.downloads):
         return "▲ the registry's metadata once listed this package for this version"
     if rerelease.last_listed_at is None:
-        return "? no earlier run saw this package in this version, so it may belong to another release"
+        return "? no earlier run saw this package listed for this version, so it may belong to another release"
     host = rerelease.address.hostname.display
     gone = f", but not on {rerelease.missing_since:%Y-%m-%d}" if rerelease.missing_since else ""
     return f"▲ the release was republished: {host} had this package on {rerelease.last_listed_at:%Y-%m-%d}{gone}"
