@@ -22,14 +22,16 @@ from builders.run_results import SIGNATURE, locked, review_of
 from builders.standards import EVERYWHERE, approval, side, standards, trusting
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule, TrustedMirror
 from lockwarden.core.reports.text.explain import explain_provider
+from lockwarden.core.reports.text.hash_table import format_source_result
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.signature_schemes import SignatureScheme
 from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 
 
@@ -231,3 +233,27 @@ def test_hostile_text_does_nothing_once_it_is_shown() -> None:
             text = join_escaped(explain_provider(file.review, provider.address)) if file.review is not None else ""
             assert text
             assert all(line.isprintable() for line in text.splitlines())
+
+
+def test_policy_section_lists_signature_origin_and_lock_file_requirements() -> None:
+    requirement = PolicyRequirement(
+        rule=trusting().keys[0].rule,
+        providers=EVERYWHERE,
+        unexpired_keys=True,
+        origin=True,
+        lock_file=True,
+        signatures=frozenset({SignatureScheme.GPG}),
+    )
+    (line,) = section(well(standards(policy=Policy(requirements=(requirement,)))), "Policy")
+    for term in ("unexpired", "origin registry", "lock file", SignatureScheme.GPG.value):
+        assert term in line
+
+
+@pytest.mark.parametrize("outcome", [Outcome.NOT_THERE, Outcome.NO_ANSWER])
+@pytest.mark.parametrize("detail", ["", "HTTP error", "registry.example.test returned an error"])
+def test_source_result_names_the_host_once(outcome: Outcome, detail: str) -> None:
+    provider_audit = silent().providers[0].audit
+    assert provider_audit is not None
+    (line,) = format_source_result(replace(provider_audit.source_answers[0], outcome=outcome, detail=detail), ADDRESS)
+    assert line.count("registry.example.test") == 1
+    assert line.endswith(detail or outcome.label)
