@@ -98,4 +98,4 @@ def test_a_page_has_an_end(monkeypatch: pytest.MonkeyPatch) -> None:
     text = export_review(decided(), PurePath("x.html")).decode()
     tables = text.split("<table>")[1:]
     assert sum(table.count("<tr><td") for table in tables) == 3
-    assert "more omitted.</p>" in text
+    assert "more rows omitted.</p>" in text

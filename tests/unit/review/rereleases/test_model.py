@@ -131,7 +131,7 @@ def test_the_most_alike_is_for_the_same_machine_first_and_then_has_the_same_file
 def test_the_lines_never_say_more_than_was_seen() -> None:
     assert list(format_rereleases([])) == []
     told = "\n".join(format_rereleases([FOUND]))
-    assert "? no earlier run saw this package in this version" in told
+    assert "? no earlier run saw this package listed for this version" in told
     assert "now signed by no accepted key (previous signer unknown)" in told
     assert "? cannot compare with the current package: its bytes are gone" in told
     made = replace(
