@@ -116,8 +116,8 @@ class MetadataAudit:
                     severity=Severity.ERROR,
                     message=f"{label}: the downloaded package does not match the metadata ({line.state}): "
                     f"{line.reason}",
-                    hint="check whether the publisher replaced the package. If not, recompute the h1 hashes and "
-                    "sizes that were added together with this one",
+                    hint="check whether the publisher replaced the package. If not, recompute every h1 hash and "
+                    "size from the same backfill run",
                 )
                 self._add_problems(target.path, "sampled", [_to_problem(finding, None)])
             else:
@@ -174,8 +174,8 @@ def _report_sample(
         yield FileProblem(
             code=ProblemCode.METADATA_SAMPLE_OPEN,
             severity=Severity.WARNING,
-            message="no packages were sampled, because none in the readable metadata files has `shasum`, `h1` and "
-            "`size` to compare",
+            message="no packages were checked by download: none has `shasum`, `h1` and `size` in a readable "
+            "metadata file",
             hint="run `lockwarden registry backfill` to add the missing h1 hashes and sizes",
         )
     if unchecked:

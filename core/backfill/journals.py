@@ -64,7 +64,7 @@ def reject_tracked_journal(path: Path, environ: Mapping[str, str]) -> None:
             return
     except (GitError, ToolError) as error:
         raise InputError(
-            f"refusing to use backfill journal {path} without knowing whether it is tracked by Git: {error.message}",
+            f"refusing to use backfill journal {path}: cannot check whether it is tracked by Git ({error.message})",
             hint=hint,
         ) from error
     raise InputError(

@@ -101,7 +101,7 @@ def replace_metadata_file(path: Path, data: bytes, *, expected: bytes) -> None:
     try:
         with _lock_parent_directory(path), stage_file(path, data, like=path.lstat()) as temporary:
             if read_metadata_bytes(path) != expected:
-                raise FileChangedError(f"{path} changed after it was read, so nothing was written")
+                raise FileChangedError(f"{path} was modified during the backfill, so nothing was written to it")
             temporary.replace(path)
     except MetadataError as error:
         raise FileChangedError(f"{error.message}, so nothing was written") from error

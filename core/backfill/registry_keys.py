@@ -37,13 +37,8 @@ def check_registry_keys(
         owner = "/".join(parts[1:-1]).lower()
         key_owners.add(owner)
         if not any(owner in {provider, provider.partition("/")[0]} for provider in map(_get_key_owner, providers)):
-            yield (
-                path,
-                _create_finding(
-                    Severity.WARNING,
-                    "unused key: the key file's directory does not match any namespace or provider in the registry",
-                ),
-            )
+            message = "unused key: the key file's directory does not match any namespace or provider in the registry"
+            yield path, _create_finding(Severity.WARNING, message)
         if verifier is not None:
             yield from ((path, finding) for finding in _check_key_file(path, verifier))
     without_keys = [

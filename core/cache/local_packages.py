@@ -85,9 +85,7 @@ class LocalPackageReader(Struct, frozen=True, kw_only=True):
             if zh_of_digest(copied.digest) != zh:
                 return None
             if not matches_digest(copied.file):
-                raise ArchiveError(
-                    "the downloaded package does not match its expected checksum", code=ArchiveFault.CHANGED
-                )
+                raise ArchiveError("the package does not match its expected checksum", code=ArchiveFault.CHANGED)
             from lockwarden.core.archives.tar_unpacking import unpack_archive
 
             return unpack_archive(copied.file, directory, kind, limits=self.limits.archive, stop=stop)

@@ -51,7 +51,7 @@ def make_download_error(stream: PackageStream, stage: Stage) -> SourceError:
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
             hint="if the download needs a password, check the host's entry in `~/.netrc` (or `$NETRC`). OpenTofu "
-            "ignores `.netrc` for providers, so it needs a download URL that works without credentials",
+            "ignores `.netrc` for providers and needs a URL that works without a login",
         )
     if stream.status == _PROXY:
         hint = "add the proxy's username and password to `HTTPS_PROXY` or `HTTP_PROXY`"

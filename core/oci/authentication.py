@@ -188,7 +188,7 @@ class RepositoryAuth:
                 f"refusing to request a login token for {self.repository.domain}{display_url}: {violation}",
                 stage=stage,
                 code=ProblemCode.TOKEN_REALM_REFUSED,
-                hint="ask the registry's administrator to configure a secure token server URL",
+                hint="ask the registry's administrator to give its token server a valid HTTPS URL with a hostname",
             )
         return realm
 
@@ -223,7 +223,7 @@ class RepositoryAuth:
     def _make_withheld_error(self, detail: str, stage: Stage) -> SourceError:
         origin = "" if self._credential is None else f" from {self._credential.origin}"
         return NoAnswerError(
-            f"the credentials{origin} were not sent because {self.repository.domain} uses a token server on "
+            f"the credentials{origin} were not sent, because {self.repository.domain} delegates login to "
             f"another host, {self._withheld_from}. Anonymous access failed: {detail}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_WITHHELD,

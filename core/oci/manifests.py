@@ -188,7 +188,7 @@ class ManifestClient:
 
     def _check_digest(self, document: HttpDocument, digest: Digest, stage: Stage) -> None:
         if Digest.of(document.body, digest.algorithm) != digest:
-            raise self._make_mismatch_error(f"manifest content does not match digest {digest}", stage)
+            raise self._make_mismatch_error(f"the downloaded manifest content does not match digest {digest}", stage)
         header_digest = document.headers.get(_DIGEST_HEADER, "")
         if header_digest and header_digest != str(digest):
             raise self._make_mismatch_error(

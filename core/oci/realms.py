@@ -53,12 +53,10 @@ def find_realm_violation(realm: httpx.URL, registry: httpx.URL) -> str:
     Plain HTTP requires a plain HTTP registry on loopback. A public registry must not direct requests to this machine or
     a private network.
     """
+    if not realm.scheme:
+        return "the token server's URL is not absolute"
     if realm.scheme not in ("https", "http"):
-        return (
-            f"the token server's URL scheme “{realm.scheme[:20]}” is not https"
-            if realm.scheme
-            else "the token server's URL is not absolute"
-        )
+        return f"the token server's URL scheme “{realm.scheme[:20]}” is not https"
     if not realm.host:
         return "the token server's URL has no host"
     if realm.userinfo:
@@ -68,7 +66,7 @@ def find_realm_violation(realm: httpx.URL, registry: httpx.URL) -> str:
     if is_local_address(realm.host) and not is_local_address(registry.host):
         return "a remote registry must not use a token server at a loopback or link-local address"
     if _is_private(realm.host) and not (_is_private(registry.host) or is_local_address(registry.host)):
-        return "a public registry must not use a token server at a private network address"
+        return "the token server's URL uses a private network address, but the registry's URL does not"
     return ""
 
 

@@ -147,7 +147,7 @@ class ReferrerClient:
         try:
             return await self._manifests.get_by_tag(tag, accept=accept, limit=MAX_LIST_SIZE, stage=Stage.METADATA)
         except SourceError as error:
-            gaps.append(f"cannot fetch the signature tag {tag}: {error.message}")
+            gaps.append(f"cannot fetch tag {tag} to look for signatures: {error.message}")
             return None
 
     async def _fetch_referrer(
@@ -174,8 +174,9 @@ class ReferrerClient:
         subject = None if image is None or image[0].subject is None else image[0].subject.digest
         if image is not None and subject != str(digest):
             gaps.append(
-                f"the registry lists artifact {short_digest} as attached to {digest}, but its subject digest "
-                f"is {(subject or 'missing')[: _MAX_DIGEST_LENGTH * 2]}"
+                f"the registry lists artifact {short_digest} as attached to {digest}, but the artifact's own "
+                "manifest disagrees (its subject digest is "
+                f"{(subject or 'missing')[: _MAX_DIGEST_LENGTH * 2]})"
             )
         return image
 

@@ -221,7 +221,7 @@ def check_metadata_format(key_anomalies: Sequence[str], *, canonical: bool) -> I
 def _check_hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     hint = "download the package and recompute its `shasum`, `h1` and `size`"
     if not Hash(f"{ZH}:{target.shasum}").usable:
-        expected = "64 characters long" if len(target.shasum) != _SHASUM_DIGITS else "lower-case hexadecimal digits"
+        expected = "64 characters long" if len(target.shasum) != _SHASUM_DIGITS else "a lower-case hexadecimal string"
         message = f"`shasum` is not {expected}, so `init` rejects the package"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, _REINDEX_HINT)
     if target.shasum == EMPTY_DIGEST or target.h1 == EMPTY_H1:
@@ -236,7 +236,7 @@ def _check_hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, 
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, f"the package `size` is negative: {target.size}", hint)
     if target.is_half_filled:
         present, missing = ("h1", "size") if target.h1 else ("size", "h1")
-        message = f"`{present}` is set but `{missing}` is missing"
+        message = f"the package's `{present}` is set but `{missing}` is missing"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, hint)
 
 
@@ -266,7 +266,7 @@ def _check_release_urls(version: MetadataVersion) -> Iterator[tuple[ProblemCode,
             ProblemCode.METADATA_RELEASE,
             Severity.WARNING,
             message,
-            "correct any URL that points to another release",
+            "correct any download URL that points to another version's release",
         )
     elif directories and version.version not in directories[0]:
         message = (
@@ -277,7 +277,7 @@ def _check_release_urls(version: MetadataVersion) -> Iterator[tuple[ProblemCode,
             ProblemCode.METADATA_RELEASE,
             Severity.WARNING,
             message,
-            "correct any URL that points to another release",
+            "correct any download URL that points to another version's release",
         )
 
 

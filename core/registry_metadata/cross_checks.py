@@ -58,23 +58,11 @@ class CrossFileChecker:
         url, zh = _hash_text(target.download_url), _hash_text(target.shasum)
         checks = [("the same download URL is listed with a different shasum", self._zh_by_url, url, zh)]
         if target.h1:
-            checks.append(
-                (
-                    "a package with the same shasum is listed with a different h1",
-                    self._h1_by_zh,
-                    zh,
-                    _hash_text(target.h1),
-                )
-            )
+            description = "a package with the same shasum is listed with a different h1"
+            checks.append((description, self._h1_by_zh, zh, _hash_text(target.h1)))
         if target.size:
-            checks.append(
-                (
-                    "a package with the same shasum is listed with a different size",
-                    self._size_by_zh,
-                    zh,
-                    _hash_text(str(target.size)),
-                )
-            )
+            description = "a package with the same shasum is listed with a different size"
+            checks.append((description, self._size_by_zh, zh, _hash_text(str(target.size))))
         for description, index, key, value in checks:
             seen = index.setdefault(key, (value, *position))
             if seen[0] != value:

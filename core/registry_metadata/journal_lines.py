@@ -117,7 +117,7 @@ class JournalLine(Struct, frozen=True, kw_only=True):
             return "the recorded package checksum is invalid or differs from the registry's `shasum`"
         if self.size <= 0 or not (self.h1_archive.startswith(f"{H1}:") and Hash(self.h1_archive).usable):
             return "the package's size or h1 hash is missing or invalid"
-        return "the recorded h1 hash is that of an empty package" if self.h1_archive == EMPTY_H1 else ""
+        return "the recorded h1 hash belongs to an empty package" if self.h1_archive == EMPTY_H1 else ""
 
 
 def encode_journal_line(line: JournalLine) -> bytes:

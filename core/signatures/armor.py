@@ -55,7 +55,7 @@ def decode_armor(text: bytes, *, lax: bool = False) -> ArmorBlock:
         if headers_valid:
             return ArmorBlock(kind=kind, data=_decode_lax_body(lines[start:]) if lax else _decode_body(lines, start))
         position = start
-    raise ArmorError("no ASCII-armoured block (`-----BEGIN PGP ...`) found")
+    raise ArmorError("no ASCII-armored block (`-----BEGIN PGP ...`) found")
 
 
 def _find_next_block(lines: list[bytes], position: int) -> tuple[str, int, bool] | None:
@@ -98,23 +98,23 @@ def _decode_lax_body(lines: list[bytes]) -> bytes:
 
 def _decode_base64(encoded: list[bytes]) -> bytes:
     if any(len(line) > _MAX_LINE_LENGTH for line in encoded):
-        raise ArmorError(f"the ASCII-armoured PGP block has a line longer than {_MAX_LINE_LENGTH} characters")
+        raise ArmorError(f"the ASCII-armored PGP block has a line longer than {_MAX_LINE_LENGTH} characters")
     try:
         return base64.b64decode(b"".join(encoded), validate=True)
     except binascii.Error:
-        raise ArmorError("the ASCII-armoured PGP block is not valid base64") from None
+        raise ArmorError("the ASCII-armored PGP block is not valid base64") from None
 
 
 def _decode_body(lines: list[bytes], start: int) -> bytes:
     end = next((index for index in range(start, len(lines)) if lines[index].startswith(_END)), None)
     if end is None:
-        raise ArmorError("the ASCII-armoured PGP block is incomplete: it has no END line")
+        raise ArmorError("the ASCII-armored PGP block is incomplete: it has no END line")
     encoded = lines[start:end]
     checksum = encoded.pop()[1:] if encoded and _is_checksum(encoded[-1]) else b""
     data = _decode_base64(encoded)
     expected = _decode_base64([checksum])
     if expected and expected != _compute_crc24(data).to_bytes(3, "big"):
-        raise ArmorError("the ASCII-armoured PGP block is corrupt (checksum mismatch)")
+        raise ArmorError("the ASCII-armored PGP block is corrupt (checksum mismatch)")
     return data
 
 

@@ -25,7 +25,7 @@ from lockwarden.core.values.errors import ToolError
 _KEYRINGS: Final = ("pubring.kbx", "pubring.gpg")
 _SIGNATURE_SUFFIX_BYTES: Final = 16
 """The number of trailing bytes used to find a signature in gpg's keyring."""
-_NO_USER_ID: Final = "the signing key has no user ID (owner name) with a valid self-signature"
+_NO_USER_ID: Final = "gpg found no user ID (owner name) with a valid self-signature on the signing key"
 _CONTAINS_PRIVATE_KEYS: Final = "the PGP key block contains private keys, which must be considered compromised"
 
 _CANCELLATION_SECONDS: Final = 0.02

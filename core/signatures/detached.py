@@ -34,13 +34,12 @@ def read_detached(data: bytes) -> DetachedSignatures:
     kind = armor_kind(data) if data[:1] and not data[0] & 0x80 else ""
     if kind == SIGNED_MESSAGE:
         return DetachedSignatures(
-            defect="the signature file is clear-signed (`gpg --clear-sign`), but must be a detached signature (`gpg "
-            "--detach-sign`)"
+            defect="the signature file is clear-signed, but must be a detached signature (`gpg --detach-sign`)"
         )
     if kind:
         signatures = _read(_dearmor(data))
         return DetachedSignatures(
-            defect="the signature is ASCII-armoured, but Terraform and OpenTofu accept only binary signatures",
+            defect="the signature is ASCII-armored, but Terraform and OpenTofu accept only binary signatures",
             issuers=signatures.issuers,
             digest_algorithms=signatures.digest_algorithms,
         )

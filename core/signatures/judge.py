@@ -63,7 +63,7 @@ def select_signature(signatures: DetachedSignatures, block: KeyBlock) -> Decidin
             reasons.append(f"key {key.fingerprint} is not a signing key")
             continue
         if signature.kind not in _DOCUMENT_KINDS:
-            detail = f"the signature has OpenPGP type 0x{signature.kind:02x}, which is not for signing files"
+            detail = f"the signature is not a file signature (it has OpenPGP signature type 0x{signature.kind:02x})"
             return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail=detail)
         return DecidingSignature(signature=signature, certificate=certificate, key=key)
     if signatures.defect:
@@ -172,7 +172,7 @@ def _explain_failure(log: StatusLog, signature: SignaturePacket) -> tuple[Signat
             )
         return SignatureState.BAD, DOCUMENT_MISMATCH
     if log.has("NO_PUBKEY"):
-        return SignatureState.BAD, "the signature names conflicting keys as its signer"
+        return SignatureState.BAD, "the signature is inconsistent: it names conflicting keys as its signer"
     if log.has("NODATA", "UNEXPECTED"):
         return SignatureState.UNDECODABLE_SIGNATURE, "gpg cannot read the signature"
     code = next((fields[5] for fields in log.values("ERRSIG") if len(fields) > 5), "")

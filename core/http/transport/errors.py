@@ -63,22 +63,17 @@ _VERIFICATION_ERRORS: Final[Mapping[int, tuple[str, str]]] = MappingProxyType(
 )
 """Reason and hint for each OpenSSL verification code (x509_vfy.h)."""
 
+_NOT_TLS: Final = (
+    "the server did not respond with TLS",
+    "check the port in the URL. It may serve plain HTTP instead of HTTPS",
+)
 _HANDSHAKE_ERRORS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
     {
         "UNSUPPORTED_PROTOCOL": ("the server supports only TLS 1.1 or older", _VERSION_HINT),
         "TLSV1_ALERT_PROTOCOL_VERSION": ("the server rejected TLS 1.2 and TLS 1.3", _VERSION_HINT),
-        "WRONG_VERSION_NUMBER": (
-            "the server did not respond with TLS",
-            "check the port in the URL. It may serve plain HTTP instead of HTTPS",
-        ),
-        "PACKET_LENGTH_TOO_LONG": (
-            "the server did not respond with TLS",
-            "check the port in the URL. It may serve plain HTTP instead of HTTPS",
-        ),
-        "RECORD_LAYER_FAILURE": (
-            "the server did not respond with TLS",
-            "check the port in the URL. It may serve plain HTTP instead of HTTPS",
-        ),
+        "WRONG_VERSION_NUMBER": _NOT_TLS,
+        "PACKET_LENGTH_TOO_LONG": _NOT_TLS,
+        "RECORD_LAYER_FAILURE": _NOT_TLS,
         "NO_SHARED_CIPHER": ("the server offers no secure cipher suite", _VERSION_HINT),
         "SSLV3_ALERT_HANDSHAKE_FAILURE": (
             "the server rejected the handshake",

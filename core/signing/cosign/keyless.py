@@ -79,10 +79,7 @@ def _verify_bundle(data: bytes, root: bytes, digest: str) -> IdentityOutcome:
     parts = parse_bundle_parts(read_object(data))
     log = _find_log(trusted, parts.log_id)
     if log is None:
-        detail = (
-            "the signature uses a transparency log that the Sigstore trusted root file does not list. That file "
-            "may be out of date"
-        )
+        detail = "the Sigstore trusted root file may be out of date: it does not list the signature's transparency log"
         return IdentityOutcome(state=EvidenceState.LOG_UNKNOWN, detail=detail)
     return _verify_at_signing_time(data, root, trusted, parts, digest)
 
@@ -108,8 +105,8 @@ def _verify_at_signing_time(
         return active_outcome
     return IdentityOutcome(
         state=EvidenceState.CERTIFICATE_NOT_VALID,
-        detail="the signature was made outside the validity period of its Sigstore transparency log or certificate "
-        "authority",
+        detail="the Sigstore transparency log or certificate authority was expired or not yet valid at the time of "
+        "signing",
     )
 
 

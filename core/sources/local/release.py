@@ -203,8 +203,8 @@ def find_layout_problems(
                 Severity.NOTE,
                 f"`init` ignores these paths in {source.id}: {'; '.join(provider.ignored[:_MAX_EXAMPLES])}{more}",
                 (
-                    "if `init` should use the ignored paths, correct the version and platform in their names, "
-                    "and replace symlinks with directories"
+                    "to make `init` use the ignored paths, correct the version and platform in their names "
+                    "or replace symlinks with directories"
                 ),
             )
         )

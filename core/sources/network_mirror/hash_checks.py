@@ -180,8 +180,8 @@ def _check_hash(hash_: Hash, archive: MirrorArchive, served: ServedHashes, sourc
         return Problem(
             code=ProblemCode.MIRROR_HASH_OF_FOLDER,
             severity=Severity.WARNING,
-            message=f"{listing}. That hash matches the unpacked package, but `init` compares it with the zip "
-            "archive, whose h1 hash differs",
+            message=f"{listing}. That is the h1 hash of the unpacked package, but `init` expects the h1 hash of the "
+            "zip archive",
             hint="ask the mirror's administrator to list the h1 hash of the zip archive, not of the unpacked directory",
             source=source,
         )

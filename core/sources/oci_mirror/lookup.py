@@ -85,8 +85,8 @@ class OciReleaseLookup:
         if self.tag not in version_tags:
             tag_names = ", ".join(f"“{tag}”" for tag in version_tags[:_MAX_EXAMPLES])
             raise BadAnswerError(
-                f"resolving tag “{self.tag}”: not found in {self.access.repository}. Version {self.version} "
-                f"is tagged {tag_names}, but OpenTofu needs exactly “{self.tag}” to install it",
+                f"version {self.version} is tagged {tag_names} in {self.access.repository}, but OpenTofu "
+                f"needs exactly “{self.tag}” (resolving tag “{self.tag}”: not found)",
                 stage=Stage.INDEX,
                 code=ProblemCode.OCI_TAG_MISSING,
                 hint=f"add the tag “{self.tag}” to the artifact tagged {tag_names}",
@@ -136,7 +136,7 @@ class OciReleaseLookup:
             resolved = await self.manifests.resolve(self.tag)
         except NotThereError as error:
             raise BadAnswerError(
-                f"resolving tag “{self.tag}”: {error.message}, although the registry's tag list includes it",
+                f"{error.message}, although the registry's tag list includes it",
                 stage=Stage.INDEX,
                 code=ProblemCode.OCI_TAG_MISSING,
                 hint="try again in case the tag was being updated, or ask the publisher to push the tag again",
@@ -147,8 +147,8 @@ class OciReleaseLookup:
                     code=ProblemCode.OCI_TAG_UNRESOLVED,
                     severity=Severity.WARNING,
                     message=f"`init` cannot use {self.source.id}: {resolved.client_refusal}",
-                    hint="ask the registry's administrator to support HEAD requests for manifests, as the OCI "
-                    "distribution specification requires",
+                    hint="ask the registry's administrator to make HEAD responses for manifests follow the OCI "
+                    "distribution specification",
                     source=self.source.id,
                 )
             )

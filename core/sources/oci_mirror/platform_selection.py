@@ -42,8 +42,8 @@ def read_provider_index(index: IndexDocument) -> ProviderIndex:
     rejection = ""
     if index.media_type != OCI_INDEX:
         rejection = (
-            f"unexpected manifest media type “{index.media_type[:_MAX_VALUE_LENGTH]}” in the index, expected "
-            f"“{OCI_INDEX}”"
+            "the provider's OCI index has the unexpected manifest media type "
+            f"“{index.media_type[:_MAX_VALUE_LENGTH]}” instead of “{OCI_INDEX}”"
         )
     has_provider_entries = False
     for entry in index.manifests:
@@ -58,8 +58,8 @@ def read_provider_index(index: IndexDocument) -> ProviderIndex:
             continue
         if entry.platform is None:
             rejection = rejection or (
-                "provider image manifest lacks the required platform constraints (its index entry has no "
-                "`platform` field)"
+                "a package in the OCI index has no `platform` field (provider image manifest lacks the "
+                "required platform constraints)"
             )
             continue
         has_provider_entries = True
@@ -82,8 +82,8 @@ def describe_ambiguity(platform: Platform, entries: tuple[Descriptor, ...]) -> s
         f". OpenTofu does not distinguish CPU variants ({', '.join(variants)[:_MAX_VALUE_LENGTH]})" if variants else ""
     )
     return (
-        f"ambiguous manifest has multiple descriptors for platform {platform}, so OpenTofu cannot choose a "
-        f"package{variant_note}"
+        "the OCI index lists more than one package for the same platform (ambiguous manifest has multiple "
+        f"descriptors for platform {platform}){variant_note}"
     )
 
 
@@ -95,30 +95,34 @@ def select_package_layer(image: ImageDocument, platform: Platform) -> LayerChoic
 
 def _find_rejection(image: ImageDocument, packages: tuple[Descriptor, ...], platform: Platform) -> str:
     if image.media_type != OCI_MANIFEST:
-        return f"unexpected manifest media type “{image.media_type[:_MAX_VALUE_LENGTH]}”, expected “{OCI_MANIFEST}”"
+        return (
+            f"the package has the unexpected manifest media type “{image.media_type[:_MAX_VALUE_LENGTH]}” "
+            f"instead of “{OCI_MANIFEST}”"
+        )
     if image.artifact_type != PROVIDER_TARGET:
-        return f"unexpected artifact type “{image.artifact_type[:_MAX_VALUE_LENGTH]}”, expected “{PROVIDER_TARGET}”"
+        return (
+            "the package's manifest has the unexpected artifact type "
+            f"“{image.artifact_type[:_MAX_VALUE_LENGTH]}” instead of “{PROVIDER_TARGET}”"
+        )
     if not packages:
         return _describe_missing_package(image)
     if len(packages) > 1:
         return (
-            f"ambiguous manifest declares multiple eligible provider packages: found {len(packages)} zip "
-            "archives, expected one"
+            f"found {len(packages)} zip archives for one platform (ambiguous manifest declares multiple "
+            "eligible provider packages)"
         )
     return _find_layer_rejection(packages[0], platform)
 
 
 def _describe_missing_package(image: ImageDocument) -> str:
     if not image.layers:
-        return (
-            f"image manifest contains no layers of type “{ZIP_LAYER}”, or of any other type, so there is no "
-            "package to install"
-        )
+        return "there is no zip archive to install: the image manifest contains no layers"
     kinds = dict.fromkeys(layer.media_type[:_MAX_VALUE_LENGTH] or "none" for layer in image.layers)
     type_names = ", ".join(f"“{kind}”" for kind in list(kinds)[:_MAX_EXAMPLES])
     return (
-        f"image manifest contains no layers of type “{ZIP_LAYER}”, but has other unsupported formats ({type_names});"
-        " this OCI artifact might be intended for a different version of OpenTofu"
+        f"there is no zip archive to install. The image manifest contains no layers of type “{ZIP_LAYER}”, "
+        f"but has other unsupported formats ({type_names}), so this OCI artifact might be intended for a "
+        "different version of OpenTofu"
     )
 
 
@@ -132,7 +136,10 @@ def _find_layer_rejection(layer: Descriptor, platform: Platform) -> str:
     declared = layer.platform
     if declared is not None and (declared.os, declared.architecture) != (platform.os, platform.arch):
         declared_name = f"{declared.os}_{declared.architecture}"[:_MAX_VALUE_LENGTH]
-        return f"selected OCI artifact is for {declared_name}, but was expected to be for {platform}"
+        return (
+            f"platform mismatch: the selected OCI artifact is for {declared_name}, but was expected to be for "
+            f"{platform}"
+        )
     return ""
 
 

@@ -77,7 +77,7 @@ class OciMirrorSource:
             return expand_repository(self._names, address)
         except InputError as error:
             raise NoAnswerError(
-                f"error selecting OCI repository address for {address}: {error.message}",
+                f"cannot build the OCI repository address for {address}: {error.message}",
                 stage=Stage.DISCOVERY,
                 code=ProblemCode.OCI_REPOSITORY_ADDRESS,
                 hint="add this provider to `exclude` in the `oci_mirror` block, because its address does not map "

@@ -22,12 +22,12 @@ _TEMPLATE_HINT: Final = (
     f"OCI index with `artifactType` {PROVIDER}"
 )
 _PUSH_HINT: Final = (
-    "push the provider with a tool that sets `artifactType` on the OCI index and its entries, such as a "
-    "recent `oras`, and check that the registry keeps that field"
+    "push the provider again with a recent `oras`, or another tool that sets `artifactType` on the OCI "
+    "index and its entries. Some registries strip this field"
 )
 _IS_MODULE: Final = "selected OCI artifact is an OpenTofu module package, not a provider package"
 _DIRECT: Final = (
-    "selected an OCI image manifest directly, but providers must be selected through a multi-platform index manifest"
+    "the version tag selected an OCI image manifest directly, but a provider's tag must point to a multi-platform index"
 )
 _IS_CONTAINER: Final = "is this a container image, rather than an OpenTofu provider?"
 _PROVIDER_LABELS: Final = frozenset({"provider", "providers"})
@@ -46,15 +46,15 @@ def make_index_type_error(artifact_type: str, *, entries_are_targets: bool) -> B
         return make_artifact_error(f"{_IS_MODULE}: the index has the artifact type “{display_type}”")
     if artifact_type == PROVIDER_TARGET:
         return make_artifact_error(
-            f"unexpected artifact type “{display_type}”, which is for a single platform's package. The OCI "
-            f"index needs “{PROVIDER}”",
+            f"the OCI index has artifact type “{display_type}”, which is meant for a single platform's "
+            f"package. An index needs “{PROVIDER}”",
             hint=_PUSH_HINT,
         )
     if artifact_type:
         return make_artifact_error(
             f"unexpected artifact type “{display_type}”: a provider's OCI index needs “{PROVIDER}”"
         )
-    missing = f"unexpected artifact type “”: the index has no `artifactType`, but a provider needs “{PROVIDER}”"
+    missing = f"the OCI index has no `artifactType` (unexpected artifact type “”), but a provider needs “{PROVIDER}”"
     if entries_are_targets:
         return make_artifact_error(
             f"{missing}. The per-platform entries already have the correct type", hint=_PUSH_HINT
@@ -96,7 +96,9 @@ def make_direct_image_error(artifact_type: str, config_type: str) -> BadAnswerEr
 def make_media_type_error(media_type: str) -> BadAnswerError:
     """Describe a tag that points to neither an index nor an image."""
     if media_type == OCI_DESCRIPTOR:
-        return make_artifact_error("found OCI descriptor but expected multi-platform index manifest")
+        return make_artifact_error(
+            "the version tag points to an OCI descriptor, but a provider's tag must point to a multi-platform index"
+        )
     display_type = media_type[:_MAX_VALUE_LENGTH]
     return make_artifact_error(
         f"unsupported media type “{display_type}” for OCI index manifest, which should be “{OCI_INDEX}”"
@@ -111,9 +113,7 @@ def make_missing_label_error(media_type: str) -> BadAnswerError:
             f"unsupported media type “{DOCKER_LIST}” for OCI index manifest; this is {description}"
         )
     if media_type in INDEXES:
-        return make_artifact_error(
-            f"unexpected artifact type “” (the index has no `artifactType`); this is {description}"
-        )
+        return make_artifact_error(f"the OCI index has no `artifactType` and belongs to {description}")
     return make_artifact_error(f"{_DIRECT}; this is {description}")
 
 

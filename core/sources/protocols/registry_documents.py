@@ -287,11 +287,9 @@ def _parse_hashes(texts: list[str]) -> tuple[tuple[Hash, ...], tuple[str, ...]]:
 
 
 def _describe_malformed(texts: tuple[str, ...]) -> str:
-    return (
-        f"has a hash without a scheme prefix (such as `h1:`) in its `hashes` field: “{_truncate(texts[0])}”"
-        if texts
-        else ""
-    )
+    if not texts:
+        return ""
+    return f"has a hash without a scheme prefix (such as `h1:`) in its `hashes` field: “{_truncate(texts[0])}”"
 
 
 def _truncate(text: str) -> str:

@@ -73,7 +73,7 @@ def _check_claim(claim: PackageClaim, shasum: str, size: int) -> Iterator[str]:
     if claim.size <= 0:
         yield f"the registry's response has an invalid package size ({claim.size}) in its `packages` field"
     elif claim.size != size:
-        yield (f"size mismatch: the registry reports {claim.size} bytes, but the package has {size} bytes")
+        yield f"size mismatch: the registry reports {claim.size} bytes, but the package has {size} bytes"
     values = [hash_.value for hash_ in claim.hashes if hash_.scheme == ZH]
     for value in values:
         if value != shasum:

@@ -78,7 +78,10 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
             return f"the registry lists conflicting checksums for {min(self.names & self.conflicts)}"
         if self.zh not in self.listed_hashes:
             if self.refers_to_other_file:
-                return f"{name} lists this checksum for a different file, not for the {self.response.platform} package"
+                return (
+                    f"the registry's response names a different file than the {self.response.platform} package "
+                    f"in {name}"
+                )
             return f"the package does not match its checksum in {name}"
         return self.unsigned_rejection
 
@@ -178,8 +181,8 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                     f"lists {' and '.join(listed)}. The package's actual checksum is {self.zh.value}"
                 ),
                 (
-                    "ask the registry's administrator to serve the right file for this platform. `init` accepts "
-                    "the wrong file because SHA256SUMS lists it too"
+                    "ask the registry's administrator to serve the right file for this platform. `init` may "
+                    "accept the wrong file because SHA256SUMS lists it too"
                 )
                 if self.refers_to_other_file
                 else mismatch_hint,
@@ -218,7 +221,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                     f"size mismatch: the registry reports {claim.size} bytes for the {claim.platform} "
                     f"package, but its actual size is {self.size} bytes"
                 ),
-                ("ask the registry's administrator why the package size differs. OpenTofu rejects the package"),
+                "ask the registry's administrator why the package size differs. OpenTofu rejects the package",
             )
 
 

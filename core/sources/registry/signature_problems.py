@@ -123,8 +123,8 @@ def _report_bad_signature(checksums: SignedSums, evaluation: KeyEvaluation, seve
         severity,
         f"bad signature on {name} from key {evaluation.key_id}: the signature does not match the file",
         (
-            "do not use this release until its publisher has explained the bad signature. SHA256SUMS was "
-            "changed after signing, or the signature belongs to another release"
+            "do not use this release until its publisher has explained the bad signature. SHA256SUMS may "
+            "have been changed after signing"
         ),
     )
 

@@ -89,7 +89,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
             return "the registry has no signing key, but `init` requires one"
         states = {evaluation.state for evaluation in self.report.judgements}
         if self.report.accepted_evaluations:
-            return "every key that signed the checksums has expired, and `OPENTOFU_ENFORCE_GPG_EXPIRATION` is set"
+            return "the signing key or signature has expired, and `OPENTOFU_ENFORCE_GPG_EXPIRATION` is set"
         return next(text for state, text in _FAILURES if state in states)
 
     @cached_property
@@ -133,11 +133,9 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
     def describe_foreign_line(self, line: SumsLine) -> str:
         """Return why a line belongs to another release, or an empty string."""
         label = self.get_label(line)
-        return (
-            f"SHA256SUMS lists this hash for a package of another release, {label.release[:80]}"
-            if label.kind is FileKind.FOREIGN_PACKAGE
-            else ""
-        )
+        if label.kind is not FileKind.FOREIGN_PACKAGE:
+            return ""
+        return f"SHA256SUMS lists this hash for a package of another release, {label.release[:80]}"
 
     @cached_property
     def hashes(self) -> frozenset[Hash]:

@@ -96,7 +96,7 @@ def _check_release(checksums: SignedSums) -> Iterator[_ProblemFields]:
                 f"{name} could belong to another release, because its file names do not identify "
                 f"{checksums.release}: {_format_names(line.file_name for line in checksums.sums.lines)}"
             ),
-            ("ask the publisher to name packages `terraform-provider-TYPE_VERSION_OS_ARCH.zip`"),
+            "ask the publisher to name packages `terraform-provider-TYPE_VERSION_OS_ARCH.zip`",
         )
     if packages := _select_names(checksums, FileKind.FOREIGN_PACKAGE):
         yield (
@@ -178,7 +178,7 @@ def _check_syntax(checksums: SignedSums) -> Iterator[_ProblemFields]:
             ProblemCode.SUMS_BYTE_ORDER_MARK,
             Severity.WARNING,
             f"{name} starts with a byte order mark (BOM), so `init` cannot parse its first line",
-            format_hint,
+            "ask the publisher to save SHA256SUMS without a byte order mark and sign it again",
         )
     if sums.crash_line is not None:
         yield (

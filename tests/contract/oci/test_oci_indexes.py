@@ -61,7 +61,7 @@ def listed(answer: SourceResult) -> list[tuple[str, str]]:
             "is this a container image, rather than an OpenTofu provider?",
         ),
         (lambda shelf: shelf.manifest({}, OCI_ARTIFACT, "1.2.3"), f"unsupported media type “{OCI_ARTIFACT}”"),
-        (lambda shelf: shelf.manifest({}, OCI_DESCRIPTOR, "1.2.3"), "found OCI descriptor but expected"),
+        (lambda shelf: shelf.manifest({}, OCI_DESCRIPTOR, "1.2.3"), "points to an OCI descriptor"),
         (lambda shelf: shelf.manifest({}, "text/html", "1.2.3"), "unsupported media type “text/html”"),
         (lambda shelf: shelf.manifest(image({}, [], OTHER), OCI_MANIFEST, "1.2.3"), f"artifact type “{OTHER}”"),
         (

@@ -76,7 +76,7 @@ class TestForms:
         armoured = workshop.sign(key, armor=True)
         report = verify_now(verifier, document=document, signature=armoured, offered=[armor])
         assert report.judgements[0].state is SignatureState.UNDECODABLE_SIGNATURE
-        assert "ASCII-armoured" in report.judgements[0].detail
+        assert "ASCII-armored" in report.judgements[0].detail
         assert report.issuers == (key.fingerprint,)
 
     def test_a_clear_signed_document_is_undecodable(

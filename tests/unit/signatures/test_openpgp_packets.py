@@ -325,12 +325,12 @@ class TestSignatureFiles:
     def test_an_armoured_file_is_a_defect_but_its_makers_are_named(self) -> None:
         text = b"-----BEGIN PGP SIGNATURE-----\n\n" + base64.encodebytes(signature()) + b"-----END PGP SIGNATURE-----\n"
         found = read_detached(text)
-        assert "ASCII-armoured" in found.defect
+        assert "ASCII-armored" in found.defect
         assert (found.readable, found.issuers, found.digest_algorithms) == ((), (MAKER.hex().upper(),), ("sha512",))
 
     def test_broken_armour_is_still_called_armour(self) -> None:
         found = read_detached(b"-----BEGIN PGP SIGNATURE-----\n\n!!!")
-        assert "ASCII-armoured" in found.defect
+        assert "ASCII-armored" in found.defect
         assert found.issuers == ()
 
     def test_a_clear_signed_document_is_called_that(self) -> None:
@@ -373,10 +373,10 @@ class TestArmor:
     @table(
         ("text", "reason"),
         [
-            (b"", "no ASCII-armoured block"),
-            (b"garbage", "no ASCII-armoured block"),
-            (b"-----BEGIN PGP X-----\nVersion: 1", "no ASCII-armoured block"),
-            (HELLO_ARMOR.replace(b"\n\n", b"\n"), "no ASCII-armoured block"),
+            (b"", "no ASCII-armored block"),
+            (b"garbage", "no ASCII-armored block"),
+            (b"-----BEGIN PGP X-----\nVersion: 1", "no ASCII-armored block"),
+            (HELLO_ARMOR.replace(b"\n\n", b"\n"), "no ASCII-armored block"),
             (HELLO_ARMOR.replace(b"=R/WK", b"=R/WQ"), "checksum"),
             (HELLO_ARMOR.replace(b"=R/WK", b"=R!WP"), "not valid base64"),
             (HELLO_ARMOR.replace(b"aGVs", b"a!Vs"), "not valid base64"),
@@ -405,7 +405,7 @@ class TestArmor:
     @table(
         ("text", "reason"),
         [
-            (b"garbage", "no ASCII-armoured block"),
+            (b"garbage", "no ASCII-armored block"),
             (HELLO_ARMOR.replace(b"aGVs", b"a!Vs"), "not valid base64"),
             (HELLO_ARMOR.replace(b"aGVs", b"aG Vs"), "not valid base64"),
             (HELLO_ARMOR.replace(b"aGVs", b"aGVs" * 25), "longer than 96"),

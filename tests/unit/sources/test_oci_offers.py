@@ -126,10 +126,10 @@ def test_a_layer_for_the_same_platform_is_the_package(more: dict[str, str]) -> N
 @table(
     ("choice", "told"),
     [
-        (chosen(), "any other type"),
+        (chosen(), "no zip archive to install: the image manifest contains no layers"),
         (chosen(layer("application/zip")), "other unsupported formats (“application/zip”)"),
         (chosen(layer("")), "other unsupported formats (“none”)"),
-        (chosen(layer(), layer()), "multiple eligible provider packages: found 2"),
+        (chosen(layer(), layer()), "found 2 zip archives"),
         (chosen(layer(digest="sha512:" + "ab" * 64)), "unsupported digest algorithm “sha512”"),
         (chosen(layer(digest="crc32:00")), "unsupported digest algorithm “crc32”"),
         (
@@ -173,11 +173,11 @@ def test_several_archives_claim_nothing_together() -> None:
             "media type “application/vnd.oci.empty.v1+json”",
         ),
         (make_direct_image_error("", ""), "selected an OCI image manifest directly"),
-        (make_media_type_error(OCI_DESCRIPTOR), "found OCI descriptor but expected multi-platform index manifest"),
+        (make_media_type_error(OCI_DESCRIPTOR), "points to an OCI descriptor"),
         (make_media_type_error(OCI_ARTIFACT), f"unsupported media type “{OCI_ARTIFACT}” for OCI index manifest"),
         (make_media_type_error(""), "unsupported media type “”"),
         (make_missing_label_error(DOCKER_LIST), f"unsupported media type “{DOCKER_LIST}”"),
-        (make_missing_label_error(OCI_INDEX), "unexpected artifact type “” (the index has no"),
+        (make_missing_label_error(OCI_INDEX), "the OCI index has no `artifactType`"),
         (make_missing_label_error(OCI_MANIFEST), "selected an OCI image manifest directly"),
         (find_label_error("modules"), "an OpenTofu module, not a provider"),
         (find_label_error("module"), "an OpenTofu module, not a provider"),

@@ -165,7 +165,7 @@ def test_a_file_that_the_list_has_beside_the_package_is_accepted_by_the_client_a
     (problem,) = package.iter_problems()
     assert problem.code == "shasum-contradicts-sums"
     assert "terraform-provider-widget_1.0.0_debug.zip" in problem.message
-    assert "`init` accepts" in problem.hint
+    assert "`init` may accept" in problem.hint
 
 
 @table(
