@@ -149,4 +149,7 @@ def _parse_created_fingerprint(status: bytes) -> str:
         fields = line.split()
         if fields[:2] == ["[GNUPG:]", "KEY_CREATED"]:
             return fields[3]
-    raise ToolError("gpg did not report the new key's fingerprint", hint="check that `gpg --version` works")
+    raise ToolError(
+        "cannot set up the demo: gpg did not report the fingerprint of the key it generated",
+        hint="check that `gpg --version` works",
+    )

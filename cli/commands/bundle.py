@@ -51,7 +51,7 @@ def run_bundle(
     print_skipped_paths(loaded.skipped)
     readable = [file for file in loaded.files if file.lock_file is not None]
     if not readable:
-        raise InputError("no readable lock file to bundle", hint="pass the path of a lock file")
+        raise InputError("cannot create the bundle: no lock file could be read", hint="pass the path of a lock file")
     result = run_audits(loaded.files, options, runtime)
     data = build_evidence_bundle(recorder, readable, options.platforms, runtime, tool=__version__)
     if sign_key is not None:

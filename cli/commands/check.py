@@ -242,5 +242,7 @@ def _resolve_address(result: RunResult, text: str) -> ProviderAddress:
     listed = ", ".join(map(str, locked))
     raise InputError(
         f"{full} is not in any lock file",
-        hint=f"choose one of {listed}" if locked else "pass the path of a lock file that contains this provider",
+        hint=f"choose one of the locked providers: {listed}"
+        if locked
+        else "pass the path of a lock file that contains this provider",
     )

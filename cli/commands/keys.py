@@ -85,7 +85,7 @@ def _export_key(uses: Iterable[KeyUse], fingerprint: str) -> str:
 def _format_keys(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyUse]) -> Iterator[str]:
     for file in result.files:
         if file.review is None:
-            yield f"{file.path}: cannot be read"
+            yield f"{file.path}: cannot be read, so its keys are not listed"
     if result.reviews and not audits:
         yield "No providers are locked."
     yield from format_keys(uses, partial(get_run_key_trust, result.reviews))

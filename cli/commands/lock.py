@@ -75,16 +75,8 @@ def _print_update(file: LockedFile, *, diff: bool) -> None:
         if diff:
             write_stdout(join_escaped(_format_diff(file.update.review, file.update.content)))
     elif file.result.review is not None:
-        print_styled(
-            join_escaped(
-                [
-                    (
-                        f"{file.result.path}: "
-                        f"{'not changed because of the problems below' if file.refused else 'nothing to add'}"
-                    )
-                ]
-            )
-        )
+        status = "not changed because of the problems below" if file.refused else "nothing to add"
+        print_styled(join_escaped([f"{file.result.path}: {status}"]))
 
 
 def _print_missing_platforms(file: LockedFile) -> None:

@@ -120,7 +120,7 @@ async def _query_registry(runner: AuditRunner, mirror: OciMirror) -> RegistryLis
         return RegistryListing(template=template, offered=False, answered=False, detail=error.message, hint=error.hint)
     names = tuple(f"{repository.domain}/{repository.path}" for repository in repositories)
     summary = "1 matching repository" if len(names) == 1 else f"{len(names)} matching repositories"
-    detail = f"the registry has {summary}"
+    detail = f"the registry lists {summary}"
     return RegistryListing(template=template, offered=True, answered=True, detail=detail, repositories=names)
 
 

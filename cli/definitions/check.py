@@ -77,8 +77,8 @@ class _Check(Command):
     multiple=True,
     metavar="FILE",
     type=click.Path(),
-    help="Journal from `lockwarden registry backfill`, used to show whether an unconfirmed hash belongs to an "
-    "older package. Requires `-v` or `--explain`. Repeatable.",
+    help="Search this journal from `lockwarden registry backfill` for older packages that match an unconfirmed "
+    "hash. Requires `-v` or `--explain`. Repeatable.",
 )
 def check(
     paths: tuple[str, ...],

@@ -36,13 +36,14 @@ _BACKFILL: Final = (
         "--shard",
         default="1/1",
         metavar="N/OF",
-        help="Process only part of the packages, to split the work between machines. 2/4 is the second of four parts.",
+        help="Process only one share of the packages, to split the work between machines. For example, 2/4 is "
+        "the second of four shares.",
     ),
     click.option(
         "--reopen",
         multiple=True,
         type=click.Choice(_FINAL_STATES),
-        help="Download packages again if the journal records this result for them. Repeatable.",
+        help="Download packages again if their last result in the journal has this status. Repeatable.",
     ),
     click.option(
         "--host",

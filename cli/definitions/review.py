@@ -36,8 +36,8 @@ class _Review(Command):
     multiple=True,
     metavar="FILE",
     type=click.Path(),
-    help="Journal from `lockwarden registry backfill`, used to show whether an unconfirmed hash belongs to an "
-    "older package. Repeatable.",
+    help="Search this journal from `lockwarden registry backfill` for older packages that match an unconfirmed "
+    "hash. Repeatable.",
 )
 @click.option("--read-only", is_flag=True, help="Open the TUI with saving disabled.")
 @click.option("--in-browser", is_flag=True, hidden=True)

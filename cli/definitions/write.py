@@ -29,8 +29,8 @@ def fix(paths: tuple[str, ...], recursive: bool, upgrade: tuple[str, ...], dry_r
     """Repair, create or upgrade lock files.
 
     Updates each lock file to match its configuration and removes hashes that fail verification, without running `init`.
-    If a release may have been replaced or its signing key changed, that provider is left unchanged and the exit code is
-    1. Even with `--dry-run`, the exit code reports on the files as they would be after the fix.
+    A provider is left unchanged, with exit code 1, if its release may have been replaced or its signing key changed.
+    With `--dry-run`, the exit code is the same as if the fixes had been written.
     """
     from lockwarden.cli.commands.fix import run_fix
     from lockwarden.core.audit.options import build_raw_options
@@ -149,8 +149,8 @@ def init(paths: tuple[str, ...], write: bool, **raw_options: object) -> int:
     metavar="N",
     default=1,
     type=click.IntRange(1, 10**15 - 1),
-    help="Use at least this serial number. Serial numbers stop an older signed file from being reused. Default: the "
-    "previous number plus one.",
+    help="Minimum serial number for the approvals file. The number rises with each signature, so that an older "
+    "file cannot be reused. Default: the previous number plus one.",
 )
 @click.option("-y", "--yes", is_flag=True, help="Sign without prompting.")
 def approve_sign(path: str, key: str, signer: str, serial: int, yes: bool) -> int:

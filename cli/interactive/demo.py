@@ -35,9 +35,9 @@ _INHERITED_VARIABLES = ("PATH", "HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL")
 _LATENCY = 0.03
 """Response delay in seconds, which makes progress visible and interruptible."""
 _VERDICT_MEANINGS = {
-    Verdict.CONFIRMED: "A published checksum or a verified package matches the hash.",
+    Verdict.CONFIRMED: "The hash matches a published checksum or a verified package.",
     Verdict.DISOWNED: "The publisher's signed checksums do not include the hash.",
-    Verdict.UNEXPLAINED: "The hash was checked, but nothing confirms it.",
+    Verdict.UNEXPLAINED: "The hash was checked, but no registry or mirror confirms it.",
     Verdict.UNCHECKED: "The hash could not be checked, for example because a download failed.",
 }
 

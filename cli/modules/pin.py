@@ -82,14 +82,8 @@ def _try_save(pinned: PinnedFile) -> bool:
         print_diagnostic(error.message, hint=error.hint)
         return False
     summary = f"{pinned.path}: written, {format_count(len(pinned.calls), 'source')} pinned"
-    write_stdout(
-        join_escaped(
-            [
-                summary,
-                "  run `terraform init` or `tofu init` to reinstall the modules, then `lockwarden modules --lock`",
-            ]
-        )
-    )
+    next_step = "  run `terraform init` or `tofu init` to reinstall the modules, then `lockwarden modules --lock`"
+    write_stdout(join_escaped([summary, next_step]))
     return True
 
 

@@ -95,8 +95,8 @@ def build_host_limits(requests: int, starts: float) -> HostLimits:
     """Validate the per-host rate limits. Raises InputError."""
     if not 1 <= requests <= _MAX_HOST_REQUESTS or not 0 < starts <= _MAX_HOST_STARTS:
         raise InputError(
-            f"`--host-requests` must be from 1 to {_MAX_HOST_REQUESTS}, and `--host-starts` above 0 and at most "
-            f"{_MAX_HOST_STARTS:,}",
+            f"invalid request limit: `--host-requests` must be from 1 to {_MAX_HOST_REQUESTS}, and "
+            f"`--host-starts` must be above 0 and at most {_MAX_HOST_STARTS:,}",
             hint="omit both options to allow 8 concurrent requests and 5 new requests per second per host",
         )
     return HostLimits(running=requests, starts=starts)

@@ -33,10 +33,8 @@ def remember_theme(name: str, settings: UserSettings) -> str:
     """Save the theme for future sessions and return a status message."""
     origin, _ = select_theme(settings)
     if origin:
-        return (
-            f"theme applied for this session only, because {settings.path if origin == SETTING else origin} sets "
-            "the default"
-        )
+        set_by = settings.path if origin == SETTING else origin
+        return f"theme applied for this session only, because {set_by} sets the default"
     try:
         directory = get_state_dir()
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)

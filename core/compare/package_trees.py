@@ -108,9 +108,7 @@ def inspect_package_path(path: Path, name: str) -> InspectedPackage:
     """
     with OpenFile(path, follow=True) as file:
         if not file.regular:
-            raise ArchiveError(
-                "expected a zip archive, but the path is not a regular file", code=ArchiveFault.NOT_A_FILE
-            )
+            raise ArchiveError("not a regular file (expected a zip archive)", code=ArchiveFault.NOT_A_FILE)
         copied = file.copy(Path(tempfile.gettempdir()), None, lambda: False)
     with copied:
         return inspect_package_tree(copied.file, zh_of_digest(copied.digest), name)

@@ -37,10 +37,7 @@ def build_comparison_report(files: Sequence[ComparedFile], exit_code: ExitCode) 
 
 def _build_section(file: ComparedFile) -> Section:
     status = _COMPARISON_LABELS[file.exit_code] if file.comparisons else "no locked provider comes from either registry"
-    skipped = (
-        Item(f"· skipped {address}: the provider comes from neither of the compared registries")
-        for address in file.skipped
-    )
+    skipped = (Item(f"· skipped {address}: not from either of the compared registries") for address in file.skipped)
     return Section(f"{file.path}: {status}", (*map(_build_item, file.comparisons), *skipped))
 
 
@@ -106,7 +103,7 @@ def _format_hash_comparisons(compared: RegistryComparison) -> Iterator[str]:
         if not hashes:
             continue
         if result is Likeness.SAME:
-            yield f"✓ {format_count(len(hashes), 'locked hash', 'locked hashes')}, identical at both registries"
+            yield f"✓ {format_count(len(hashes), 'locked hash', 'locked hashes')} valid at both registries"
         else:
             yield from (f"{_MARKS[result]} {_format_hash_verdicts(hash_, compared)}" for hash_ in hashes)
 

@@ -166,14 +166,12 @@ def select_version(
     if is_explicit and not isinstance(choice, VersionPreference):
         locked = ", ".join(f"{version} ({side})" for side, version in by_side.items())
         raise InputError(
-            f"cannot select “{choice}” for {address}: expected a conflicting version, or a side of the "
-            "merge that locks this provider",
+            f"cannot select “{choice}” for {address}: it does not match any of the versions in the conflict",
             hint=f"choose one of: {locked}",
         )
     if len(versions) == 1:
-        return versions[0], "the only version in the conflict" if len(
-            by_side
-        ) > 1 else f"locked only in {next(iter(by_side))}"
+        reason = "the only version in the conflict" if len(by_side) > 1 else f"locked only in {next(iter(by_side))}"
+        return versions[0], reason
     if choice is VersionPreference.LOWER:
         return versions[0], "the lower version, as you requested"
     if choice is not VersionPreference.HIGHER:
@@ -300,8 +298,10 @@ def _check_constraints(candidates: Iterable[Candidate], entry: LockedProvider, r
     recorded = {candidate.entry.constraints: candidate.side for candidate in matching}
     if required is None and len(recorded) > 1:
         details = " and ".join(f"“{text}” in {side}" for text, side in recorded.items())
-        yield f"the sides of the merge have different constraints ({details}). `init` will update "
-        "them from the configuration"
+        yield (
+            f"the sides of the merge have different constraints ({details}). "
+            "`init` will update them from the configuration"
+        )
     if required is not None and not VersionConstraints.parse(required).allows(entry.version):
         yield f"`init` will fail: {entry.version} does not match the configured constraint “{required}”"
 

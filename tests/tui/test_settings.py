@@ -42,7 +42,7 @@ def test_titles_notes_and_other_screens_name_and_have_the_keys_that_were_chosen(
         await d.press("f2")
         assert d.decision is Decision.DROP
         await d.press("escape", "f1", "slash", *"platforms", "enter")
-        assert "additional platforms or keys; press f4 to see them" in d.prose
+        assert "do not fit in the column; press f4 to see them" in d.prose
 
     keys = {"review.decide": "f2", "review.detail": "f4", "review.pane_left": "left,u"}
     # Where no other test sees these keys.

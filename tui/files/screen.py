@@ -164,7 +164,9 @@ class FilesScreen(BaseScreen):
             case "drift":
                 session = self.files.session
                 drift = self.files.get_drifts(session) or self.files.get_registry_duplicates(session)
-                return "" if drift else "this lock file has no drift: no other file locks its providers differently"
+                return (
+                    "" if drift else "no drift: no other lock file has different versions or hashes for these providers"
+                )
             case _:
                 return ""
 

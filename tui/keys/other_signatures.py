@@ -32,7 +32,8 @@ _SEVERE_STATES: Final = frozenset(
     }
 )
 _INVALID_HINT: Final = (
-    "this signature is invalid, so the policy cannot trust it. Contact the signer directly, not through the registry"
+    "this signature failed verification, and no policy can override that. Contact the signer directly, not "
+    "through the registry"
 )
 _UNTRUSTED_HINT: Final = (
     "registries do not publish keys for this type of signature. To trust the signature, get the key or "

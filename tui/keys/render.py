@@ -248,11 +248,8 @@ def _render_unknown_issuer_lines(signature: UnknownIssuer, width: int) -> Iterat
 def render_keyless_detail(keyless: KeylessRelease, width: int) -> Content:
     if keyless.outcome is not Outcome.ANSWERED:
         hint = join_hints(("could not determine whether this release is signed", keyless.hint))
-        rows = [
-            *render_message(
-                OUTCOMES[keyless.outcome], f"Cannot get the signing key for {keyless.name}: {keyless.reason}", width
-            )
-        ]
+        message = f"Cannot get the signing key for {keyless.name}: {keyless.reason}"
+        rows = [*render_message(OUTCOMES[keyless.outcome], message, width)]
         return join_lines(*rows, *wrap_hanging(Content("→ "), render_plain(render_hint_text(hint), QUIET), width))
     hint = "no verified signature covers these hashes. Ask the provider's maintainers to publish their key"
     rows = [*render_message(_UNSIGNED, f"No signing key for {keyless.name}: {keyless.reason}", width)]

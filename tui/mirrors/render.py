@@ -94,15 +94,15 @@ def _suggest_action(package: MirrorPackage) -> str:
         diff = "⟨mirror diff⟩ to compare the files, " if package.at_origin else ""
         return expand_keys(f"press {diff}⟨select package⟩ to select (approval needs a reason)")
     if package.status is MirrorStatus.MISSING:
-        return "`init` cannot install these packages from the mirror; upload any you need"
+        return "upload these packages to the mirror if `init` needs to install them"
     return package.hint
 
 
 def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[MirrorPackage]) -> str:
     if not any(map(is_selectable, packages)):
         return expand_keys(
-            "nothing to approve: every package is missing, rejected or unchecked. Press ⟨edit mirror⟩ to edit "
-            "the URL, then enter to compare again"
+            "nothing to approve: every package is missing, rejected or unchecked. Press ⟨edit mirror⟩ to "
+            "change the URL or retry"
         )
     if not selected:
         return expand_keys("press ⟨select package⟩ to select the packages to approve")

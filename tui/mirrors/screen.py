@@ -202,12 +202,11 @@ class MirrorScreen(BaseScreen):
             return ""
         if (package := self._highlighted) is None:
             return "type the mirror's URL and press enter first"
+        repackaged = self._find_indexes(MirrorStatus.REPACKAGED)
         reasons = {
             "approve": "" if self._selected else "select at least one package (press ⟨select package⟩)",
             "select": "" if render.is_selectable(package) else f"{package.status} packages cannot be approved",
-            "select_repackaged": ""
-            if self._find_indexes(MirrorStatus.REPACKAGED)
-            else "there are no repackaged packages to select",
+            "select_repackaged": "" if repackaged else "there are no repackaged packages to select",
             "diff": "" if package.at_origin else "select a package that differs from the origin first",
         }
         return reasons.get(action, "")

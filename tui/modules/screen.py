@@ -151,13 +151,11 @@ class ModulesScreen(BaseScreen):
                 return "packages are being downloaded; press ⟨modules back⟩ to cancel"
             case "diff":
                 moved = state.call is not None and get_outdated_entry(state.call) is not None
-                return (
-                    "" if moved else "no diff to show: this module is not known to have changed since it was accepted"
-                )
+                return "" if moved else "no diff to show: no change to this module's source has been detected"
             case "accept":
                 return "select a module call first" if state.call is None else find_acceptance_blocker(state.call)
             case "accept_all":
-                reason = "no modules can be accepted in bulk; accept moved or changed modules individually"
+                reason = "no modules can be accepted in bulk; accept changed modules one at a time"
                 return "" if self._bulk_targets.acceptable else reason
             case "pin":
                 return "select a module call first" if state.call is None else find_pin_blocker(state.call)

@@ -29,13 +29,7 @@ COLUMNS: Final[Definitions] = (
     ("Chg", "whether the hash was added (+) or removed (-) since the base revision"),
     ("Platform", "the platform of the package with this hash"),
     ("Reg", "the origin registry lists this hash"),
-    (
-        "Loc",
-        (
-            "Lockwarden computed the hash locally, from a package that passed any checksum and signature checks of "
-            "its source"
-        ),
-    ),
+    ("Loc", "Lockwarden computed the hash locally, from a package that failed no checksum or signature check"),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
     ("via KEY", "the h1 hash is not signed itself, but was computed from an archive that this key signed"),
     ("blank platform", "the hash belongs to the same package as the row above"),
@@ -48,7 +42,7 @@ COLUMNS: Final[Definitions] = (
         "in the Platform column: the checksum of another release file, such as a manifest, which `init` also records",
     ),
     (DASH, "the column has no value for this hash, or no decision is needed"),
-    ("+1 after a name", "the number of additional platforms or keys; press ⟨open⟩ to see them"),
+    ("+1 after a name", "the number of platforms or keys that do not fit in the column; press ⟨open⟩ to see them"),
     ("▸ before a hash", "the hash is marked; the next decision applies to all marked hashes"),
 )
 DECISIONS: Final[Mapping[Decision, str]] = MappingProxyType(
@@ -104,9 +98,7 @@ SIGNATURES: Final[Mapping[SignatureState, str]] = MappingProxyType(
     {
         SignatureState.GOOD: "the signature is valid: this key signed the checksums",
         SignatureState.EXPIRED_KEY: "the signature matches, but the key has expired or is not yet valid",
-        SignatureState.EXPIRED_SIGNATURE: (
-            "the signature matches the signed file, but the signature has expired or is not yet valid"
-        ),
+        SignatureState.EXPIRED_SIGNATURE: "the signature matches the file, but has expired or is not yet valid",
         SignatureState.REVOKED: "the signature matches, but the signing key (or each of its user IDs) was revoked",
         SignatureState.BAD: "the key is available, but the signature does not match the file's contents",
         SignatureState.UNKNOWN_ISSUER: (
@@ -125,11 +117,11 @@ KEYS: Final[Mapping[KeyState, str]] = MappingProxyType(
 )
 COVERAGE: Final[Mapping[Installability, str]] = MappingProxyType(
     {
-        Installability.FAILS: "`init` or later commands fail",
+        Installability.FAILS: "`init`, or a later command such as `plan`, would fail",
         Installability.ANYTHING: "`init` accepts any package from the source without verifying it",
-        Installability.NEEDS_WRITING: "`init` succeeds, but later commands fail unless it can add a missing h1 hash",
+        Installability.NEEDS_WRITING: "`plan` would fail unless `init` can add a missing h1 hash to the lock file",
         Installability.OPEN: "the package was not checked, so the result of `init` is unknown",
-        Installability.WORKS: "`init` and later commands succeed",
+        Installability.WORKS: "`init` and later commands would accept the package",
         Installability.UNUSED: "`init` would not use this cache for the package; no action is needed",
     }
 )
@@ -181,15 +173,8 @@ GLYPHS: Final[Definitions] = (
 def iter_glossary_sections() -> Iterator[tuple[str, Definitions]]:
     """Yield each section's title and definitions. Verdicts are excluded because they are styled separately."""
     yield "Columns", _expand_definitions(COLUMNS)
-    yield (
-        "Filter",
-        (
-            (
-                "/",
-                f"{EXAMPLES}, {MORE_EXAMPLES}. Combine fields to narrow the list. Put ! before a term to exclude it",
-            ),
-        ),
-    )
+    usage = f"{EXAMPLES}, {MORE_EXAMPLES}. Combine fields to narrow the list. Put ! before a term to exclude it"
+    yield "Filter", (("/", usage),)
     yield "Symbols", GLYPHS
     yield "Decisions", _to_definitions(DECISIONS)
     yield "Review status", _to_definitions(STATUSES)

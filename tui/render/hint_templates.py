@@ -9,8 +9,8 @@ from lockwarden.core.values import Action
 
 TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ACCEPT_MOVED_MODULE: (
-        "find out why the module's source changed; press ⟨module diff⟩ to see the changes and ⟨accept "
-        "module⟩ to accept them"
+        "find out why the module's source changed; press ⟨module diff⟩ to see the changes and "
+        "⟨accept module⟩ to accept them"
     ),
     Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct` (the origin registry)",
     Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ and add {url} as a source",
@@ -35,12 +35,13 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "them, a maintainer must override this failing check"
     ),
     Action.FIX: "press ⟨fix⟩ to {purpose}",
-    Action.FREE_CACHE_SPACE: ("free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`"),
+    Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
     Action.GO_ONLINE: "restart without `--offline`",
     Action.COMPARE_MIRROR: "press ⟨sources⟩, then ⟨compare mirror⟩ to compare and approve the mirror's packages",
     Action.REVIEW_MISMATCH: "press ⟨sources⟩, then ⟨compare mirror⟩ to see how the package differs",
     Action.INSPECT_MIRROR_PACKAGE: (
-        "press ⟨sources⟩ and select {platform} to check its package, then ask the mirror's operator about the mismatch"
+        "press ⟨sources⟩ and select {platform} to check its package, then ask the mirror's administrator "
+        "about the mismatch"
     ),
     Action.INSPECT_SIGNATURES: "press ⟨keys⟩ to see the signatures and why they were not accepted",
     Action.INSTALL_AND_LOCK_MODULE: "run `init` to install the module, then press ⟨accept module⟩ to accept it",
@@ -59,10 +60,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write them"
     ),
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
-    Action.MOVE_FILE_OUTSIDE: (
-        "to compare with a base revision, use a path outside the working tree, which the change under review "
-        "cannot modify"
-    ),
+    Action.MOVE_FILE_OUTSIDE: "use a path outside the working tree when you compare with a base revision",
     Action.PIN_MANUALLY: "edit the Terragrunt `source` by hand and set it to {source}",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨query modules⟩ to query it",
     Action.QUERY_ONLINE: "restart without `--offline` to query the source",
@@ -71,11 +69,11 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "the remaining hashes are unchecked; press ⟨rerun⟩ to retry, restart with a longer `--timeout`, "
         "or find out why the source is slow"
     ),
-    Action.REDUCE_JOBS: ("the server is rate limiting requests; try again later, or restart with a lower `--jobs`"),
+    Action.REDUCE_JOBS: "the server is rate limiting requests; try again later, or restart with a lower `--jobs`",
     Action.REINSTALL_MODULE: "reinstall the module, press ⟨accept module⟩ to accept it and review the diff",
     Action.RELOCK_MODULE: "press ⟨accept module⟩ to accept the module in its current state",
     Action.REPAIR_MODULE_LOCK: (
-        "remove this block from the module lock file, then press ⟨accept module⟩ to accept the module again"
+        "remove this `module` block from the module lock file, then press ⟨accept module⟩ to accept the module again"
     ),
     Action.REPLACE_HASHES: (
         "replace these hashes: press ⟨accept⟩ to accept the suggested ones and ⟨write⟩ to write them"
@@ -87,11 +85,11 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "accept its hashes and ⟨write⟩ to write them"
     ),
     Action.REVIEW_ENTRY: "review the provider's hashes, and press ⟨keys⟩ to see its signing keys",
-    Action.SEARCH_RECURSIVELY: ("found {path} in a subdirectory; restart with `--recursive`, or {alternative}"),
+    Action.SEARCH_RECURSIVELY: "found {path} in a subdirectory; restart with `--recursive`, or {alternative}",
     Action.SELECT_POLICY: (
         "if you trust the policy, take ownership of it with `chown`, or restart with `--policy` and its path"
     ),
-    Action.SHOW_FINGERPRINT: "use the full fingerprint; press ⟨keys⟩ to see it",
+    Action.SHOW_FINGERPRINT: "use the signing key's full fingerprint; press ⟨keys⟩ to see it",
     Action.SIGN_APPROVALS: "`lockwarden approve-sign`",
     Action.TRACK_LOCK_FILE: (
         "add an ignored lock file to Git with `git add --force`, or restart with its path instead of `--recursive`"

@@ -60,9 +60,9 @@ REVIEW_BINDINGS: Final = [
     _bind_review("m", "resolve", "Resolve", INSPECTION, "Resolve a merge conflict in the lock file"),
     _bind_review("v", "changes_only", "Changes", INSPECTION, "Toggle between changed providers and all providers"),
     _bind_review(
-        "A", "accept_all", "Accept all", DECISIONS, "Accept the suggested hashes for all providers, skipping findings"
+        "A", "accept_all", "Accept all", DECISIONS, "Accept the suggested hashes for all providers (findings stay open)"
     ),
-    _bind_review("x", "mark", "Mark", DECISIONS, "Start or stop marking several hashes to decide on together"),
+    _bind_review("x", "mark", "Mark", DECISIONS, "Start or cancel marking a range of hashes"),
     _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write"),
     _bind_review("Z", "redo", "Redo", DECISIONS, "Redo the last undone decision"),
     Binding(
@@ -166,13 +166,13 @@ RESOLVING_BINDINGS: Final = [
     _bind_conflict("w", "write", "Write", "Preview and write the resolved lock file"),
     _bind_conflict("d", "diff", "Diff", "Show the diff that would resolve the conflict"),
     _bind_conflict(
-        "o", "take_all('ours')", "All ours", "Use our side of the merge for every provider's version", name="take_ours"
+        "o", "take_all('ours')", "All ours", "Use the versions from our side of the merge", name="take_ours"
     ),
     _bind_conflict(
         "t",
         "take_all('theirs')",
         "All theirs",
-        "Use their side of the merge for every provider's version",
+        "Use the versions from their side of the merge",
         name="take_theirs",
     ),
     _bind_conflict(

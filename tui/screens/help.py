@@ -50,7 +50,7 @@ VERDICT_DEFINITIONS: Final = {
     Verdict.NEW: "the hash is not locked yet, and `init` would add it",
     Verdict.OFFERED: "a source has this hash, but it is not locked and would not be added automatically",
 }
-_APPROVED: Final = "a finding approved in .lockwarden/approvals.hcl; no source confirms the hash"
+_APPROVED: Final = "a reviewer approved the hash in .lockwarden/approvals.hcl; no source confirms it"
 _MARKS: Final = (
     (f"{DRIFT.glyph} drift", "a provider's version or zh hashes differ from most other lock files"),
     (f"{UNWRITTEN.glyph} unsaved", "the number of decisions not yet written to the lock file"),

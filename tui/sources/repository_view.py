@@ -73,11 +73,11 @@ def build_listing(
         )
     summary = f"{registry} lists {format_count(len(repositories), 'matching repository', 'matching repositories')}"
     locked_paths = tuple(repository.path for repository in repositories if repository in locked)
+    if locked:
+        summary += f", covering {len(locked_paths)} of {format_count(len(locked), 'locked provider')}"
     return RepositoryList(
         indicator=OUTCOMES[Outcome.ANSWERED],
-        message=f"{summary}, covering {len(locked_paths)} of {format_count(len(locked), 'locked provider')}"
-        if locked
-        else summary,
+        message=summary,
         locked=locked_paths,
         others=tuple(repository.path for repository in repositories if repository not in locked),
     )

@@ -21,7 +21,8 @@ _ALWAYS_ENABLED = frozenset({"back", "help", "leave"})
 _NO_REVIEW = "no lock file is loaded"
 _NO_HASH = "no hash is selected"
 _NONE_RECORDABLE = (
-    "none of these hashes can be approved; a hash must be unexplained, newly added or missing a required signature"
+    "none of these hashes can be approved; approvals are for hashes that you add, that are unexplained or "
+    "that lack a required signature"
 )
 _NOT_RECORDABLE = {
     Verdict.DISOWNED: "a disowned hash cannot be approved; press ⟨decide⟩ to drop it",

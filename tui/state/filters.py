@@ -132,9 +132,8 @@ def _parse_terms(terms: Iterable[str]) -> Filter:
             problem = f"unknown verdict “{unknown}”; expected one of {valid}" if unknown else problem
         elif name.lower() == "change":
             moves |= {_CHANGES[item] for item in values if item in _CHANGES}
-            problem = (
-                problem if set(values) <= set(_CHANGES) else "unknown filter value; use change:added or change:removed"
-            )
+            if not set(values) <= set(_CHANGES):
+                problem = "unknown filter value; use change:added or change:removed"
         elif name.lower() == "is":
             waiting = waiting or "waiting" in values
             problem = problem if set(values) <= set(_STATES) else f"unknown filter value; use is:{', '.join(_STATES)}"

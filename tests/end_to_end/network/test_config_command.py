@@ -192,7 +192,7 @@ def test_asked_to_it_lists_what_the_registry_of_an_oci_mirror_holds(
         "template": TEMPLATE,
         "answered": True,
         "offers_a_list": True,
-        "detail": "the registry has 3 matching repositories",
+        "detail": "the registry lists 3 matching repositories",
         "hint": "",
         "repositories": [f"{OCI_HOST}/providers/acme/{name}" for name in ("one", "three", "two")],
     }

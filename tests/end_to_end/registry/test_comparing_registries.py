@@ -53,7 +53,7 @@ def test_what_is_the_same_at_both_and_what_is_not(
         "    ✓ both registries list the same 3 platforms",
         f"    ✓ the same signers at both registries: {three_providers.key.fingerprint}",
         "    ✓ 3 packages, identical",
-        "    ✓ 4 locked hashes, identical at both registries",
+        "    ✓ 4 locked hashes valid at both registries",
         "",
         "Passed: 1 provider compared.",
     ]

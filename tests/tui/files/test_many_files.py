@@ -147,7 +147,7 @@ async def drift_is_told_in_sentences_below_the_list(d: Driver) -> None:
     await d.press("escape")
     assert d.screen.focused is d.screen.query_one("#files")
     await d.press("j", "D")
-    assert "has no drift" in d.lines[-1]
+    assert "no drift" in d.lines[-1]
 
 
 @pytest.mark.parametrize(

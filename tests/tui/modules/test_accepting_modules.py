@@ -73,7 +73,7 @@ def test_what_is_new_in_a_moved_module_is_shown_file_by_file(tmp_path: Path) -> 
 
     async def scenario(d: Driver) -> None:
         await opened_modules(d, "d")
-        assert "not known to have changed" in d.lines[-1]
+        assert "no diff to show" in d.lines[-1]
         await d.press("r")
         await d.settle()
         files.held = True

@@ -115,6 +115,7 @@ class TestOneVersion:
         assert provider.entry.constraints == ">= 1.0.0"
         (note,) = provider.notes
         assert "“>= 1.0.0” in ours and “~> 1.2” in theirs" in note
+        assert note.endswith("from the configuration")
         theirs = resolution_of(
             conflict(entry_text(*AMD, constraints=">= 1.0.0"), entry_text(*AMD, constraints="~> 1.2")),
             NOW,
