@@ -55,6 +55,6 @@ def append_approval(approvals: Approvals, approval: Approval) -> bytes:
         or added != [replace(approval, path="", line=0, at=timestamp, signature=None)]
     ):
         raise OwnFileEditError(
-            f"cannot add the approval to {path} safely: the edited file would not read back with the intended approvals"
+            f"cannot add the approval to {path} safely: the edited file would not contain the intended approvals"
         )
     return data

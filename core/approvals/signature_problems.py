@@ -47,39 +47,27 @@ def _report_rejection(verdict: DocumentVerdict, path: str) -> Problem:
 def _describe_rejection(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
     match verdict.state:
         case EvidenceState.BAD:
-            hint = "have a trusted signer review the file and sign it again with " + SIGN_COMMAND
+            hint = "have a trusted signer review the approvals file and sign it again with " + SIGN_COMMAND
             return ProblemCode.APPROVALS_SIGNATURE_BAD, Severity.ERROR, "bad signature on", hint
         case EvidenceState.UNSUPPORTED:
             code = ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED
-            return (
-                code,
-                Severity.WARNING,
-                "cannot verify the signature on",
-                "sign the approvals file with a different type of key",
-            )
+            hint = "sign the approvals file with a different type of key"
+            return code, Severity.WARNING, "cannot verify the signature on", hint
         case EvidenceState.NO_KNOWN_KEY:
             code = ProblemCode.APPROVALS_SIGNER_UNKNOWN
             hint = "if you trust this key, add it to the policy and merge that change first"
             return code, Severity.NOTE, "an unknown key signed", hint
         case EvidenceState.KEY_REVOKED:
             code = ProblemCode.APPROVALS_SIGNER_NOT_VALID
-            return (
-                code,
-                Severity.ERROR,
-                "a revoked key signed",
-                "sign the approvals file with a trusted key that is not revoked",
-            )
+            hint = "sign the approvals file with a trusted key that is not revoked"
+            return code, Severity.ERROR, "a revoked key signed", hint
         case EvidenceState.KEY_EXPIRED | EvidenceState.KEY_NOT_YET_VALID:
             code = ProblemCode.APPROVALS_SIGNER_NOT_VALID
-            return (
-                code,
-                Severity.WARNING,
-                "an expired or not yet valid key signed",
-                "sign the approvals file with a trusted key that is valid today",
-            )
+            hint = "sign the approvals file with a trusted key that is valid today"
+            return code, Severity.WARNING, "an expired or not yet valid key signed", hint
         case _:
             code = ProblemCode.APPROVALS_SIGNATURE_UNUSABLE
-            return code, Severity.ERROR, "unusable signature on", "sign the file again with " + SIGN_COMMAND
+            return code, Severity.ERROR, "unusable signature on", "sign the approvals again with " + SIGN_COMMAND
 
 
 def _report_ignored_lines(policy: Policy) -> Iterator[Problem]:
@@ -116,5 +104,5 @@ def report_unsigned_approvals(approvals: Approvals, ignored: int, policy: Policy
         code=ProblemCode.APPROVALS_NOT_SIGNED,
         severity=Severity.WARNING,
         message=f"ignored {records} in {approvals.path}: {rule} requires a signature from a trusted key",
-        hint="have a trusted signer sign the file with " + SIGN_COMMAND,
+        hint="have a trusted signer sign the approvals file with " + SIGN_COMMAND,
     )

@@ -25,7 +25,7 @@ def check_plugin_cache(audit: Audit, locked: Collection[Hash], cache: Path) -> A
     try:
         if inspect_directory(directory).h1 in {*served, *locked}:
             return audit
-        reason = "its files differ from the published package"
+        reason = "the cached files differ from the published package"
     except ArchiveError as error:
         reason = error.message
     problem = Problem(

@@ -181,7 +181,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
             installability=cell.installability,
             json_value=cell.json_value,
             label=cell.label,
-            reason=f"`init` would get the package from {name}, and {cell.reason}",
+            reason=f"`init` would use {name}: {cell.reason}",
             hint=cell.hint,
         )
 
@@ -207,8 +207,8 @@ def _try_unlisted_method(result: SourceResult, platform: Platform, version: str)
                 installability=Installability.OPEN,
                 json_value=CoverageOutcome.UNKNOWN.value,
                 label=CoverageOutcome.UNKNOWN.label,
-                reason=f"`init` tries {source} first, which does not list version {version}. Whether it serves the "
-                "package anyway was not checked",
+                reason=f"`init` may fail because it tries {source} first, which does not list version {version}. "
+                "Whether it serves the package anyway was not checked",
                 hint=f"add version {version} to {source}, {_EXCLUDE_HINT}",
             )
 

@@ -22,7 +22,7 @@ _MISSING_H1: Final = (
     "The h1 hash is missing, so `init` must add it to the lock file. With `-lockfile=readonly` it cannot, "
     "and later commands will fail"
 )
-_ONLY_ZH: Final = "only zh hashes are locked and they do not apply to unpacked packages"
+_ONLY_ZH: Final = "only zh hashes are locked, and an unpacked package can only be checked against an h1"
 _NO_PROVIDER: Final = frozenset({Stage.DISCOVERY, Stage.VERSIONS})
 """Stages at which the host or provider was not found, so another version would not help."""
 _NOT_CHECKED: Final = "the package was not checked"
@@ -42,7 +42,7 @@ def explain_unsupported_source(case: InstallCase) -> CoverageReason:
 def explain_rejected_package(case: InstallCase, rejection: str) -> CoverageReason:
     return CoverageReason(
         f"{case.client.command} rejects this package regardless of the lock file: {rejection}",
-        f"report the broken package to the operator of {_describe_source(case)}",
+        f"report the broken package to the administrator of {_describe_source(case)}",
     )
 
 
@@ -106,7 +106,7 @@ def explain_mismatch(case: InstallCase) -> CoverageReason:
         f"the package matches none of the {len(usable)} locked hashes that `init` compares it with"
         if len(usable) > 1
         else "the package does not match the only locked hash that `init` compares it with",
-        "check that the hashes belong to the locked version. If they do, ask whether the release was republished"
+        "check that the hashes belong to the locked version. If so, ask the publisher whether it was republished"
         if case.kind is SourceKind.DIRECT
         else "compare the package with the origin registry's. The release may have been republished, or this "
         "mirror may serve a different package",
@@ -177,7 +177,7 @@ def _describe_gap(case: InstallCase) -> str:
         return _append_detail(f"the source {state}", result.detail)
     if package is None:
         return (
-            "the source does not list this platform, so the package was not requested"
+            "the registry or mirror does not list this platform, so the package was not requested"
             if case.is_unlisted
             else _NOT_CHECKED
         )
@@ -195,17 +195,17 @@ def _describe_expectation(case: InstallCase, expected: CoverageOutcome | None) -
             f"{_ONLY_ZH if case.allowed.hashes else _describe_missing_hashes(case)}"
         )
     if expected is CoverageOutcome.REFUSED:
-        return "The hashes that the source lists are not locked, so `init` is expected to reject the package"
+        return "None of the hashes published for this package is locked, so `init` is expected to reject it"
     if expected is None:
         return ""
     if case.package is not None and case.package.zh in case.allowed.hashes:
         return "The package's zh hash is in the lock file"
-    return "A hash that the source lists is locked, so `init` is expected to accept the package"
+    return "A hash published for this package is locked, so `init` is expected to accept it"
 
 
 def _suggest_recheck(case: InstallCase, expected: CoverageOutcome | None) -> str:
     if case.result.outcome is Outcome.NOT_ASKED:
-        return case.result.hint or "run the check again with this source included"
+        return case.result.hint or "run the check again with this registry or mirror as a source"
     package = case.package
     if case.result.outcome is Outcome.NO_ANSWER or (package is not None and package.outcome is Outcome.NO_ANSWER):
         return (
@@ -234,8 +234,8 @@ def _suggest_investigation(case: InstallCase) -> str:
     if case.kind is SourceKind.DIRECT:
         return "before locking this package, ask the publisher whether the release was republished"
     return (
-        "before locking this package, compare it with the origin's and contact "
-        f"the operator of {_describe_source(case)}"
+        "before locking this package, compare it with the origin registry's and contact the administrator "
+        f"of {_describe_source(case)}"
     )
 
 

@@ -46,7 +46,7 @@ def write_entries(
     if normalise_entries(after.providers) != normalise_entries(expected):
         raise LockFileEditError(
             f"{lock_file.path} cannot be edited safely: the result would not match the requested changes",
-            hint="rewrite the file in the format that `terraform init` or `tofu init` produces, then try again",
+            hint="rewrite the lock file in the format that `terraform init` or `tofu init` produces, then try again",
         )
     return after
 

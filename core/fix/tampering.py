@@ -25,9 +25,10 @@ from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.baseline.history import HistoryCache
 from lockwarden.core.workspace.context_finder import ContextFinder
 
-REVIEW_HINT: Final = Hint("run `lockwarden` in the lock file's directory to review the entry", Action.REVIEW_ENTRY)
+REVIEW_HINT: Final = Hint("run `lockwarden` in the lock file's directory to review this provider", Action.REVIEW_ENTRY)
 _SIGNER_HINT: Final = (
-    "ask the publisher to confirm the new key, then add a `signing_key` block for each key to the policy"
+    "ask the publisher to confirm the new key, then pin both the old and the new key in the policy's "
+    "`signing_key` blocks"
 )
 _MAX_OTHER_VERSIONS: Final = 20
 """How many versions are searched for the hashes of an entry whose version was edited."""
@@ -55,8 +56,8 @@ class TamperingGuard:
         if any(state.hashes & suspects for state in self._list_states(entry)):
             self._replaced[entry.address, entry.version] = target.lock_file.path
             message = (
-                f"version {entry.version} was republished with different packages. A locked hash that an earlier "
-                "run confirmed no longer matches"
+                f"version {entry.version} seems to have been republished. A locked hash that an earlier run "
+                "confirmed no longer matches"
             )
             raise FixRefusedError(message, hint=REVIEW_HINT)
         # `providers lock` adds a replacement's hashes next to the old ones, so only the history shows the gap.

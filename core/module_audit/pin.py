@@ -75,7 +75,7 @@ def _read(path: Path, display_path: str) -> bytes:
         raise SaveError(f"refusing to write through symlink {link}", hint="pass the symlink's target instead")
     data = read_project_file(path, name=display_path, limit=ConfigurationLimits().file_bytes, error=OwnFileError)
     if data is None:
-        raise FileChangedError(f"{display_path} no longer exists", hint="list the modules again, then repeat the pin")
+        raise FileChangedError(f"{display_path} no longer exists", hint="reload the module list, then pin again")
     return data
 
 

@@ -108,6 +108,6 @@ def _append_rule(policy: Policy, block: str, rule: _NewRule) -> bytes:
     added = [replace(new_rule, rule=_NO_RULE) for new_rule in new]
     if existing != before or added != [rule] or not data.startswith(policy.data):
         raise OwnFileEditError(
-            f"cannot add the rule to {path} safely: the edited file would not read back with the intended rules"
+            f"cannot add the rule to {path} safely: the edited file would not contain the intended rules"
         )
     return data

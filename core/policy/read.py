@@ -183,8 +183,8 @@ class _PolicyParser:
             self._diagnostics.add(
                 block.get_line("not_after"),
                 "`not_after` does not apply to GPG keys, which declare their own expiry",
-                hint="remove `not_after`, or set `scheme` if this is not a GPG key, for example `scheme = "
-                '"cosign-key"`',
+                hint="remove `not_after`, or set `scheme` if this is not a GPG key, for example "
+                '`scheme = "cosign-key"`',
             )
         if self._has_no_new_errors(error_count):
             self.keys.append(

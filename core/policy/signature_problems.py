@@ -52,7 +52,7 @@ def report_other_signatures(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
                 code=ProblemCode.SIGNATURES_UNASKED,
                 severity=Severity.WARNING if ruled and not signed else Severity.NOTE,
                 message=f"could not finish looking for non-GPG signatures on {format_source(result.source.id)}: {gap}",
-                hint="run the check again when the registry is reachable. The package may still be signed",
+                hint="run the check again when the registry is reachable, to find out whether the package is signed",
                 source=result.source.id,
             )
 

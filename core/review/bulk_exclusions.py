@@ -19,7 +19,7 @@ def find_range_exclusion(row: HashRow, decision: Decision, *, key_changed: bool)
     Removing a hash or clearing its decision is always allowed, because it cannot help an attacker.
     """
     if row.is_blocking and decision is Decision.KEEP:
-        return "a disowned or unexplained hash can only be kept individually"
+        return "disowned and unexplained hashes must be reviewed one by one"
     if key_changed and decision in {Decision.KEEP, Decision.ADD}:
         return "the signing key changed, so hashes must be approved individually"
     if row.restriction is not None and decision is Decision.ADD and not row.locked:

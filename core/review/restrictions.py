@@ -23,4 +23,6 @@ class Restriction(Struct, frozen=True):
         """What the user can do about the restriction."""
         if self.kind is RestrictionKind.POLICY:
             return "use a registry or mirror that meets the policy, or change the policy"
-        return "compare the package with the origin registry's, or ask the mirror's operator whether it was replaced"
+        return (
+            "compare the package with the origin registry's, or ask the mirror's administrator whether it was replaced"
+        )

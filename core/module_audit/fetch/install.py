@@ -92,7 +92,9 @@ def resolve_subdirectory(tree: Path, subdirectory: str) -> str:
         reason = "is not a directory"
     if reason:
         raise ArchiveError(
-            f"subdir “{subdirectory}” {reason}", code=ArchiveFault.NO_SUBDIRECTORY, hint=_suggest_directories(tree)
+            f"cannot install the module: subdir “{subdirectory}” {reason}",
+            code=ArchiveFault.NO_SUBDIRECTORY,
+            hint=_suggest_directories(tree),
         )
     return matches[0]
 
@@ -105,7 +107,7 @@ def _match_names(directory: Path, part: str) -> list[str]:
     if not _GLOB_CHARACTER.search(part):
         return [part] if part in names else []
     if "[" in part or "\\" in part:
-        message = f"subdir “{part}” uses an unsupported glob pattern"
+        message = f"the module subdirectory “{part}” uses an unsupported glob pattern"
         raise ArchiveError(
             message,
             code=ArchiveFault.NO_SUBDIRECTORY,

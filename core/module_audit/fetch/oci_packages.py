@@ -80,7 +80,7 @@ class OciPackages:
         if resolved_tag.media_type != OCI_MANIFEST:
             raise _build_package_error(
                 source,
-                "selected object is not an OCI image manifest",
+                "not a module package: selected object is not an OCI image manifest",
                 hint="use the tag or digest of a module package. This one points to "
                 f"“{resolved_tag.media_type[:_MAX_QUOTED_LENGTH]}”",
             )
@@ -115,7 +115,7 @@ class OciPackages:
             raise _build_package_error(
                 source,
                 f"{operation}: {resolved_tag.client_refusal}",
-                hint="report this error to the operator of the OCI registry",
+                hint="report this error to the administrator of the OCI registry",
             )
         if source.digest is not None and resolved_tag.digest != source.digest:
             raise _build_package_error(
@@ -146,7 +146,9 @@ class OciPackages:
         except ArchiveError as error:
             if error.code == "digest-mismatch":
                 raise _build_mismatch_error(package, "a different digest") from error
-            raise ArchiveError(f"decompressing package: {error.message}", code=error.code, hint=error.hint) from error
+            raise ArchiveError(
+                f"error decompressing package: {error.message}", code=error.code, hint=error.hint
+            ) from error
         if files is None:
             raise ArchiveError(
                 "the package was removed from the cache before it could be unpacked",
@@ -165,23 +167,29 @@ class OciPackages:
 def _select_layer(source: OciModuleSource, image: ImageDocument) -> Descriptor:
     if image.media_type != OCI_MANIFEST:
         raise _build_package_error(
-            source, f"unexpected manifest media type “{image.media_type[:_MAX_QUOTED_LENGTH]}”", hint=_PUSH_HINT
+            source,
+            f"not a module package: unexpected manifest media type “{image.media_type[:_MAX_QUOTED_LENGTH]}”",
+            hint=_PUSH_HINT,
         )
     if image.artifact_type != MODULE:
         kind = "this is a provider artifact. " if image.artifact_type in {PROVIDER, PROVIDER_TARGET} else ""
         kind = kind or ("" if image.artifact_type else "this may be a container image. ")
         raise _build_package_error(
             source,
-            f"unexpected artifact type “{image.artifact_type[:_MAX_QUOTED_LENGTH]}”",
+            f"not a module package: unexpected artifact type “{image.artifact_type[:_MAX_QUOTED_LENGTH]}”",
             hint=f"{kind}OpenTofu modules need artifact type {MODULE}",
         )
     packages = [layer for layer in image.layers if layer.media_type == ZIP_LAYER]
     if len(packages) > 1:
-        raise _build_package_error(source, f"multiple layers with media type “{ZIP_LAYER}”", hint=_PUSH_HINT)
+        raise _build_package_error(
+            source,
+            f"expected one module archive, but found multiple layers with media type “{ZIP_LAYER}”",
+            hint=_PUSH_HINT,
+        )
     if packages:
         return packages[0]
     others = f", but has other unsupported formats; {_OTHER_VERSION}" if image.layers else ""
-    raise _build_package_error(source, f"{_NO_PACKAGE}{others}", hint=_PUSH_HINT)
+    raise _build_package_error(source, f"no module archive found: {_NO_PACKAGE}{others}", hint=_PUSH_HINT)
 
 
 def _build_package_error(source: OciModuleSource, reason: str, *, hint: str) -> SourceError:
@@ -190,7 +198,7 @@ def _build_package_error(source: OciModuleSource, reason: str, *, hint: str) -> 
 
 def _build_mismatch_error(package: ResolvedPackage, actual: str) -> SourceError:
     return BadAnswerError(
-        f"{package.source.repository}: invalid blob returned from registry: expected digest "
+        f"{package.source.repository}: the downloaded module package does not match its digest: expected "
         f"{package.digest}, got {actual}",
         stage=Stage.PACKAGE,
         code=ProblemCode.DIGEST_MISMATCH,

@@ -38,7 +38,7 @@ _OK: Final = 200
 _NO_CONTENT: Final = 204
 _NOT_FOUND: Final = 404
 _NO_ACCESS: Final = frozenset({401, 403})
-_CONTACT_HINT: Final = "report this error to the operator of the module registry"
+_CONTACT_HINT: Final = "report this error to the administrator of the module registry"
 
 
 class ModuleRegistries:

@@ -39,7 +39,7 @@ _PAGE_LIMIT: Final = 1024 * 1024
 _SUCCESS: Final = range(200, 300)
 _GONE: Final = frozenset({404, 410})
 _CONTACT_HINT: Final = (
-    "set `source` to the module's direct Git or archive URL, or report this error to the server's operator"
+    "set `source` to the module's direct Git or archive URL, or report this error to the server's administrator"
 )
 
 

@@ -122,7 +122,7 @@ def _apply_override(calls: list[ModuleCall], file: CallsFile, name: str, block: 
     for index in indexes:
         calls[index] = _apply_attributes(calls[index], file, block)
     if not indexes:
-        reason = "this block in an override file has no matching module block to override"
+        reason = "the override file overrides a `module` block that does not exist"
         calls.append(ModuleCall(name=name, path=file.path, line=block.line, file=file.file, invalid_reason=reason))
 
 

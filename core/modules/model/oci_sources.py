@@ -72,13 +72,13 @@ def _parse_arguments(source: RemoteSource) -> tuple[str, Digest | None]:
     arguments: dict[str, str] = {}
     for name, value in source.url.query:
         if name in arguments:
-            raise ModuleSourceError(f"too many “{name[:_MAX_QUOTED_LENGTH]}” arguments")
+            raise ModuleSourceError(f"too many “{name[:_MAX_QUOTED_LENGTH]}” arguments in the OCI module source")
         arguments[name] = value
     arguments.pop("archive", None)  # only a false value gets here, and OpenTofu drops it
     unknown = sorted(arguments.keys() - {"tag", "digest"})
     for name in ("tag", "digest"):
         if arguments.get(name) == "":
-            raise ModuleSourceError(f"{name} argument must not be empty")
+            raise ModuleSourceError(f"{name} argument must not be empty in an OCI module source")
     digest: Digest | None = None
     if "digest" in arguments:
         try:

@@ -19,11 +19,9 @@ def get_pinned_revision(call: ModuleCall, default_registry: str) -> Resolved | N
     if not isinstance(source, RemoteSource) or classify_module_source(source).pinning is not Pinning.IMMUTABLE:
         return None
     revision = _extract_revision(source)
-    return (
-        Resolved(revision=revision, description="the revision pinned in `source`, not checked upstream")
-        if revision
-        else None
-    )
+    if not revision:
+        return None
+    return Resolved(revision=revision, description="the revision pinned in `source`, not checked upstream")
 
 
 def _extract_revision(source: RemoteSource) -> str:

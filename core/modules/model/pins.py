@@ -60,7 +60,7 @@ def pin_file_sources(data: bytes, calls: Iterable[tuple[ListedCall, str]]) -> Pi
 
 def _build_changed_error(path: str) -> FileChangedError:
     return FileChangedError(
-        f"{path} changed after it was read, so nothing was written", hint="list the modules again, then repeat the pin"
+        f"{path} changed after it was read, so nothing was written", hint="reload the module list, then pin again"
     )
 
 

@@ -87,8 +87,8 @@ def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:
     extra_arguments = {name for name, _ in url.query} - GIT_ARGUMENTS - {"archive"}
     if extra_arguments or url.first("sshkey"):
         return Unresolved(
-            reason="Lockwarden does not query a Git URL with arguments other than `ref` and `depth`, which could "
-            "be secrets",
+            reason="Lockwarden does not query this Git URL, because arguments other than `ref` and `depth` could "
+            "hold secrets",
             hint="remove all URL arguments except `ref` and `depth` from `source`",
         )
     user = f"{url.user}@" if url.user else ""

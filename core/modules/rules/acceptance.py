@@ -62,9 +62,9 @@ def find_acceptance_blocker(listed: ListedCall) -> str:
         finding.code in _INDIVIDUAL_REVIEW_CODES or finding.code is ProblemCode.MODULE_NOT_COMPARED
         for finding in findings
     )
-    return (
-        "" if differs or (is_resolved and not entry.revision) else "the module is already accepted in the module lock"
-    )
+    if differs or (is_resolved and not entry.revision):
+        return ""
+    return "the module is already accepted in the module lock"
 
 
 def can_accept_in_bulk(listed: ListedCall) -> bool:

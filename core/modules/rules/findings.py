@@ -19,6 +19,10 @@ from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 _SECRET_HINT: Final = (
     "rotate the secret, and move it from `source` to a Git credential helper, .netrc or the CLI configuration"
 )
+_ACCESS_HINT: Final = "check your network connection and your credentials for the module's `source`"
+_INSTALL_FIRST_HINT: Final = (
+    "check that the module's `source` is reachable, or install the module first with `terraform get` or `tofu get`"
+)
 _REINSTALL_HINT: Final = "run `terraform init` or `tofu init` to reinstall the module"
 _MOVED_HINT: Final = Hint(
     "find out why the module changed upstream. To accept the change, remove the module's entry from "
@@ -27,8 +31,8 @@ _MOVED_HINT: Final = Hint(
 )
 _UPGRADE_HINT: Final = Hint(
     "review the release with `lockwarden modules --diff`. To accept it, remove the module's entry from "
-    ".lockwarden/modules.hcl, run `terraform get -update` (or `tofu get -update`), then run `lockwarden "
-    "modules --lock`",
+    ".lockwarden/modules.hcl, run `terraform get -update` (or `tofu get -update`), then run "
+    "`lockwarden modules --lock`",
     Action.ACCEPT_MOVED_MODULE,
 )
 _RELOCKED_HINT: Final = Hint(
@@ -77,12 +81,7 @@ def _iter_findings(listed: ListedCall) -> Iterator[ModuleFinding]:
             code=ProblemCode.MODULE_UNRESOLVED,
             severity=Severity.WARNING,
             message=f"this module's child modules were not checked: {listed.download_failure}",
-            hint="check your network connection and your credentials for the module's `source`"
-            if listed.call.is_terragrunt
-            else (
-                "check that the module's `source` is reachable, or install the module first with `terraform "
-                "get` or `tofu get`"
-            ),
+            hint=_ACCESS_HINT if listed.call.is_terragrunt else _INSTALL_FIRST_HINT,
         )
     if listed.lock_change is not None:
         yield _check_lock_change(listed, listed.lock_change)
@@ -166,8 +165,7 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
         yield ModuleFinding(
             code=ProblemCode.MODULE_MOVED,
             severity=Severity.ERROR,
-            message=f"the module changed upstream since it was locked: locked at {entry.revision}, now resolves to "
-            f"{revision}",
+            message=f"the module changed upstream: locked at {entry.revision}, now resolves to {revision}",
             hint=_MOVED_HINT,
         )
     # A newer release is expected to differ from the locked files.
@@ -185,8 +183,8 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
             severity=Severity.WARNING,
             message=f"the installed files were not compared with the module lock: {comparison.unchecked_reason}",
             hint=Hint(
-                "remove the module's entry from .lockwarden/modules.hcl, run `init`, then run `lockwarden "
-                "modules --lock`",
+                "remove the module's entry from .lockwarden/modules.hcl, run `init`, then run "
+                "`lockwarden modules --lock`",
                 Action.INSTALL_AND_LOCK_MODULE,
             ),
         )
@@ -226,7 +224,7 @@ def build_relock_finding(change: LockChange, current_revision: str = "") -> Modu
     if moved and after is not None and current_revision == after.revision:
         detail = ". The module source now points to the newly locked revision"
     elif moved:
-        detail = f". The module source points to neither revision, but to {current_revision}"
+        detail = f". The module source now points to a third revision, {current_revision}"
     elif current_revision and after is not None and current_revision != after.revision:
         detail = ". The module source still points to the previously locked revision"
     else:

@@ -23,19 +23,16 @@ def check_client_change(
         return
     side = next((base_side for base_side in existing if base_side.client is not None), existing[0])
     rules = f"{CLIENT_NAMES[lock_file.client]}'s rules"
-    applied = (
-        f"{rules} (`--client`)"
-        if override
-        else rules
-        if side.client is None
-        else f"{rules}, following the header at {side.name}"
-    )
+    if override:
+        rules += " (`--client`)"
+    elif side.client is not None:
+        rules += f", following the header at {side.name}"
     other = lock_file.client.other
     yield Problem(
         code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
         severity=Severity.NOTE if override else Severity.WARNING,
-        message=f"the lock file header now names {_format_client(current)}, but named {_format_client(side.client)} "
-        f"at {side.name}. The file is checked with {applied}",
+        message=f"the lock file header now names {_format_client(current)}. At {side.name}, it named "
+        f"{_format_client(side.client)}. The file is checked with {rules}",
         hint=Hint(
             f"if you now use {CLIENT_NAMES[other]}, also check with `--client {other}`. Terraform and "
             "OpenTofu treat signatures and hashicorp/* providers differently",

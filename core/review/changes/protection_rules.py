@@ -48,13 +48,7 @@ def find_removed_protection(
         )
         return
     for scheme, consequence in (
-        (
-            H1,
-            (
-                "`init` will accept any package from an unpacked mirror, and later commands will fail until an h1 "
-                "is locked"
-            ),
-        ),
+        (H1, "`init` will accept any package from an unpacked mirror, and later commands will fail without an h1"),
         (ZH, "`init` will work only on platforms with an h1 hash, and not from OCI mirrors"),
     ):
         if _filter_by_scheme(before, scheme) and not _filter_by_scheme(after, scheme):

@@ -100,9 +100,7 @@ def _find_uncertainties(
     """Return why the provider may still be required, or None if it certainly is not."""
     reasons = list(required.gaps)
     if by_other_client.requires(address):
-        reasons.insert(
-            0, "a configuration file requires the provider, but Terraform and OpenTofu do not both read that file"
-        )
+        reasons.insert(0, "the provider is required in a configuration file that only Terraform or only OpenTofu reads")
     if not (required.has_configuration or had_configuration):
         reasons.append(_NO_CONFIGURATION)
     return tuple(reasons) or None

@@ -114,7 +114,7 @@ def _check_swapped_hashes(change: EntryChange, context: ChangeContext) -> Iterat
         # Replacing another version's hashes repairs the entry, and is no riskier than an upgrade.
         is_repair = len(others) == len(removed) and indicates_wrong_version(context.other_versions)
         detail = (
-            ". The removed hashes are not confirmed"
+            ". At least one removed hash is not confirmed"
             if _are_all_confirmed(added, context.evidence) and not is_repair
             else ""
         )

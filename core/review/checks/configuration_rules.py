@@ -72,7 +72,7 @@ def suggest_locking(required: ConfigurationRequirements, purpose: str, *, upgrad
     if required.is_complete:
         return suggest_fix(purpose)
     if required.is_unit:
-        return f"run `terragrunt init{' -upgrade' if upgrade else ''}` in the unit to {purpose}"
+        return f"run `terragrunt init{' -upgrade' if upgrade else ''}` in the Terragrunt unit to {purpose}"
     return "install any missing modules with `terraform get` or `tofu get`, then " + suggest_fix(purpose)
 
 

@@ -11,6 +11,8 @@ from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
+_TRUST_MIRROR_HINT = "if you trust the mirror, add a `mirror` block with `trusted = true` to the policy"
+
 
 def check_mirror_only(
     entry: LockedProvider, evidence: Evidence, requirements: Sequence[PolicyRequirement]
@@ -32,9 +34,7 @@ def check_mirror_only(
             severity=Severity.ERROR,
             message=f"the hashes were confirmed only against {mirrors}, but {rule} requires confirmation by the "
             "origin registry",
-            hint=WITH_ORIGIN_HINT
-            if evidence.origin is None
-            else "if you trust the mirror, add a `mirror` block with `trusted = true` to the policy",
+            hint=WITH_ORIGIN_HINT if evidence.origin is None else _TRUST_MIRROR_HINT,
         )
     elif evidence.origin is None and not all(
         any(is_signed_with(scheme, hash_, evidence) for scheme in SignatureScheme) for hash_, _ in matches
@@ -78,8 +78,8 @@ def check_pinned_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
             yield Problem(
                 code=ProblemCode.SIGNER_NOT_ENFORCED,
                 severity=Severity.WARNING,
-                message=f"the release on {result.source.id} has no valid signature by the signer pinned in {rule}. "
-                "This is only a warning, because the policy does not require that signature",
+                message=f"the release's OCI index on {result.source.id} has no valid signature by the signer pinned "
+                f"in {rule}. The policy does not require that signature, so this is only a warning",
                 hint=f'to enforce the pin, add a `require` block with `providers = ["{address}"]` and '
                 f'`signatures = ["{scheme}"]`',
                 source=result.source.id,

@@ -99,9 +99,8 @@ def accept_suggested(
     reviewed = tuple(choice for choice in suggested if choice in displayed_suggestions)
     accepted = tuple(choice for choice in reviewed if choice[0] in visible)
     late, hidden = len(suggested) - len(reviewed), len(reviewed) - len(accepted)
-    notes = _describe_skipped(selected) + (
-        f"; skipped {format_count(late, 'suggestion')} that just appeared" if late else ""
-    )
+    notes = _describe_skipped(selected)
+    notes += f"; skipped {format_count(late, 'suggestion')} that just appeared" if late else ""
     notes += f"; skipped {format_count(hidden, 'hidden hash', 'hidden hashes')}" if hidden else ""
     if not accepted:
         qualifier = "more " if late else "visible " if hidden else ""

@@ -154,7 +154,9 @@ def _check_against_head(
         hashes = format_count(count, "hash", "hashes")
         yield Consequence.FAILS_AGAINST_HEAD, f"{_HEAD_FAILS}: the committed policy and approvals do not cover {hashes}"
     if codes := {code for code, _ in errors.keys() & shown.keys() & _index_errors(provider).keys()}:
-        yield Consequence.STILL_FAILS, f"the check would still fail with {', '.join(sorted(codes))}"
+        noun = "error code" if len(codes) == 1 else "error codes"
+        names = ", ".join(f"`{code}`" for code in sorted(codes))
+        yield Consequence.STILL_FAILS, f"the check would still fail with {noun} {names}"
 
 
 def _index_errors(provider: ProviderReview) -> dict[tuple[ProblemCode, object], Problem]:

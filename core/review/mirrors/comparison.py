@@ -159,13 +159,8 @@ def _find_obstacles(hashes: frozenset[Hash], evidence: Evidence, context: Review
     ]
     for hash_ in sorted(hashes):
         for violation in find_unapprovable_violations(hash_, evidence, requirements):
-            yield (
-                violation,
-                (
-                    "an approval cannot override this policy rule. Copy the origin registry's package to the "
-                    "mirror, or change the policy"
-                ),
-            )
+            hint = "copy the origin registry's package to the mirror, or change the policy"
+            yield violation, f"{hint}. An approval cannot override this policy rule"
         if not evidence.confirms(hash_) and is_disowned(hash_, evidence):
             yield (
                 (

@@ -78,11 +78,9 @@ def _find_no_pin_reason(entry: LockedProvider, evidence: Evidence, signers: froz
     disowned = sum(is_disowned(hash_, evidence) for hash_ in entry.hash_set)
     if disowned:
         return f"the release is signed by {names}, but the signed checksums lack {disowned} of the locked hashes"
-    return (
-        ""
-        if signers
-        else f"the release is signed by {names}, but none of the locked hashes could be matched to a signed package"
-    )
+    if signers:
+        return ""
+    return f"the release is signed by {names}, but none of the locked hashes could be matched to a signed package"
 
 
 def _group_platforms(entry: LockedProvider, evidence: Evidence) -> Mapping[str, frozenset[Platform]]:

@@ -48,12 +48,7 @@ def propose_other_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
     for signer, addresses in sorted(by_signer.items()):
         yield _render_signer_block(signer, tuple(sorted({str(address) for address in addresses})))
     for address in unidentified:
-        yield (
-            (
-                f"{address} also has a cosign signature that does not identify its key. To pin the key, get it from "
-                "the signer."
-            ),
-        )
+        yield (f"{address} also has a cosign signature that does not identify its key. Ask the signer for the key.",)
 
 
 def _render_signer_block(signer: Signer, providers: tuple[str, ...]) -> tuple[str, ...]:

@@ -13,7 +13,7 @@ from lockwarden.core.values import Action, Hash, Hint, ProblemCode, Severity
 
 _MAX_LISTED_HASHES: Final = 3
 _MISMATCH_HINT: Final = Hint(
-    "before you approve this hash, ask the package's supplier why it differs from the origin registry's",
+    "before you approve this hash, find out why the package differs from the origin registry's",
     Action.REVIEW_MISMATCH,
 )
 
@@ -41,8 +41,8 @@ def _check_reported_h1(evidence: Evidence) -> Iterator[Problem]:
                     severity=Severity.ERROR,
                     message=f"{evidence.origin_name} reports {hash_} for {platform}, "
                     f"but the package hashes to {actual}",
-                    hint="report the wrong h1 hash to the registry's operator. OpenTofu would lock it without "
-                    "verifying it",
+                    hint="report the wrong h1 hash to the registry's administrator. OpenTofu would lock it "
+                    "without verifying it",
                     source=observation.source,
                 )
 
@@ -91,12 +91,12 @@ def _check_mirror_listings(evidence: Evidence) -> Iterator[Problem]:
             f"{evidence.origin_name} does not have. They were not verified against the mirror's package: "
             f"{', '.join(hashes[:_MAX_LISTED_HASHES])}{more}",
             hint=Hint(
-                f"check the package with `--platform {platform}`, and ask the mirror's operator why it differs",
+                f"check the package with `--platform {platform}`, and ask the mirror's administrator why it differs",
                 Action.INSPECT_MIRROR_PACKAGE,
                 platform=platform,
             )
             if platform
-            else "ask the mirror's operator which packages these hashes belong to",
+            else "ask the mirror's administrator which packages these hashes belong to",
             source=source,
         )
 

@@ -149,7 +149,7 @@ class Evidence(Struct, frozen=True, dict=True):
             if observation.package_zh in checksums.hashes:
                 return ""
             if checksums.complete:
-                return f"{self.origin_name} does not list the archive that {observation.source} serves"
+                return f"the archive that {observation.source} serves is not in the checksums from {self.origin_name}"
         expected = self.origin_h1s.get(observation.platform)
         if hash_.scheme == H1 and expected is not None and hash_ not in expected:
             return f"the {observation.platform} package on {self.origin_name} has a different h1"

@@ -132,7 +132,7 @@ def _list_fallback_mirrors(evidence: Evidence) -> tuple[SourceResult, ...]:
 def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
     """Return a hint for completing the check of an unchecked hash."""
     if evidence.unqueried_mirrors:
-        return "add the policy's trusted mirror as a source"
+        return "run the check again with the policy's trusted mirror as a source"
     if unavailable := _list_unavailable_sources(evidence):
         return _collect_hints(unavailable) or "run the check again when the registry or mirror is reachable"
     if evidence.origin is None and not evidence.mirror_has_release:
@@ -159,7 +159,7 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
             hint = f"check {target} to verify this hash"
             if any(package is None for _, package in likely):
                 hint = Hint(
-                    f"add `--platform auto` to check {target}, which may match this hash",
+                    f"to verify this hash, add `--platform auto`, which checks {target}",
                     Action.CHECK_PLATFORM,
                     platform=target,
                 )
@@ -194,4 +194,4 @@ def _suggest_download_fix(failed: tuple[PackageFacts, ...]) -> str:
         return hints
     if any(package.outcome is not Outcome.ANSWERED for package in failed):
         return "run the check again when the package can be downloaded"
-    return "ask the registry or mirror operator for a package that passes the checksum and signature checks"
+    return "ask the registry or mirror administrator for a package that passes the checksum and signature checks"

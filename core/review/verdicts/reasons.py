@@ -193,10 +193,8 @@ def _describe_registry_listing(hash_: Hash, observation: ReportedByRegistry) -> 
         )
     suffix = f" for {observation.platform}" if observation.platform else ""
     unsigned = " (unsigned)" if hash_.scheme == "h1" else ""
-    return (
-        f"reported by the origin registry{suffix} in its API response (“{observation.shape}” format){unsigned}",
-        evidence,
-    )
+    text = f"reported by the origin registry{suffix} in its API response (“{observation.shape}” format){unsigned}"
+    return text, evidence
 
 
 def _describe_computed(observation: ComputedLocally, source: str) -> tuple[str, tuple[str, ...]]:

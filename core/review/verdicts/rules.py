@@ -246,7 +246,7 @@ def _explain_no_evidence(hash_: Hash, evidence: Evidence) -> str:
     if not evidence.origin_is_authority:
         return f"{evidence.origin_name} does not have {evidence.release}, and no other source has a matching package"
     if evidence.trusted_keys and hash_.scheme == H1:
-        return f"all packages of {evidence.release} signed by a pinned key were hashed, and none matches this h1"
+        return f"this h1 matches none of the packages of {evidence.release} that are signed by a pinned key"
     if evidence.trusted_keys:
         return (
             f"this hash is not among the checksums that {evidence.origin_name} publishes for "
@@ -272,7 +272,8 @@ def _build_hint(hash_: Hash, evidence: Evidence) -> Reason:
         text = suggest_origin(hash_)
     elif mirrors:
         text = (
-            f"remove this hash, or ask the operator of {', '.join(mirrors)} why the package differs from the origin's"
+            f"remove this hash, or ask the administrator of {', '.join(mirrors)} why the package differs "
+            "from the origin registry's"
         )
     else:
         text = "remove this hash unless you know where it came from. `init` will accept a package that matches it"
