@@ -94,7 +94,7 @@ async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_writ
     assert all(row.hash.text[:10] in d.text for row in zhs)
     assert "✗ package mismatch" in d.text
     offered = next(row for row in zhs if row.verdict is Verdict.OFFERED)
-    assert "does not list the archive" in " ".join(reason.text for reason in offered.reasons)
+    assert "serves is not in the checksums" in " ".join(reason.text for reason in offered.reasons)
     while d.row.hash != offered.hash:
         await d.press("down")
     await d.press("space", "w")

@@ -153,7 +153,7 @@ def test_with_a_base_that_names_another_client_the_file_is_judged_by_that_ones_r
         assert d.review.lock_file.client is Client.OPENTOFU
         assert d.review.settings.client is Client.OPENTOFU
         await d.press("i")
-        await d.until_shown("header now names Terraform, but named OpenTofu")
+        await d.until_shown("header now names Terraform. At ")
 
     drive(real_app(lock_file), scenario)
 

@@ -83,7 +83,7 @@ def test_the_credentials_of_the_configuration_open_the_registry_and_show_nowhere
         (
             lambda path, it: Response(status=200, body=it.body[:-1] + b"!") if "/blobs/" in path else it,
             1,
-            "invalid blob returned from registry",
+            "does not match its digest",
         ),
         (lambda path, it: Response(status=200, body=it.body + b"!") if "/blobs/" in path else it, 1, ""),
         (lambda path, it: Response(status=503), 3, "503"),

@@ -195,7 +195,7 @@ def test_archive_mismatch_suggests_investigating() -> None:
     said = cell(mirror, zh("linux"), h1("linux"), beside=(both(),))
     assert "archive differs" in said.reason
     assert "before locking" in said.hint
-    assert "operator of mirror" in said.hint
+    assert "administrator of mirror" in said.hint
     at_origin = cell(both(), zh("other bytes"), beside=(mirror,))
     assert at_origin.reason == said.reason
     assert "publisher" in at_origin.hint
@@ -252,8 +252,8 @@ def test_client_rejection_overrides_locked_hashes(outcome: Outcome) -> None:
     assert (said.outcome, said.runtime) == (REFUSED, None)
     assert "tofu" in said.reason
     assert "it is not signed" in said.reason
-    assert "operator of the registry" in said.hint
-    assert "operator of mirror" in cell(answer(MIRROR, packages=[facts])).hint
+    assert "administrator of the registry" in said.hint
+    assert "administrator of mirror" in cell(answer(MIRROR, packages=[facts])).hint
 
 
 @pytest.mark.parametrize("ended", [Stage.DISCOVERY, Stage.VERSIONS])

@@ -66,6 +66,8 @@ def test_uncommitted_approval_and_remaining_errors_warn() -> None:
         (GAUGE.address, Consequence.FAILS_AGAINST_HEAD),
         (pull_request.KILN.address, Consequence.STILL_FAILS),
     }
+    (remaining,) = (warning for warning in warnings if warning.consequence is Consequence.STILL_FAILS)
+    assert "with error code `" in remaining.text
 
 
 @pytest.mark.parametrize(

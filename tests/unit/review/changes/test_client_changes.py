@@ -34,20 +34,20 @@ def side(named: Client | None, *, name: str = "main", there: bool = True) -> Bas
             TOFU,
             TERRAFORM,
             TOFU,
-            "names Terraform, but named OpenTofu at main",
+            "names Terraform. At main, it named OpenTofu",
         ),
-        (TERRAFORM, TOFU, TERRAFORM, "names OpenTofu, but named Terraform at main"),
+        (TERRAFORM, TOFU, TERRAFORM, "names OpenTofu. At main, it named Terraform"),
         (
             TOFU,
             None,
             TOFU,
-            "nor OpenTofu, but named OpenTofu at main",
+            "nor OpenTofu. At main, it named OpenTofu",
         ),
         (
             None,
             TERRAFORM,
             TERRAFORM,
-            "names Terraform, but named neither",
+            "names Terraform. At main, it named neither",
         ),
     ],
 )
@@ -80,4 +80,4 @@ def test_unreadable_base_still_identifies_its_client() -> None:
     found = check_client_change(
         (side(None, name="ours"), unreadable), lock_file(TERRAFORM, judged_by=TOFU), override=None
     )
-    assert ["OpenTofu at main" in problem.message for problem in found] == [True]
+    assert ["At main, it named OpenTofu" in problem.message for problem in found] == [True]

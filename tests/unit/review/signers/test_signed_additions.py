@@ -109,7 +109,7 @@ def test_proposal_for_unnamed_key_and_identities() -> None:
     assert nameless == (
         (
             "registry.example.test/acme/widget also has a cosign signature that does not identify its key. "
-            "To pin the key, get it from the signer."
+            "Ask the signer for the key."
         ),
     )
 

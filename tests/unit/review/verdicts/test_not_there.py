@@ -134,7 +134,7 @@ def test_a_situation(
         (Outcome.NO_ANSWER, "", "package can be downloaded"),
         (Outcome.NOT_THERE, "", "package can be downloaded"),
         (Outcome.NOT_THERE, CREDENTIALS, CREDENTIALS),
-        (Outcome.ANSWERED, "", "operator"),
+        (Outcome.ANSWERED, "", "administrator"),
     ],
 )
 def test_hint_matches_package_outcome(outcome: Outcome, hint: str, expected: str) -> None:
@@ -205,7 +205,7 @@ FAILED = replace(
             STRANGE,
             [HIDDEN, replace(HALF_MIRROR, packages=())],
             ReasonKind.PACKAGE_NOT_DOWNLOADED,
-            "darwin_arm64, which may match",
+            "which checks the package for darwin_arm64",
         ),
         (
             STRANGE,
@@ -240,7 +240,7 @@ def test_hint_prefers_the_claimed_platform() -> None:
     claimed = (STRANGE, reported(platform=DARWIN, shape=ListShape.PACKAGES))
     known = origin_with(LINUX, listed_too=[DARWIN, WINDOWS])
     open_ = replace(known, observations=(*known.observations, claimed))
-    assert "for darwin_arm64, which may match" in judged(STRANGE, open_).reasons[-1].text
+    assert "which checks the package for darwin_arm64" in judged(STRANGE, open_).reasons[-1].text
     failed = package(DARWIN, outcome=Outcome.NO_ANSWER, detail="503", hint="the server is broken; try later")
     asked = replace(open_, packages=(*open_.packages, failed))
     assert judged(STRANGE, asked).reasons[-1].text == "the server is broken; try later"

@@ -120,7 +120,7 @@ class TestLockedZh:
         judgement = judged(STRANGE_ZH, origin_with(LINUX), answer(MIRROR, (STRANGE_ZH, listed(LINUX))))
         assert judgement.verdict is Verdict.DISOWNED
         assert "not proof" in texts(judgement)
-        assert has_reason(judgement, ReasonKind.HINT, "operator of mirror")
+        assert has_reason(judgement, ReasonKind.HINT, "administrator of mirror")
 
 
 class TestLockedH1:
@@ -218,7 +218,7 @@ class TestLockedH1:
         known = origin_with(LINUX)
         lie = (STRANGE_H1, reported(LINUX, shape=ListShape.PACKAGES))
         lying = answer(ORIGIN, *known.observations, lie, platforms=[LINUX], lists=known.lists)
-        assert "operator" not in texts(judged(STRANGE_H1, lying))
+        assert "administrator" not in texts(judged(STRANGE_H1, lying))
 
 
 class TestMirrorBesideTheOrigin:
@@ -232,7 +232,7 @@ class TestMirrorBesideTheOrigin:
         assert judged(STRANGE_ZH, origin_with(LINUX), mirror).verdict is Verdict.DISOWNED
         judgement = judged(STRANGE_H1, origin_with(LINUX), mirror)
         assert judgement.verdict is Verdict.UNEXPLAINED
-        assert "does not list the archive" in texts(judgement)
+        assert "serves is not in the checksums" in texts(judgement)
 
     def test_a_mirror_with_the_origins_own_bytes_confirms_an_h1_without_the_origins_package(self) -> None:
         mirror = answer(
@@ -318,7 +318,7 @@ class TestUnlocked:
         mirror = answer(MIRROR, (STRANGE_H1, computed(LINUX, source=MIRROR, package_zh=STRANGE_ZH)))
         judgement = offered(STRANGE_H1, audit(origin_with(LINUX), mirror), recorded="computed from the package")
         assert judgement.verdict is Verdict.OFFERED
-        assert has_reason(judgement, ReasonKind.CLIENT_WOULD_RECORD, "does not list the archive")
+        assert has_reason(judgement, ReasonKind.CLIENT_WOULD_RECORD, "serves is not in the checksums")
 
     def test_a_hash_that_the_signed_list_lacks_is_offered(self) -> None:
         origin = answer(
