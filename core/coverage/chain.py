@@ -207,9 +207,10 @@ def _try_unlisted_method(result: SourceResult, platform: Platform, version: str)
                 installability=Installability.OPEN,
                 json_value=CoverageOutcome.UNKNOWN.value,
                 label=CoverageOutcome.UNKNOWN.label,
-                reason=f"`init` may fail because it tries {source} first, which does not list version {version}. "
+                reason=f"`init` may fail because it tries {format_source(source)} first, "
+                f"which does not list version {version}. "
                 "Whether it serves the package anyway was not checked",
-                hint=f"add version {version} to {source}, {_EXCLUDE_HINT}",
+                hint=f"add version {version} to {format_source(source)}, {_EXCLUDE_HINT}",
             )
 
 

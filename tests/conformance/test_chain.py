@@ -55,7 +55,7 @@ def test_the_verdict_for_a_chain_is_what_the_clients_met(
         succeeded, source = run.recorded(client)
         if said.installability is Installability.OPEN:
             # Only of a method that does not list the version, and may have a package of it all the same.
-            assert "does not list 1.2." in said.reason
+            assert "does not list version 1.2." in said.reason
             assert said.source == (source or said.source) or said.source == "direct"
         else:
             assert (said.installability, said.source if succeeded else "") == (

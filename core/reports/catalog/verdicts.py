@@ -27,7 +27,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "hash verification incomplete",
         "The locked hash was not verified because a registry, mirror or package that could confirm it was skipped "
         "or unavailable. This does not mean that the hash is wrong.",
-        "Pass the provider's address to `lockwarden check --explain` to see why the hash was not verified.",
+        "Pass the provider's address to `lockwarden check --explain PROVIDER` to see why the hash was not verified.",
     ),
     ProblemCode.INCOMPLETE: ProblemDescription(
         "incomplete check",
@@ -287,7 +287,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "untrusted evidence bundle",
         "The evidence bundle passed to `--evidence` is not signed by a trusted key. Lockwarden accepts checksums "
         "from it only if they are signed by a provider key that the policy pins.",
-        "Create a signed bundle with `lockwarden bundle --sign-key`, and list that key in the "
+        "Create a signed bundle with `lockwarden bundle --sign-key KEY`, and list that key in the "
         "`--evidence-signers` file. Alternatively, pin the providers' signing keys in the policy.",
     ),
     ProblemCode.NOT_IN_EVIDENCE: ProblemDescription(

@@ -155,7 +155,7 @@ def test_on_windows_the_usual_endings_are_tried(tmp_path: Path, bench: Bench) ->
 
 def test_entries_that_cannot_be_used_beside_others_fail_the_lookup(bench: Bench) -> None:
     content = {"auths": {"r.test": {"auth": "czNjcmV0"}}, "credsStore": "one"}
-    with pytest.raises(NoAnswerError, match=r"entry “r\.test”") as caught:
+    with pytest.raises(NoAnswerError, match=r"value for “r\.test”") as caught:
         store(bench, content).find("r.test", "x")
     assert (caught.value.code, "s3cret" in str(caught.value)) == ("credentials-unusable", False)
 

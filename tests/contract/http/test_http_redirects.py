@@ -57,8 +57,8 @@ def test_a_redirect_to_another_host_is_followed_over_https(run: Run) -> None:
 REFUSED = {
     "plain http on the same host": ("http://localhost/", "downgrades"),
     "plain http elsewhere": ("http://example.test/", "downgrades"),
-    "a file": ("file:///etc/hostname", "scheme “file”"),
-    "ftp": ("ftp://example.test/", "scheme “ftp”"),
+    "a file": ("file:///etc/hostname", "not “file”"),
+    "ftp": ("ftp://example.test/", "not “ftp”"),
     "a password": ("https://user:s3cret@example.test/", "username"),
     "no host name": ("https://[", "invalid hostname"),
     "no URL": ("https://example.test:port/", "URL is invalid"),

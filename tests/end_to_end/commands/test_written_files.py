@@ -78,6 +78,6 @@ def test_a_cache_in_the_working_tree_follows_no_link(change: PullRequest, tmp_pa
     (change.folder / "lockwarden").symlink_to(outside)
     folder = str(change.folder)
     done = change.lockwarden.run("check", folder=change.folder, XDG_CACHE_HOME=folder, XDG_STATE_HOME=folder)
-    assert "is a symlink" in done.err
+    assert "through a symlink" in done.err
     assert [*outside.iterdir()] == []
     assert stat.S_IMODE(outside.stat().st_mode) == 0o755

@@ -201,7 +201,7 @@ class TestSources:
         done = run(lockwarden, "check", *ON_LINUX, folder=folder)
         (one,) = done.provider("one")["chain"]
         assert (one["source"], one["standing"]) == (OCI_HOST, "fails")
-        assert "has no tag for 1.4.0" in one["reason"]
+        assert "has no tag for version 1.4.0" in one["reason"]
         assert set(done.verdicts("one").values()) == {"confirmed"}
         done = run(lockwarden, "check", "--source", "direct", "--source", MIRROR, *ON_LINUX, folder=folder)
         assert done.provider("one")["chain"] == []

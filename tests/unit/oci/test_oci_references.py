@@ -96,12 +96,12 @@ def test_only_a_sha256_can_be_a_zh() -> None:
         ("sha256", "not a digest"),
         (":00", "not a digest"),
         ("md5:d41d8cd98f00b204e9800998ecf8427e", "unsupported digest algorithm “md5”"),
-        ("sha256:00", "not a sha256 digest"),
-        ("sha256:" + "A" * 64, "not a sha256 digest"),
-        ("sha256:" + "g" * 64, "not a sha256 digest"),
-        ("sha256:" + "0" * 63 + "\n", "not a sha256 digest"),
-        ("sha512:" + "0" * 64, "not a sha512 digest"),
-        ("sha256:../" + "0" * 61, "not a sha256 digest"),
+        ("sha256:00", "not a valid sha256 digest"),
+        ("sha256:" + "A" * 64, "not a valid sha256 digest"),
+        ("sha256:" + "g" * 64, "not a valid sha256 digest"),
+        ("sha256:" + "0" * 63 + "\n", "not a valid sha256 digest"),
+        ("sha512:" + "0" * 64, "not a valid sha512 digest"),
+        ("sha256:../" + "0" * 61, "not a valid sha256 digest"),
     ],
 )
 def test_what_is_no_digest_is_refused_with_its_reason(text: str, reason: str) -> None:

@@ -73,7 +73,7 @@ def test_uncommitted_approval_and_remaining_errors_warn() -> None:
 @pytest.mark.parametrize(
     ("audited", "expected"),
     [
-        (True, ("same signing key", f"lost {WINDOWS}", f"gained {ARM}")),
+        (True, ("same signing key", f"removed {WINDOWS}", f"added {ARM}")),
         (False, ("no verified GPG signature on 3.0.0", "unknown for 3.0.0")),
     ],
 )

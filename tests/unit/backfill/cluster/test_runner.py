@@ -146,7 +146,7 @@ def test_a_scheduler_that_is_gone_and_workers_that_never_come_back_end_a_run(
     client = Client(work=nothing, workers={"tcp://a"}, gone=True)
     with pytest.raises(ToolError, match="scheduler: closed") as told:
         run(client)
-    assert "same command" in told.value.hint
+    assert "rerun the command" in told.value.hint
     client = Client(work=nothing, workers={"tcp://a"})
     monkeypatch.setattr(seats_module, "_NO_WORKER_TIMEOUT_SECONDS", 0.0)
 
