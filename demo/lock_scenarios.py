@@ -51,7 +51,7 @@ def build_planted_hashes(notary: Notary) -> DemoScenario:
     genuine = (*signed(release), *get_h1_hashes(packages, "linux_amd64", "windows_amd64"))
     return DemoScenario(
         title="Two planted hashes",
-        description="Someone added the hashes of an unpublished package. `init` would accept that package.",
+        description="Someone added the hashes of a package that the publisher never released. `init` would accept it.",
         release=release,
         lock=LockEntry(address=address, version=version, hashes=(*genuine, *hostile.hashes)),
         verdicts=expect_verdict("confirmed", genuine) | {hostile.zh: "disowned", hostile.h1: "unexplained"},

@@ -12,12 +12,12 @@ from lockwarden.cli.shared.options import format_option, host_options
 @click.command(cls=Command)
 @click.argument("addresses", metavar="[ADDRESS]...", nargs=-1)
 @click.option(
-    "--ask", is_flag=True, help="Also list the repositories in each configured OCI mirror (uses the network)."
+    "--ask", is_flag=True, help="Also query each configured OCI mirror and list the OCI repositories it hosts."
 )
 @click.option(
     "--client",
     type=click.Choice(("opentofu", "terraform")),
-    help="Show Terraform's or OpenTofu's configuration. Default: detected from the lock file in the current directory.",
+    help="Tool whose CLI configuration to show. Default: detected from the lock file in the current directory.",
 )
 @host_options
 @format_option

@@ -36,8 +36,8 @@ class _Review(Command):
     multiple=True,
     metavar="FILE",
     type=click.Path(),
-    help="Search this journal from `lockwarden registry backfill` for older packages that match an unconfirmed "
-    "hash. Repeatable.",
+    help="Journal file written by `lockwarden registry backfill`. Used to detect locked hashes of packages that "
+    "were later republished. Repeatable.",
 )
 @click.option("--read-only", is_flag=True, help="Open the TUI with saving disabled.")
 @click.option("--in-browser", is_flag=True, hidden=True)

@@ -116,8 +116,8 @@ class MetadataAudit:
                     severity=Severity.ERROR,
                     message=f"{label}: the downloaded package does not match the metadata ({line.state}): "
                     f"{line.reason}",
-                    hint="check whether the publisher replaced the package. If not, recompute every h1 hash and "
-                    "size from the same backfill run",
+                    hint="check whether the publisher replaced the package. If not, the backfill that wrote this "
+                    "entry is unreliable, so recompute all h1 hashes and sizes that it wrote",
                 )
                 self._add_problems(target.path, "sampled", [_to_problem(finding, None)])
             else:
@@ -132,7 +132,7 @@ class MetadataAudit:
         counts = self._counts
         summary = (
             f"{format_count(counts.files, 'metadata file')}, {format_count(counts.versions, 'version')} "
-            f"({counts.filled_versions:,} with all h1 hashes and sizes, {counts.partial_versions:,} with some), "
+            f"({counts.filled_versions:,} with all h1 hashes and sizes, {counts.partial_versions:,} with only some), "
             f"{format_count(counts.targets, 'package')}"
         )
         files = [FileResult(path=self._display_path or ".", problems=tuple(self._registry_problems), checked=summary)]
@@ -174,8 +174,8 @@ def _report_sample(
         yield FileProblem(
             code=ProblemCode.METADATA_SAMPLE_OPEN,
             severity=Severity.WARNING,
-            message="no packages were checked by download: none has `shasum`, `h1` and `size` in a readable "
-            "metadata file",
+            message="no packages could be sampled, because no readable metadata file lists a package with `shasum`, "
+            "`h1` and `size`",
             hint="run `lockwarden registry backfill` to add the missing h1 hashes and sizes",
         )
     if unchecked:

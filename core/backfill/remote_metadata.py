@@ -35,7 +35,7 @@ async def download_metadata(url: str, settings: WorkSettings, runtime: WorkRunti
                     stored = await download(http, url, store, promised=lambda _: True)
                     if await store.unpack(stored.zh, Path(directory), kind="") is None:
                         raise InputError(
-                            f"the download from {redact_url(url)} was removed before it could be extracted"
+                            f"cannot extract the download from {redact_url(url)}: its temporary file no longer exists"
                         )
         except (SourceError, ArchiveError) as error:
             raise InputError(

@@ -66,7 +66,9 @@ def merge_settings(
     oci = _collect(files, lambda file: file.oci_credentials)
     problems += _check_duplicate_hosts(hosts)
     problems += _check_duplicate_hosts(credentials)
-    problems += _check_single_block(helpers, "credentials_helper", "Terraform and OpenTofu may use either block")
+    problems += _check_single_block(
+        helpers, "credentials_helper", "Which block Terraform or OpenTofu uses is unpredictable"
+    )
     problems += _check_single_block(installations, installation.NAME, "Only the first block is used")
     problems += _check_single_block(defaults, oci_blocks.DEFAULTS, "Only the first block is used")
     problems += _check_duplicate_oci_blocks(oci)
@@ -144,7 +146,7 @@ def _find_ignored_protocols(directory_settings: Iterable[FileSettings]) -> Itera
                     kind=IgnoredKind.ARGUMENT,
                     name=f"registry_protocols.{name}",
                     origin=setting.origin,
-                    reason="only applies in the main CLI configuration file",
+                    reason="only applies in the main CLI configuration file (such as ~/.tofurc)",
                 )
 
 
@@ -169,7 +171,7 @@ def _check_duplicate_hosts(blocks: Sequence[_B]) -> Iterable[Diagnostic]:
                 severity=Severity.WARNING,
                 summary="Duplicate host",
                 message=f"the block for “{block.label}” configures the same host as “{other.label}” at "
-                f"{other.origin}. Terraform and OpenTofu may use either block",
+                f"{other.origin}. Which block Terraform or OpenTofu uses is unpredictable",
                 origin=block.origin,
                 hint="remove the duplicate block for this host",
             )

@@ -133,7 +133,8 @@ class _RereleaseFinder:
             ),
             signers_now=collect_origin_signers(audit),
             downloads=downloads,
-            no_diff_reason="the old package is not in the cache; only the `backfill` journal has a record of it",
+            no_diff_reason="the old package is not in the cache, and the `--journal` file records its hashes but not "
+            "its contents",
         )
 
     async def _add_diff(

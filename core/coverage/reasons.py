@@ -48,8 +48,8 @@ def explain_rejected_package(case: InstallCase, rejection: str) -> CoverageReaso
 
 def explain_unusable_cache(rejection: str) -> CoverageReason:
     return CoverageReason(
-        f"`init` reuses this local copy of the package because its h1 is locked, but the copy is unusable: {rejection}",
-        "delete the local copy so that `init` installs the package again",
+        f"`init` reuses this cached package because its h1 is locked, but the package is unusable: {rejection}",
+        "delete the cached package so that `init` installs it again",
     )
 
 
@@ -62,7 +62,7 @@ def explain_missing_package(case: InstallCase) -> CoverageReason:
     if not case.result.source.is_origin and text.startswith(f"{name} "):
         text = f"the mirror{text.removeprefix(name)}"  # The reason is shown next to the mirror's name.
     if case.result.source.is_origin and case.result.ended_at in _NO_PROVIDER:
-        return CoverageReason(text, join_hints(("install the provider from a mirror that has it", case.result.hint)))
+        return CoverageReason(text, join_hints(("install the provider from a mirror instead", case.result.hint)))
     suggestion = suggest_platform(case.platform, case.evidence.audit)
     prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
     hint = f"{prefix}use a registry or mirror that has the package, or select an available version"
@@ -76,12 +76,13 @@ def explain_mismatch(case: InstallCase) -> CoverageReason:
         return _explain_no_usable_hash(case, shape)
     if shape is PackageShape.ARCHIVE and case.directory_h1 & usable:
         return CoverageReason(
-            "`init` will reject the zip archive, because the locked h1 matches only its unpacked directory",
+            "`init` will reject the zip archive. This package has a different h1 when unpacked, and only "
+            "that h1 is locked",
             _suggest_lock(case, "zh"),
         )
     if shape is PackageShape.DIRECTORY and case.archive_h1s & usable:
         return CoverageReason(
-            "`init` will reject the unpacked package, because the locked h1 matches only its zip archive",
+            "`init` will reject the unpacked package. Its zip archive has a different h1, and only that h1 is locked",
             _suggest_lock(case, H1),
         )
     platforms_by_hash = case.evidence.platforms_by_hash
@@ -103,10 +104,13 @@ def explain_mismatch(case: InstallCase) -> CoverageReason:
             f"hashes are locked only for other platforms: {_format_platforms(others)}", _suggest_lock(case)
         )
     return CoverageReason(
-        f"the package matches none of the {len(usable)} locked hashes that `init` compares it with"
+        f"the package matches none of the {len(usable)} locked hashes that apply to its format"
         if len(usable) > 1
-        else "the package does not match the only locked hash that `init` compares it with",
-        "check that the hashes belong to the locked version. If so, ask the publisher whether it was republished"
+        else "the package does not match the locked hash",
+        (
+            "check that the hashes belong to the locked version. If so, ask the publisher whether the release "
+            "was republished"
+        )
         if case.kind is SourceKind.DIRECT
         else "compare the package with the origin registry's. The release may have been republished, or this "
         "mirror may serve a different package",
@@ -124,18 +128,12 @@ def explain_match(case: InstallCase, *, runs: bool) -> CoverageReason:
     """Describe a match. `runs` is whether the unpacked directory's `h1` is also locked."""
     compared = case.allowed.filter_usable(case.shapes[0].schemes)
     schemes = sorted({hash_.scheme for hash_ in case.known_hashes & compared})
-    text = (
-        f"the locked {' and '.join(schemes)} {'match' if len(schemes) > 1 else 'matches'}{_describe_cached_match(case)}"
-    )
+    text = f"the locked {' and '.join(schemes)} {'match' if len(schemes) > 1 else 'matches'}"
+    if (cached_at := case.evidence.get_cache_time(case.result, case.platform)) is not None:
+        text = (
+            f"{text} a cached package, identified by its checksum (hashed {cached_at:%Y-%m-%d}, not downloaded again)"
+        )
     return CoverageReason(text) if runs else CoverageReason(f"{text}. {_MISSING_H1}", _suggest_lock(case, H1))
-
-
-def _describe_cached_match(case: InstallCase) -> str:
-    """Return a qualifier if the match used a cached package instead of a download."""
-    cached_at = case.evidence.get_cache_time(case.result, case.platform)
-    if cached_at is None:
-        return ""
-    return f" a cached package with the source's checksum (hashed {cached_at:%Y-%m-%d}, not downloaded again)"
 
 
 def explain_skipped_check(case: InstallCase) -> CoverageReason:
@@ -154,12 +152,12 @@ def _describe_missing_hashes(case: InstallCase) -> str:
 
 def explain_skipped_cache(case: InstallCase) -> CoverageReason:
     if case.is_absent:
-        return CoverageReason("the package is not in this directory, so `init` installs it from a registry or mirror")
+        return CoverageReason("the package is not cached, so `init` installs it from a registry or mirror")
     if case.directory_h1:
-        return CoverageReason("this local copy of the package matches no locked h1, so `init` will not reuse it")
+        return CoverageReason("the cached package matches no locked h1, so `init` will not reuse it")
     if case.package is not None and case.package.client_refusal:
-        return CoverageReason(f"`init` will not reuse this local copy of the package: {case.package.client_refusal}")
-    return CoverageReason("no valid h1 is locked, so `init` will not reuse a local copy of the package")
+        return CoverageReason(f"`init` will not reuse the cached package: {case.package.client_refusal}")
+    return CoverageReason("no valid h1 is locked, so `init` will not reuse a cached package")
 
 
 def explain_unknown(case: InstallCase, *, expected: CoverageOutcome | None, runs_fail: bool) -> CoverageReason:
@@ -177,7 +175,7 @@ def _describe_gap(case: InstallCase) -> str:
         return _append_detail(f"the source {state}", result.detail)
     if package is None:
         return (
-            "the registry or mirror does not list this platform, so the package was not requested"
+            "the registry or mirror does not list this platform, so no download was attempted"
             if case.is_unlisted
             else _NOT_CHECKED
         )
@@ -191,21 +189,21 @@ def _describe_gap(case: InstallCase) -> str:
 def _describe_expectation(case: InstallCase, expected: CoverageOutcome | None) -> str:
     if expected is CoverageOutcome.ACCEPTS_ANYTHING:
         return (
-            "Any package would be accepted because "
+            "`init` would not verify the package because "
             f"{_ONLY_ZH if case.allowed.hashes else _describe_missing_hashes(case)}"
         )
     if expected is CoverageOutcome.REFUSED:
-        return "None of the hashes published for this package is locked, so `init` is expected to reject it"
+        return "The lock file has none of the package's published hashes, so `init` is expected to reject the package"
     if expected is None:
         return ""
     if case.package is not None and case.package.zh in case.allowed.hashes:
         return "The package's zh hash is in the lock file"
-    return "A hash published for this package is locked, so `init` is expected to accept it"
+    return "The lock file has one of the package's published hashes, so `init` is expected to accept the package"
 
 
 def _suggest_recheck(case: InstallCase, expected: CoverageOutcome | None) -> str:
     if case.result.outcome is Outcome.NOT_ASKED:
-        return case.result.hint or "run the check again with this registry or mirror as a source"
+        return case.result.hint or "add this registry or mirror to the sources to check, then run the check again"
     package = case.package
     if case.result.outcome is Outcome.NO_ANSWER or (package is not None and package.outcome is Outcome.NO_ANSWER):
         return (

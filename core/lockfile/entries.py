@@ -87,7 +87,7 @@ def _read_hash(value: Expression, list_start: int, diagnostics: LockFileDiagnost
         return LockedHash(hash=Hash.parse(text), line=line)
     except InvalidHashError as error:
         same_line = line == diagnostics.lines.get_line(list_start)
-        message = error.message if same_line else f"{error.message} (the hash is on line {line})"
+        message = error.message if same_line else f"{error.message} (see line {line})"
         diagnostics.error(list_start, LockFileSummary.INVALID_PROVIDER_HASH_STRING, message, hint=error.hint)
         return None
 

@@ -118,7 +118,7 @@ def _check_file_type(blocks: Sequence[BlockNode], lines: Lines) -> Diagnostic | 
     return Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.NOT_A_LOCK_FILE,
-        message=f"not a lock file: found a `{foreign_block.type}` block and no locked providers",
+        message=f"not a lock file: found a `{foreign_block.type}` block, which lock files do not use",
         line=lines.get_line(foreign_block.start),
         hint=f"pass the path of {LOCK_FILE_NAME} or its directory",
     )

@@ -79,8 +79,8 @@ async def _select_files(
         return f"cannot confirm that the installed module files come from revision {revision}: {package.reason}"
     if differences := describe_file_differences(package.digests, installed):
         return (
-            f"the installed files differ from the source's current revision ({'; '.join(differences)}). "
-            f"Run `{listing.client.command} get -update` and review the module again"
+            f"the installed files differ from the current upstream module ({'; '.join(differences)}). Run "
+            f"`{listing.client.command} get -update` and review the module again"
         )
     return package.digests
 

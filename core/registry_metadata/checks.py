@@ -87,7 +87,8 @@ class MetadataChecker:
         detail = f" ({counts['partial']} partly filled)" if counts["partial"] else ""
         if 1 < trailing_unfilled < len(coverage):
             detail += (
-                f". An earlier backfill may have been interrupted at version {versions[-trailing_unfilled].version}"
+                ". `lockwarden registry backfill` may have been interrupted at version "
+                f"{versions[-trailing_unfilled].version}"
             )
         yield MetadataFinding(
             code=ProblemCode.METADATA_UNFILLED,
@@ -200,8 +201,8 @@ def check_version_lists(metadata: ProviderMetadata, blacklisted: Iterable[str]) 
             code=ProblemCode.METADATA_LISTED,
             severity=Severity.WARNING,
             message=f"version {version} is on the registry's blacklist but is still published",
-            hint="to stop publishing this version, remove it from the metadata file. The blacklist only prevents "
-            "versions from being added",
+            hint="to stop publishing this version, remove it from the metadata file. Blacklisting does not "
+            "remove a version that is already published",
             version=indexes[version],
         )
 
@@ -212,7 +213,8 @@ def check_metadata_format(key_anomalies: Sequence[str], *, canonical: bool) -> I
             code=ProblemCode.METADATA_FORM,
             severity=Severity.WARNING,
             message="the metadata file is not in the registry's canonical JSON format",
-            hint="reformat the file in a separate commit to keep later diffs small. A backfill does not reformat it",
+            hint="reformat the metadata file in its own commit to keep later diffs small. `lockwarden registry "
+            "backfill` keeps the existing formatting",
         )
     for message in key_anomalies:
         yield MetadataFinding(code=ProblemCode.METADATA_FORM, severity=Severity.WARNING, message=message)
@@ -248,8 +250,8 @@ def _check_duplicate_hashes(version: MetadataVersion) -> Iterator[tuple[ProblemC
         for value in _find_duplicates([digest for digest in values if digest]):
             message = f"two `targets` of version {version.version} have the same {field_name}, {value[:80]}"
             hint = (
-                "correct the `targets` entry that points to the wrong package. Duplicates can "
-                "crash Terraform and OpenTofu"
+                "correct the `targets` entry that points to the wrong package. Two platforms with the same "
+                "hash can crash Terraform and OpenTofu"
             )
             yield (ProblemCode.METADATA_REPEATED, Severity.ERROR, message, hint)
 
@@ -259,8 +261,8 @@ def _check_release_urls(version: MetadataVersion) -> Iterator[tuple[ProblemCode,
     directories = list(dict.fromkeys(url.rpartition("/")[0] for url in urls if url))
     if len(directories) > 1:
         message = (
-            f"the download URLs of version {version.version} may mix releases: they point to "
-            f"{len(directories)} different directories, including {directories[1][:200]}"
+            f"some download URLs of version {version.version} may belong to another release. The URLs point "
+            f"to {len(directories)} different directories, including {directories[1][:200]}"
         )
         yield (
             ProblemCode.METADATA_RELEASE,

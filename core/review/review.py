@@ -155,12 +155,11 @@ class Review(Struct, frozen=True, kw_only=True):
             [provider for provider in proposed_reviews if provider is not None], self.context.proposed.problems
         )
         actual = _compute_exit_code(self.providers, self.context.problems)
-        comparison = "as well" if code is actual else f"instead of {int(actual)}"
+        outcome = f"still be {int(code)}" if code is actual else f"be {int(code)} instead of {int(actual)}"
         return Problem(
             code=ProblemCode.PROPOSED_STANDARDS,
             severity=Severity.NOTE,
-            message=f"with the policy and approvals proposed in this change, the exit code would be {int(code)} "
-            f"{comparison}",
+            message=f"with the policy and approvals proposed in this change, the exit code would {outcome}",
             hint="merge the policy and approval changes into the base branch first, then run the check again",
         )
 

@@ -211,7 +211,7 @@ class _KeyBlockParser:
                 primary.revocation = primary.revocation or _get_revocation_reason(signature)
                 primary.certificates.append(signature)
             case Tag.PUBLIC_KEY if signature.kind == _REVOKES_KEY:
-                primary.error = "the signing key has a revocation issued by another key, which is not supported"
+                primary.error = "the signing key cannot be used because it carries a revocation issued by another key"
             case Tag.USER_ID:
                 self._on_user_id(signature, primary, is_self_signature=is_self_signature)
             case Tag.PUBLIC_SUBKEY if self._subkey is not None:
@@ -246,7 +246,8 @@ class _KeyBlockParser:
                 )
                 if _get_key_flags(signature) & _MAY_SIGN and back_signature is None:
                     primary.error = (
-                        "a signing subkey is not cross-certified, so it may not belong to the primary key's owner"
+                        "a signing subkey lacks the proof that it belongs to its primary key (it is not "
+                        "cross-certified)"
                     )
             case _:
                 primary.error = "the signing key is malformed: a subkey has a signature of the wrong type"

@@ -106,7 +106,7 @@ def _check_unchanged(path: Path, expected: bytes | None) -> None:
         return
     if expected is None:
         raise _build_changed_error(path, "was created by another process")
-    raise _build_changed_error(path, "has changed since it was read" if actual is not None else "was deleted")
+    raise _build_changed_error(path, "has changed since Lockwarden read it" if actual is not None else "was deleted")
 
 
 def _build_changed_error(path: Path, change: str) -> FileChangedError:

@@ -247,8 +247,8 @@ def _get_next_step(state: SignatureState, client: Client) -> _Step:
 def _describe_rejection(evaluation: KeyEvaluation) -> str:
     detail = f" ({evaluation.detail})" if evaluation.detail else ""
     return (
-        f"signature verification fails with key {evaluation.position + 1} in the registry's key list: "
-        f"{evaluation.client_state.label}{detail}"
+        "the signature could not be verified with the registry's signing key number "
+        f"{evaluation.position + 1}: {evaluation.client_state.label}{detail}"
     )
 
 

@@ -131,7 +131,7 @@ def _render_key_lines(use: KeyUse, others: Sequence[KeyUse], policy: Policy, wid
     yield from _render_trust(use, policy, width)
     yield from render_heading("Signatures", width)
     if not use.signings:
-        yield from wrap_hanging(Content(""), render_plain("no audited release lists this key", QUIET), width)
+        yield from wrap_hanging(Content(""), render_plain("none of the audited releases uses this key", QUIET), width)
     for signing in use.signings:
         yield from _render_signature(signing, use, width)
     yield from _render_hashes(use, width)
@@ -169,7 +169,7 @@ def _render_trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
             if signing.is_issuer:
                 messages[f"this key signed {name}, but {rules} pins a different key"] = _ALARM
             else:
-                messages.setdefault(f"not trusted for {name}: {rules} pins a different key", _NEUTRAL)
+                messages.setdefault(f"this key is not trusted for {name}: {rules} pins a different key", _NEUTRAL)
     for text, indicator in messages.items():
         yield from render_message(indicator, text, width)
     if _ALARM in messages.values():
@@ -191,7 +191,7 @@ def _render_signature(signing: SignedByKey, use: KeyUse, width: int) -> Iterator
     if not signing.is_issuer:
         reason = "" if signing.state is SignatureState.UNKNOWN_ISSUER else f": {signing.state.label}"
         yield from render_message(
-            _NEUTRAL, f"{release}: this key is published, but did not sign {document}{reason}", width
+            _NEUTRAL, f"{release}: this key is in the registry, but did not sign {document}{reason}", width
         )
         return
     indicator = _SIGNATURES.get(signing.state, _ALARM)
@@ -203,7 +203,7 @@ def _render_signature(signing: SignedByKey, use: KeyUse, width: int) -> Iterator
             Content("  "), render_plain("the signature names this key, but does not match the file's contents"), width
         )
         return
-    validity = "key valid at that time" if signing.valid_when_signed else "key not valid at that time"
+    validity = "key valid at signing time" if signing.valid_when_signed else "key not valid at signing time"
     details = join_spaced(
         render_plain(f"signed on {_format_date(signing.signed_at)}, {validity}"),
         render_plain(f"covers {format_count(len(signing.hashes), 'hash', 'hashes')}"),

@@ -116,9 +116,10 @@ def render_repositories_table(tables: OrganisationTables, anchors: Anchors, budg
         ),
     )
     caption = (
-        "The result for each repository. The Disowned, Unexplained, Unchecked and Approved columns count "
-        "hashes. The Unsigned and Drifting columns count providers in each lock file. The Errors column "
-        "counts all other errors."
+        "The result for each repository. Hashes are counted if they are missing from the signed checksums "
+        "(Disowned), confirmed by no source (Unexplained), not verified (Unchecked) or accepted manually "
+        "(Approved). Locked providers are counted if they have no signature (Unsigned) or differ from other "
+        "lock files (Drifting). All other errors are under Errors."
     )
     choices = {status.name.lower(): status.label for status in RepositoryStatus if status in tables.counts}
     rows = (_build_repository_row(repository, anchors) for repository in tables.repositories)

@@ -10,15 +10,15 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Verdicts
     ProblemCode.DISOWNED: ProblemDescription(
         "hash not in the signed checksums",
-        "The locked hash is not in the origin registry's complete, signed checksum list. Terraform and "
-        "OpenTofu will accept a package that matches it.",
+        "The locked hash is not among the signed checksums that the origin registry publishes for this "
+        "release. While the hash stays in the lock file, `init` will accept a package that matches it.",
         "Remove the hash unless you know where it came from.",
         severity=Severity.ERROR,
     ),
     ProblemCode.UNEXPLAINED: ProblemDescription(
         "hash not confirmed by any source",
-        "Every relevant registry and mirror responded, but none confirmed the locked hash. Hashes that can never "
-        "match a package, such as an upper-case zh hash, are also reported as unexplained.",
+        "Every relevant registry and mirror responded, but none confirmed the locked hash. This code also "
+        "covers malformed hashes, such as a zh hash in upper case.",
         "Remove the hash from the lock file. If you know and trust the package that it belongs to, approve the "
         "hash in the TUI instead.",
         severity=Severity.ERROR,
@@ -53,17 +53,17 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "The h1 or zh hashes were replaced without a version change. A published release should never change.",
         "Before merging, find out who changed the hashes and why.",
         severity=Severity.ERROR,
-        severity_note="This error becomes a warning if the change restores this version's earlier hashes from the base "
-        "branch's history, or if the removed hashes belonged to another version.",
+        severity_note="This error becomes a warning if the change restores hashes that the base branch once had for "
+        "this version. It is also a warning if the removed hashes belonged to another version.",
     ),
     ProblemCode.CHANGE_PROTECTION_REMOVED: ProblemDescription(
         "protection removed",
-        "The change weakens how the lock file protects a provider. It removes every usable hash, removes the last "
-        "h1 or zh hash, leaves a platform without a hash, or selects an unsigned release.",
+        "The change weakens the verification of a provider. For example, it removes all h1 hashes, all zh "
+        "hashes or a platform's hashes, or it moves from a signed release to an unsigned one.",
         "Unless the change is intended, restore the provider's previous hashes or version from Git.",
         severity=Severity.ERROR,
-        severity_note="This error becomes a warning if the change only removes some platforms' hashes, or locks a "
-        "new version with only h1 or only zh hashes.",
+        severity_note="This error becomes a warning if only some platforms lose their hashes. It is also a warning if "
+        "a version change drops one hash type (h1 or zh) but keeps the other.",
     ),
     ProblemCode.CHANGE_VERSION_DOWN: ProblemDescription(
         "downgrade",
@@ -74,8 +74,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "new signer",
         "The new version is signed by a different key than the previous version.",
         "Compare the new signing key's fingerprint with the one in the publisher's documentation.",
-        severity_note="This warning becomes a note if the policy pins the provider's signing keys, because an "
-        "unexpected key is then reported as `key-changed`.",
+        severity_note="This warning becomes a note if the policy pins the provider's signing keys. A key that is not "
+        "pinned is reported separately, as `key-changed`.",
     ),
     ProblemCode.CHANGE_NEW_PROVIDER: ProblemDescription(
         "new provider",
@@ -99,7 +99,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.CHANGE_PLATFORMS_ADDED: ProblemDescription(
         "platforms added",
-        "Confirmed hashes were added for more platforms.",
+        "The change adds hashes for more platforms, and Lockwarden confirmed them.",
         "No action is needed.",
         severity=Severity.NOTE,
     ),
@@ -156,8 +156,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.LOCK_FILE_CLIENT_CHANGED: ProblemDescription(
         "lock file header changed",
-        "The lock file's header comment changed from Terraform to OpenTofu, or the reverse. Unless you pass "
-        "`--client`, Lockwarden still applies the previous tool's rules.",
+        "The lock file's header comment changed from Terraform to OpenTofu, or the reverse. Lockwarden "
+        "still checks the file for the tool named in the old header, unless you pass `--client`.",
         "If you are switching tools, also run the check for the new tool with `--client opentofu` or "
         "`--client terraform`.",
     ),
@@ -185,8 +185,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "unreadable base lock file",
         "The lock file cannot be read at the base revision, so no comparison was made.",
         "Review every provider in the lock file, or set `--base` to a revision in which the lock file is valid.",
-        severity_note="This warning becomes an error if the change removes the lock file and Git cannot read its "
-        "previous version.",
+        severity_note="This warning becomes an error if Git cannot read a lock file that the change deletes, because "
+        "the removed providers are then unknown.",
     ),
     ProblemCode.HASHES_OF_ANOTHER_VERSION: ProblemDescription(
         "hashes from another version",
@@ -202,8 +202,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Before approving the mirror's hash, ask the mirror administrator why the package differs from the "
         "origin registry's.",
         severity=Severity.ERROR,
-        severity_note="This error becomes a warning if the policy trusts the mirror, or if someone approved this "
-        "exact package.",
+        severity_note="This error becomes a warning if the policy trusts the mirror, or if the mirror's package is "
+        "approved in `.lockwarden/approvals.hcl`.",
     ),
     ProblemCode.REGISTRY_H1_DIFFERS: ProblemDescription(
         "registry h1 mismatch",
@@ -212,19 +212,20 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.ERROR,
     ),
     ProblemCode.MIRROR_LISTS_OTHER: ProblemDescription(
-        "trusted mirror lists different hashes",
+        "trusted mirror's hashes differ from the registry's",
         "A trusted mirror lists hashes that the origin registry does not have.",
         "Run the check with `--platform all` to verify the mirror's packages, and ask the mirror "
         "administrator why the hashes differ.",
     ),
     ProblemCode.NOT_AT_ORIGIN: ProblemDescription(
-        "release not at the origin",
+        "version not in the origin registry",
         "The origin registry does not have this provider version, so it cannot confirm the locked hashes.",
         "Check the provider's address and version for typos. If they are correct, find out who published the release.",
     ),
     ProblemCode.PLATFORM_MISSING: ProblemDescription(
         "platform not in the release",
-        "The origin registry has no package for a platform that you requested, or that the release claims to support.",
+        "The origin registry has no package for a platform that you requested, or for one named in its own "
+        "version list or SHA256SUMS file.",
         "Choose a provider version that supports the platform, or use `--platform` to check only other platforms.",
     ),
     ProblemCode.INTERNATIONAL_HOST: ProblemDescription(
@@ -241,20 +242,20 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.H1_MISSING: ProblemDescription(
         "missing h1 hash",
-        "The package matches a locked zh hash, but its h1 hash is not locked. With `-lockfile=readonly`, `init` "
-        "cannot add the h1 hash, so later commands fail. JSON reports show this under `coverage`.",
+        "The package matches a locked zh hash, but its h1 hash is not locked. With `-lockfile=readonly`, "
+        "`init` cannot add the h1 hash, so later commands fail. In JSON reports, see the `coverage` field.",
         "Run `lockwarden lock` with `--platform` for each platform that you use.",
         severity=Severity.WARNING,
     ),
     ProblemCode.INSTALL_FAILS: ProblemDescription(
         "provider unusable on a platform",
-        "With this lock file, `init` or later commands would fail on one of the checked platforms. JSON reports "
-        "show this under `coverage`.",
+        "With this lock file, `init` or later commands would fail on one of the checked platforms. In JSON "
+        "reports, see the `coverage` field.",
         "Check that the registry or mirror serves the expected package for the platform, then add any missing "
         "hashes with `lockwarden lock`.",
         severity=Severity.WARNING,
-        severity_note="This warning becomes an error if you requested the platform with `--platform`, or if the "
-        "policy requires the platform.",
+        severity_note="This warning becomes an error if the failing platform was passed to `--platform` or is required "
+        "by the policy.",
     ),
     ProblemCode.ACCEPTS_ANY_PACKAGE: ProblemDescription(
         "no protection",
@@ -269,12 +270,12 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Run `lockwarden lock` to add the hashes from registry.opentofu.org. Then run `tofu init` to remove the "
         "unused registry.terraform.io entry.",
         severity=Severity.ERROR,
-        severity_note="The finding on the old registry.terraform.io entry is a warning, because that entry makes "
-        "`tofu init -lockfile=readonly` fail.",
+        severity_note="This code is also used for the warning that a leftover registry.terraform.io entry makes `tofu "
+        "init -lockfile=readonly` fail.",
     ),
     ProblemCode.REFUSES_EVERY_ARCHIVE: ProblemDescription(
         "no package can match",
-        "None of the locked hashes can match a package, so `init` always fails.",
+        "The provider's h1 and zh hashes are all malformed, so `init` rejects every package archive.",
         "Remove the invalid hashes and run `lockwarden lock`.",
         severity=Severity.ERROR,
     ),
@@ -285,10 +286,12 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.EVIDENCE_UNSIGNED: ProblemDescription(
         "untrusted evidence bundle",
-        "The evidence bundle passed to `--evidence` is not signed by a trusted key. Lockwarden accepts checksums "
-        "from it only if they are signed by a provider key that the policy pins.",
-        "Create a signed bundle with `lockwarden bundle --sign-key KEY`, and list that key in the "
-        "`--evidence-signers` file. Alternatively, pin the providers' signing keys in the policy.",
+        "The bundle passed to `--evidence` has no trusted signature, so its contents could be forged. "
+        "Lockwarden accepts a provider's checksums from it only if your policy pins the publisher's key "
+        "that signed them.",
+        "Sign the bundle with `lockwarden bundle --sign-key KEY`, and add your public key to the file "
+        "passed to `--evidence-signers`. To use an unsigned bundle, pin each provider's signing key in the "
+        "policy.",
     ),
     ProblemCode.NOT_IN_EVIDENCE: ProblemDescription(
         "not in the evidence bundle",
@@ -299,8 +302,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.NO_SOURCE: ProblemDescription(
         "no matching installation method",
         "No installation method in the CLI configuration matches the provider, so it was not checked.",
-        "Pass `--source direct` to check the origin registry, or run `lockwarden config` to list the configured "
-        "installation methods.",
+        "Pass `--source direct` to verify the provider against its origin registry, or run `lockwarden "
+        "config` to list the configured installation methods.",
     ),
     ProblemCode.DEV_OVERRIDE: ProblemDescription(
         "development override",

@@ -74,8 +74,10 @@ class SignedOtherwiseJson(
     source: SourceId
     signature: OtherSignatureJson
     platform: Annotated[str, Meta(description="A platform, such as linux_amd64.")] | None
-    vouches: Annotated[bool, Meta(description="Whether this evidence alone confirms the hash.")]
-    refused: Annotated[str, Meta(description="Why this evidence for the hash was rejected, or an empty string.")]
+    vouches: Annotated[bool, Meta(description="Whether this signature is enough to confirm the hash.")]
+    refused: Annotated[
+        str, Meta(description="Why this signature was rejected for the hash. Empty if it was not rejected.")
+    ]
 
     @classmethod
     def from_model(cls, observation: OtherSignature) -> Self:

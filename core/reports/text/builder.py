@@ -103,7 +103,8 @@ def _list_drift(result: RunResult, names: ProviderNames, *, verbose: bool) -> It
         )
     elif omitted := len(result.drift) - len(drifts) + len(result.both_registries):
         yield Item(
-            f"{format_count(omitted, 'difference')} in provider versions, hashes or registries (details with `-v`)"
+            f"{format_count(omitted, 'difference')} in provider versions, hashes or registries (use `-v` to "
+            "see which lock files differ)"
         )
 
 

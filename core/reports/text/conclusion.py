@@ -59,7 +59,8 @@ def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) 
         yield f"{format_count(sum(len(listing.calls) for listing in result.modules.listings), 'module call')} examined"
     if result.evidence is not None:
         live = " and ".join(result.evidence.live_sources)
-        yield f"Based on an evidence bundle, {f'querying only {live}' if live else 'without querying any source'}"
+        queries = f" and live queries to {live}" if live else ", without querying any source"
+        yield f"Based on an evidence bundle{queries}"
 
 
 def _describe_failing_platforms(result: RunResult) -> str:
@@ -70,7 +71,7 @@ def _describe_failing_platforms(result: RunResult) -> str:
         for finding in iter_coverage_findings(review, provider)
         if finding.code is ProblemCode.INSTALL_FAILS
     }
-    scope = " with at least one source" if len(result.sources) > 1 else ""
+    scope = " when installing from at least one of the checked sources" if len(result.sources) > 1 else ""
     return f"`init` would fail on {', '.join(sorted(platforms))}{scope}"
 
 
@@ -113,7 +114,7 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
     if others := sorted(responding - confirming.keys()):
         yield f"No hash was confirmed by {', '.join(others)}"
     if failing:
-        yield f"Results are missing from {', '.join(sorted(failing))}"
+        yield f"Could not check against {', '.join(sorted(failing))}"
 
 
 def _describe_missing_origins(providers: Sequence[ProviderReview]) -> Iterator[str]:

@@ -44,14 +44,13 @@ def check_implicit_migration(entry: LockedProvider) -> Iterator[Problem]:
             message=f"OpenTofu copies the entry for {entry.moved_from} to {entry.address} without its hashes, so "
             f"`tofu init` will accept any package for version {entry.version}",
             hint=Hint("run `lockwarden lock` to add the hashes", Action.LOCK_HASHES)
-            + ("" if entry.beside_old else ". `tofu init` then removes the unused entry"),
+            + ("" if entry.beside_old else ". Then run `tofu init` to remove the unused registry.terraform.io entry"),
         )
     if entry.read_as is not None:
         yield Problem(
             code=ProblemCode.ENTRY_READ_AS_OPENTOFUS,
             severity=Severity.WARNING,
-            message=f"`tofu init -lockfile=readonly` will fail because OpenTofu copies the entry for {entry.address} "
-            f"to {entry.read_as}",
-            hint="run `tofu init` without `-lockfile=readonly`. It removes the entries that neither the "
-            "configuration nor the state requires",
+            message="`tofu init -lockfile=readonly` will fail because OpenTofu must update the lock file to migrate "
+            f"{entry.address} to {entry.read_as}",
+            hint="run `tofu init` without `-lockfile=readonly` to remove unused providers from the lock file",
         )

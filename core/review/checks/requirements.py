@@ -106,7 +106,7 @@ def _check_signed(
             severity=Severity.ERROR,
             message=f"{requirement.rule} requires a signature, but {len(unsigned)} locked {subject} not covered by "
             f"an accepted signature (such as {unsigned[0]})",
-            hint=_suggest_signature_fix(evidence) + ", or record an approval of the hashes",
+            hint=_suggest_signature_fix(evidence) + ", or approve the unsigned hashes in the TUI",
         )
 
 
@@ -188,7 +188,10 @@ def _check_signature_scheme(
         code=ProblemCode.SIGNATURE_REQUIRED,
         severity=Severity.ERROR,
         message=f"{requirement.rule} requires a {scheme} signature, but no accepted signature covers {subject}",
-        hint=Hint("approve the hashes, then sign the approvals with `lockwarden approve-sign`", Action.APPROVE_AND_SIGN)
+        hint=Hint(
+            "approve the hashes in the TUI, then sign the approvals with `lockwarden approve-sign`",
+            Action.APPROVE_AND_SIGN,
+        )
         if scheme in DOCUMENT_SCHEMES
         else Hint(
             "run `lockwarden keys` to see which signatures were found and why they were rejected",
@@ -204,7 +207,7 @@ def _check_schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Ite
                 code=ProblemCode.SCHEME_REQUIRED,
                 subject=scheme,
                 severity=Severity.ERROR,
-                message=f"no usable {scheme} hash is locked for this provider (required by {requirement.rule})",
+                message=f"no valid {scheme} hash is locked for this provider (required by {requirement.rule})",
                 hint=Hint("run `lockwarden lock` to add the missing hashes", Action.LOCK_HASHES),
             )
 

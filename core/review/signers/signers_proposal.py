@@ -15,21 +15,21 @@ from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, Signer
 
 _KEY_INSTRUCTIONS = (
-    "An unverified signature names this key. To trust the key, get it from its owner",
-    "(not from the registry), save it at the path below and uncomment the block.",
-)
+    "A release claims to be signed by this key. The signature has not been verified.\n"
+    "To trust the key, get it from its owner (not from the registry).\n"
+    "Then save it at the `public_key` path below and uncomment the block."
+).splitlines()
 _IDENTITY_INSTRUCTIONS = (
-    "An unverified signature names this identity. To trust the identity, compare it with what its owner",
-    "publishes, save your Sigstore trusted root at the path below and uncomment the block.",
+    "A release claims to be signed by this Sigstore identity. The signature has not been verified.\n"
+    "To trust the identity, confirm `issuer` and `subject` with the publisher.\n"
+    "Then save your Sigstore trusted root at the `trusted_root` path below and uncomment the block."
+).splitlines()
+_INTRODUCTION = (
+    "{path} is signed by an SSH key{name}. The signature is ignored until your policy lists the key.",
+    "To trust the key, confirm its fingerprint directly with its owner, then uncomment the block below.",
+    "Once the key is trusted, approvals signed with it apply even if the change under review adds them.",
 )
 _STATES = frozenset({EvidenceState.NO_KNOWN_KEY, EvidenceState.GOOD, EvidenceState.IDENTITY_MISMATCH})
-
-
-_INTRODUCTION = (
-    "{path} is signed by an SSH key{name}. No policy lists the key, so the signature is ignored.",
-    "Confirm the key's owner outside this repository, then uncomment the block. Approvals signed by the key",
-    "will then apply, including those added by the change under review.",
-)
 
 
 def propose_other_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
@@ -48,7 +48,7 @@ def propose_other_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
     for signer, addresses in sorted(by_signer.items()):
         yield _render_signer_block(signer, tuple(sorted({str(address) for address in addresses})))
     for address in unidentified:
-        yield (f"{address} also has a cosign signature that does not identify its key. Ask the signer for the key.",)
+        yield (f"{address} has a cosign signature that does not identify its key. Ask the signer for the public key.",)
 
 
 def _render_signer_block(signer: Signer, providers: tuple[str, ...]) -> tuple[str, ...]:

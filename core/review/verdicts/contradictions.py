@@ -53,7 +53,7 @@ def _check_package_mismatch(evidence: Evidence, approved: Callable[[Hash], Appro
         for observation in observations:
             if isinstance(observation, ComputedLocally) and evidence.find_contradiction(hash_, observation):
                 rule = evidence.trusted_mirrors.get(observation.source, "")
-                trust = f". The policy trusts this mirror ({rule})" if rule else ""
+                trust = f". This is only a warning because the policy trusts this mirror ({rule})" if rule else ""
                 if approval := approved(observation.package_zh or hash_):
                     trust = f". Approved by {approval.by}: {approval.reason} ({approval})"
                 yield Problem(
@@ -88,10 +88,11 @@ def _check_mirror_listings(evidence: Evidence) -> Iterator[Problem]:
             code=ProblemCode.MIRROR_LISTS_OTHER,
             severity=Severity.WARNING,
             message=f"trusted mirror {source} ({evidence.trusted_mirrors[source]}) lists hashes{scope} that "
-            f"{evidence.origin_name} does not have. They were not verified against the mirror's package: "
+            f"{evidence.origin_name} does not have, so it may serve a different package. Unverified hashes: "
             f"{', '.join(hashes[:_MAX_LISTED_HASHES])}{more}",
             hint=Hint(
-                f"check the package with `--platform {platform}`, and ask the mirror's administrator why it differs",
+                f"check the package with `--platform {platform}`, and ask the mirror's administrator why its "
+                "hashes differ from the registry's",
                 Action.INSPECT_MIRROR_PACKAGE,
                 platform=platform,
             )
@@ -127,6 +128,6 @@ def _check_missing_platforms(evidence: Evidence) -> Iterator[Problem]:
                 code=ProblemCode.PLATFORM_MISSING,
                 severity=Severity.WARNING,
                 message=f"{evidence.origin_name} has no {platform} package for {evidence.release}",
-                hint=f"{prefix}omit this platform or use a version that supports it",
+                hint=f"{prefix}check only other platforms, or use a provider version that supports this one",
                 source=origin.source.id,
             )

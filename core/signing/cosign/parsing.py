@@ -101,7 +101,8 @@ def _parse_bundle(bundle: dict[str, Any], data: bytes, record: SeenSignature, si
         return replace(
             record,
             state=EvidenceState.UNSUPPORTED,
-            detail="the signature cannot be verified without the signed file, and only its digest is available",
+            detail="verifying this cosign signature requires the signed file's contents, but Lockwarden has only "
+            "its digest",
         )
     if not isinstance(key, dict):
         raise EvidenceError("has a public key that is not a JSON object")
@@ -115,7 +116,7 @@ def _extract_signature(
     if envelope is not None:
         return _parse_envelope(envelope, document, provenance=provenance)
     if not isinstance(message_signature, dict):
-        raise EvidenceError("has a message signature that is not a JSON object")
+        raise EvidenceError("has a “messageSignature” field that is not a JSON object")
     signature = _check_signature_size(decode_any_base64(message_signature.get("signature"), "signature"))
     message_digest = message_signature.get("messageDigest")
     checked = PayloadResult(state=EvidenceState.GOOD)

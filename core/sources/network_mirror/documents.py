@@ -178,7 +178,7 @@ class MirrorDocuments:
         if trace.certain:
             explanation = "The mirror URL serves the provider registry protocol, not the network mirror protocol"
         else:
-            explanation = f"The mirror URL may belong to the provider registry at {trace.url}"
+            explanation = f"The mirror URL may point to a provider registry ({trace.url}) instead of a network mirror"
         return type(error)(
             f"{error.message}. {explanation}",
             stage=error.stage,

@@ -18,7 +18,8 @@ from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 MAX_SIGNED_LINES: Final = 50_000
 """Maximum signature observations per release (lines times signers)."""
 ONLY_IN_UNSIGNED_SUMS: Final = (
-    "the hash is listed only in an unsigned SHA256SUMS file, not in the release's signed SHA256SUMS"
+    "the registry serves both signed and unsigned SHA256SUMS files for this release, and only an unsigned "
+    "one lists the hash"
 )
 
 
@@ -112,8 +113,8 @@ def report_omitted_signers(lists: Sequence[SignedSums], *, source: str) -> Itera
             yield Problem(
                 code=ProblemCode.TOO_MANY_SIGNERS,
                 severity=Severity.WARNING,
-                message=f"{checksums.document.name} is signed by too many keys to list them all for each hash "
-                f"({omitted} omitted)",
+                message=f"{checksums.document.name} is signed by too many keys, so the report omits {omitted} of "
+                "them from each hash's signers",
                 hint="ask the registry's administrator why this release has so many signing keys",
                 source=source,
             )

@@ -92,7 +92,7 @@ def find_previous_locks(
     added = {entry.address: hashes for entry in lock_file.providers if (hashes := _find_added_hashes(entry, sides))}
     if not added:
         return {}
-    location = f"in the history of {baseline.base}"
+    location = f"in the Git history of {baseline.base}"
     by_address: defaultdict[ProviderAddress, dict[VersionHashes, None]] = defaultdict(dict)
     history = histories.load(baseline, second_reader)
     for entry in lock_file.providers:

@@ -65,23 +65,26 @@ def prepare_signing(path: str, *, serial: int, signer: str, environ: Mapping[str
     if not before.path:
         raise InputError(
             f"nothing to sign: {approvals_file} does not exist",
-            hint="record an approval in the TUI first (the default key is R)",
+            hint="approve a hash first: run `lockwarden`, select the hash and press R (the default shortcut)",
         )
     next_serial = max(before.serial, _read_committed_serial(repository)) + 1
     number = max(next_serial, serial)
     if number > _MAX_AUTOMATIC_SERIAL and serial < number:
         raise InputError(
-            f"{approvals_file} or its committed version has the unusually high serial number {next_serial - 1}, "
-            "which may be an attempt to block future signatures",
-            hint=f"restore the approvals file's last signed `serial`, or sign anyway with `--serial {number}`",
+            f"{approvals_file} or its committed version has the unusually high serial number "
+            f"{next_serial - 1}. Each signature needs a higher number, so someone may be trying to use up "
+            "the remaining numbers",
+            hint="reset `serial` in the approvals file to its value when the file was last signed, or sign "
+            f"anyway with `--serial {number}`",
         )
     name = signer or before.signer or _extract_email(read_git_identity(approvals_file.parent.parent, environ))
     signature = approvals_file.with_name(Path(SIGNATURE_FILES[0]).name)
     other_signature = approvals_file.with_name(Path(SIGNATURE_FILES[1]).name)
     if other_signature.exists():
         raise InputError(
-            f"the approvals file already has a signature in another format: {other_signature}",
-            hint=f"delete {other_signature.name}, or sign with the tool that created it",
+            "cannot add an SSH signature, because the approvals file already has a minisign signature: "
+            f"{other_signature}",
+            hint=f"delete {other_signature.name}, or sign with minisign instead",
         )
     return SigningRequest(
         path=approvals_file,
