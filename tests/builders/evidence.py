@@ -41,7 +41,7 @@ LINUX = Platform("linux", "amd64")
 MADE = datetime(2026, 11, 1, 12, tzinfo=UTC)
 _COMPUTED = re.compile(r"computed on \S+ by the evidence bundle's author, not locally,")
 _MATCHED = re.compile(
-    r"\bmatch(?:es)? a cached package with the source's checksum \(hashed \S+, not downloaded again\)"
+    r"\bmatch(?:es)? a cached package, identified by its checksum \(hashed \S+, not downloaded again\)"
 )
 _PLACE = re.compile(r"(?<![\w:/.-])/[^\s“”]+(?<!:)")
 _OF_AGE = frozenset({"computed_on", "recorded", "evidence", "configuration", "location", "credentials", "token_hosts"})

@@ -189,7 +189,7 @@ def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base
         tie += "(a package hash cannot belong to two versions)"
         for chosen, told in (
             ("", tie),
-            ("HEAD", f"this hash belongs to {GAUGE.version}, as locked in the history of HEAD"),
+            ("HEAD", f"this hash belongs to {GAUGE.version}, as locked in the Git history of HEAD"),
         ):
             assert d.review.context.has_base is bool(chosen)
             provider = d.review.get_provider(GAUGE.address)

@@ -113,7 +113,7 @@ class TestPolicies:
         told = problems_of(done)
         assert {each["severity"] for each in told.values()} == {"note"}
         assert "adds the policy .lockwarden.hcl" in told["policy-proposed"]["message"]
-        assert "0 as well" in told["proposed-standards"]["message"]
+        assert "would still be 0" in told["proposed-standards"]["message"]
         forge.commit({POLICY: pinning("AB" * 20)})
         assert "1 instead of 0" in problems_of(forge.check())["proposed-standards"]["message"]
 

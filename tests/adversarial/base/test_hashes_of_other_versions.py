@@ -68,7 +68,7 @@ def test_hashes_that_the_bases_history_has_for_another_version_are_an_error_offl
     wrong = replace(entry(old), version="1.2.0")
     scene.lock(wrong)
     told = message(scene.check(*BASE, "--offline", expected=1), "widget", "hashes-of-another-version")
-    assert "4 of 4 hashes belong to 1.0.0, as locked in the history of HEAD" in told
+    assert "4 of 4 hashes belong to 1.0.0, as locked in the Git history of HEAD" in told
     # So it is in a file that comes new, and not for the version that the history has them for.
     for version, codes in (("1.2.0", {"hashes-of-another-version"}), ("1.0.0", set[str]())):
         scene.lock(entry(now))
@@ -89,7 +89,7 @@ def test_an_entry_with_another_versions_hashes_can_be_mended(scene: Scene, parti
     scene.lock(entry(new))
     for words, expected in ((BASE, 0), ((*BASE, "--offline"), 3)):
         told = message(scene.check(*words, expected=expected), "widget", "change-hashes-swapped")
-        assert "removed hashes belong to 1.0.0, as locked in the history of HEAD" in told
+        assert "removed hashes belong to 1.0.0, as locked in the Git history of HEAD" in told
     # What comes in its place counts by itself, as after a bump.
     scene.lock(entry(new, *(package.h1 for package in packages("widget", build="theirs").values())))
     assert "unexplained" in scene.check(*BASE, expected=1).verdicts("widget").values()

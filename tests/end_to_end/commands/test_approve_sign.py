@@ -162,7 +162,7 @@ def test_what_is_missing_is_named(desk: Desk) -> None:
     assert not desk.signature.exists()
     assert desk.approvals.read_text() == RECORD
     desk.approvals.with_name("approvals.hcl.minisig").write_text("untrusted comment: \n")
-    assert "a signature in another form" in desk.sign("--key", str(desk.key))[2]
+    assert "already has a minisign signature" in desk.sign("--key", str(desk.key))[2]
     desk.approvals.unlink()
     assert "approvals.hcl does not exist" in desk.sign("--key", str(desk.key))[2]
 

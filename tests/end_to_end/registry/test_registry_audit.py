@@ -64,7 +64,7 @@ def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun
     line = problems["providers/a/acme/half.json", "metadata-hash"]
     assert '"os": "linux"' in half[line]
     assert ("keys/a/alone/provider.asc", "metadata-key") in problems
-    assert "3 metadata files, 4 versions (2 with all h1 hashes and sizes, 1 with some), 4 packages" in said.out
+    assert "3 metadata files, 4 versions (2 with all h1 hashes and sizes, 1 with only some), 4 packages" in said.out
     for form in ("markdown", "sarif", "junit"):
         text = (backfilled.folder / f"{form}.out").read_text()
         assert "`size` is missing" in text
@@ -196,7 +196,7 @@ def test_metadata_is_audited_at_a_url_as_one_file_or_as_an_archive(backfilled: R
     backfilled.server.serve(respond)
     base = f"https://{HOST}"
     told = audit(backfilled, f"{base}/main/providers/a/acme/good.json", expected=0)
-    assert "1 metadata file, 1 version (1 with all h1 hashes and sizes, 0 with some)" in told.out
+    assert "1 metadata file, 1 version (1 with all h1 hashes and sizes, 0 with only some)" in told.out
     told = audit(backfilled, f"{base}/main.tar.gz", expected=1)
     assert f"{base}/main.tar.gz/registry-main/providers/a/acme/half.json" in told.out
     assert "error[metadata-hash]" in told.out

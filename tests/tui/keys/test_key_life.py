@@ -61,7 +61,7 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     text = told_of(expiring, audited(workshop, tmp_path, workshop.sign(expiring), workshop.armor(expiring)))
     assert "expires             2025-12-31" in text
     assert "valid now           ! no, expired: the key expired on 2025-12-31" in text
-    assert "signed on 2025-03-01, key valid at that time" in text
+    assert "signed on 2025-03-01, key valid at signing time" in text
 
     compromised = workshop.make("Lost <lost@widget.example>")
     signature = workshop.sign(compromised)
@@ -81,7 +81,7 @@ def test_expired_revoked_by_a_subkey_and_beside_another_key(workshop: Workshop, 
     assert f"signing subkey      {grouped}" in text
     assert f"signed with subkey {grouped}" in text
     assert "valid now           ✓ yes" in text
-    assert "published, but did not sign SHA256SUMS from " in told_of(expiring, made)
+    assert "in the registry, but did not sign SHA256SUMS from " in told_of(expiring, made)
 
     unknown = audited(workshop, tmp_path, by_subkey, workshop.armor(expiring))
     (stranger,) = find_unknown_issuers([unknown])

@@ -51,7 +51,7 @@ def test_missing_package_is_skipped(source: SourceRef) -> None:
     ):
         found = cell(said, h1("linux"))
         assert (found.outcome, found.runtime) == (PASSED_OVER, None)
-        assert "not in this directory" in found.reason
+        assert "not cached" in found.reason
 
 
 def test_locked_package_without_executable_fails() -> None:

@@ -169,13 +169,13 @@ def test_registry_listing_identifies_the_platform() -> None:
 )
 def test_unverified_claim_does_not_identify_the_platform(claim: tuple[Hash, object]) -> None:
     said = answer(ORIGIN, claim, packages=[THIS])  # type: ignore[arg-type]
-    assert "only locked hash" in cell(said, claim[0]).reason
+    assert "does not match the locked hash" in cell(said, claim[0]).reason
 
 
 def test_rejected_package_does_not_identify_the_platform() -> None:
     stranger = answer(MIRROR, packages=[archive("x", DARWIN, client_refusal="no")])
     said = cell(both(), zh("x"), beside=(stranger,))
-    assert "only locked hash" in said.reason
+    assert "does not match the locked hash" in said.reason
 
 
 def test_unknown_hashes_do_not_suggest_relocking() -> None:
@@ -262,7 +262,7 @@ def test_unknown_provider_does_not_suggest_another_version(ended: Stage) -> None
     found = cell(replace(unknown, ended_at=ended), zh("linux"))
     assert (found.outcome, found.hint) == (
         CoverageOutcome.NOT_THERE,
-        "install the provider from a mirror that has it; check it",
+        "install the provider from a mirror instead; check it",
     )
     assert "available version" in cell(unknown, zh("linux")).hint
 

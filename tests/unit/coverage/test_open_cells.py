@@ -151,7 +151,7 @@ def test_unlisted_platform_is_unknown() -> None:
             Outcome.NOT_ASKED,
             CoverageOutcome.NOT_ASKED,
             "the source was not queried: 503",
-            "run the check again with this registry or mirror as a source",
+            "add this registry or mirror to the sources to check, then run the check again",
         ),
     ],
 )
@@ -169,7 +169,7 @@ def test_failed_download_predicts_from_listed_hashes() -> None:
     said = cell(unseen(MIRROR, LISTED, facts=facts), zh("linux"), h1("linux"))
     assert (said.outcome, said.expected) == (CoverageOutcome.NO_ANSWER, ACCEPTED)
     assert "cut off" in said.reason
-    assert "A hash published for this package is locked" in said.reason
+    assert "has one of the package's published hashes" in said.reason
     assert "check again" in said.hint
 
 
@@ -193,7 +193,7 @@ def test_computed_hash_overrides_listed_hash() -> None:
     assert cell(unseen(MIRROR, *seen, facts=other), zh("linux"), h1("something")).expected is REFUSED
     by_h1 = cell(unseen(MIRROR, *seen, facts=other), zh("linux"), h1("linux"))
     assert by_h1.expected is ACCEPTED
-    assert "A hash published for this package is locked" in by_h1.reason
+    assert "has one of the package's published hashes" in by_h1.reason
 
 
 def test_unhashed_directory_is_unknown() -> None:
@@ -210,7 +210,7 @@ def test_oci_digest_can_reject_but_not_confirm() -> None:
     assert cell(named, zh("other"), h1("linux")).outcome is REFUSED
     said = cell(named, zh("linux"), h1("linux"))
     assert (said.outcome, said.expected) == (UNKNOWN, ACCEPTED)
-    assert "A hash published for this package is locked" in said.reason
+    assert "has one of the package's published hashes" in said.reason
     assert cell(unseen(OCI), zh("linux")).outcome is UNKNOWN
 
 

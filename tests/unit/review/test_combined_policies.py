@@ -99,7 +99,7 @@ class TestProposed:
         done = review(OWN, GOOD, standards=ReviewContext(proposed=under(policy(requirement(schemes=["h1"])))))
         (problem,) = done.problems
         assert problem.code == "proposed-standards"
-        assert "0 as well" in problem.message
+        assert "would still be 0" in problem.message
 
     def test_before_the_audit_has_ended_nothing_is_told(self) -> None:
         assert review(OWN, standards=ReviewContext(proposed=under(PINNED))).problems == ()

@@ -240,7 +240,7 @@ def test_many_signers_of_a_long_list_are_observed_up_to_a_limit_those_that_vouch
     assert len(known.signers) == 26
     (told,) = report_omitted_signers([listed], source="direct")
     assert (told.code, told.severity) == ("too-many-signers", Severity.WARNING)
-    assert "(2 omitted)" in told.message
+    assert "omits 2 of" in told.message
 
 
 def test_the_signers_of_several_lists_share_the_limit() -> None:
@@ -248,7 +248,7 @@ def test_the_signers_of_several_lists_share_the_limit() -> None:
     judgements = [judgement(SignatureState.GOOD, fingerprint=f"{number:040}", position=number) for number in range(13)]
     lists = [signed_sums(lines, *judgements), signed_sums(lines.upper(), *judgements)]
     assert compute_signer_limit(lists) == 12
-    assert ["(1 omitted)" in problem.message for problem in report_omitted_signers(lists, source="direct")] == [
+    assert ["omits 1 of" in problem.message for problem in report_omitted_signers(lists, source="direct")] == [
         True,
         True,
     ]

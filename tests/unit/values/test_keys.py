@@ -63,7 +63,7 @@ def test_an_unknown_issuer_is_refused(settings: ClientSettings) -> None:
 def test_a_fault_ends_the_search_before_a_good_key(state: SignatureState, settings: ClientSettings) -> None:
     conclusion = concluded(state, SignatureState.GOOD, settings=settings)
     assert conclusion.kind is ConclusionKind.REFUSED
-    assert conclusion.reason.endswith(f"key 1 in the registry's key list: {state.label}")
+    assert conclusion.reason.endswith(f"signing key number 1: {state.label}")
 
 
 @table("settings", [TOFU, TERRAFORM])

@@ -108,8 +108,8 @@ def test_proposal_for_unnamed_key_and_identities() -> None:
     assert '  source_repository = "https://git.example.test"' in whole
     assert nameless == (
         (
-            "registry.example.test/acme/widget also has a cosign signature that does not identify its key. "
-            "Ask the signer for the key."
+            "registry.example.test/acme/widget has a cosign signature that does not identify its key. "
+            "Ask the signer for the public key."
         ),
     )
 

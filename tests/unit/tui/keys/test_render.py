@@ -76,7 +76,7 @@ def test_a_good_key_is_valid_now_and_was_valid_when_it_signed() -> None:
     assert "expires             2031-01-02" in text
     assert "valid now           ✓ yes" in text
     assert "✓ acme/kiln 2.2.0: good signature (SHA256SUMS from registry.opentofu.org)" in text
-    assert "signed on 2025-03-01, key valid at that time  covers 2 hashes" in text
+    assert "signed on 2025-03-01, key valid at signing time  covers 2 hashes" in text
     assert zh("a").text in text
 
 
@@ -89,7 +89,7 @@ def test_a_key_that_expired_after_signing_was_valid_then_and_is_not_now() -> Non
         "! acme/kiln 2.2.0: expired key, the key expired on 2025-12-31 (SHA256SUMS from registry.opentofu.org)"
         in " ".join(text.split())
     )
-    assert "signed on 2025-03-01, key valid at that time" in text
+    assert "signed on 2025-03-01, key valid at signing time" in text
     assert row(EXPIRED, signing(SignatureState.EXPIRED_KEY))[1] == "  FCAC63569E8F3F24  expired, 1 signature"
 
 
@@ -102,7 +102,7 @@ def test_a_key_that_had_expired_before_signing_was_not_valid_then() -> None:
     )
     text = told(EXPIRED, late)
 
-    assert "signed on 2026-02-01, key not valid at that time  covers 0 hashes" in text
+    assert "signed on 2026-02-01, key not valid at signing time  covers 0 hashes" in text
     assert "valid now           ! no, expired" in text
 
 
@@ -144,7 +144,10 @@ def test_of_two_keys_one_signed_and_the_other_was_merely_offered() -> None:
     offered = signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="", signed_at=None, hashes=frozenset())
 
     lines = told(key(), offered).splitlines()
-    assert "· acme/kiln 2.2.0: this key is published, but did not sign SHA256SUMS from registry.opentofu.org" in lines
+    assert (
+        "· acme/kiln 2.2.0: this key is in the registry, but did not sign SHA256SUMS from registry.opentofu.org"
+        in lines
+    )
     assert row(key(), offered)[1] == "  FCAC63569E8F3F24  no signatures"
     assert row(key(), signing(), offered)[1] == "  FCAC63569E8F3F24  1 signature"
 
@@ -193,7 +196,7 @@ def test_unpinned_key_that_did_not_sign_is_not_flagged() -> None:
     stranger, offered = key(NAMESAKE), signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="")
     text = told(stranger, offered, policy=POLICY)
 
-    assert "· not trusted for acme/kiln: .lockwarden.hcl line 2 pins a different key" in text
+    assert "· this key is not trusted for acme/kiln: .lockwarden.hcl line 2 pins a different key" in text
     assert not is_distrusted(POLICY, KeyUse(key=stranger, signings=(offered,)))
 
 
@@ -209,7 +212,7 @@ def test_a_key_without_facts_says_what_is_missing() -> None:
     assert "created             unknown date" in text
     assert "expires             never" in text
     assert "a photograph was left out" in text
-    assert "no audited release lists this key" in text
+    assert "none of the audited releases uses this key" in text
     assert row(bare)[0] == "✓ no user ID"
 
 
